@@ -5,7 +5,8 @@
 use std::borrow::Cow;
 use std::fmt::{self, Write as _};
 
-/// Limit on a list item's key, in bytes; longer than any valid key. Every finding under the item copies the key.
+/// The key of a list item is truncated to this many bytes, because every finding about the item copies it. No valid key is
+/// this long.
 const KEY: usize = 1024;
 
 /// One step of a [`FieldPath`].
@@ -13,20 +14,21 @@ const KEY: usize = 1024;
 enum Segment {
     /// A field of an object, printed as `.name`.
     Field(Cow<'static, str>),
-    /// An item of a list, printed as `[index]`; `key` is what identifies the item when it moves.
+    /// A list item, printed as `[index]`. `key` identifies the item even if the list is reordered.
     Item { index: usize, key: Option<String> },
     /// An entry of a map, printed as `[key]` without quotes, as the API server does.
     Entry(String),
-    /// A map entry for which the API server prints only the map's path. Used for lookup, but not printed.
+    /// A map entry that is left out of the printed path, as in some API server errors. It is still used to look up the
+    /// value.
     Unprinted(String),
 }
 
 /// One step of a [`FieldPath`], for looking up the value at that path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FieldStep<'a> {
-    /// The field or the map's entry of that name.
+    /// An object field or a map entry, by name.
     Name(&'a str),
-    /// The item of a list, from 0.
+    /// A list item, by zero-based index.
     Index(usize),
 }
 
@@ -43,12 +45,12 @@ impl FieldPath {
         Self(vec![Segment::Field(name.into())])
     }
 
-    /// A dotted path without list items (`spec.rotation.maxAge`).
+    /// Parses a dotted path that has no list items, such as `spec.rotation.maxAge`.
     pub fn dotted(path: &'static str) -> Self {
         Self(path.split('.').map(|name| Segment::Field(Cow::Borrowed(name))).collect())
     }
 
-    /// The path of a field of the object at this path.
+    /// Returns this path with the field `name` appended.
     #[must_use]
     pub fn child(&self, name: impl Into<Cow<'static, str>>) -> Self {
         self.with(Segment::Field(name.into()))
@@ -60,8 +62,8 @@ impl FieldPath {
         self.with(Segment::Item { index, key: None })
     }
 
-    /// The path of the list item at `index`, with its list-map `key`. Its [`identity`](Self::identity) does not change
-    /// when the item moves.
+    /// The path of the list item at `index`, identified by its list-map `key`. The path's [`identity`](Self::identity) stays
+    /// the same if the list is reordered.
     #[must_use]
     pub fn keyed_item(&self, index: usize, key: &str) -> Self {
         let key = key.get(..key.floor_char_boundary(KEY)).unwrap_or(key).to_owned();
@@ -74,7 +76,7 @@ impl FieldPath {
         self.with(Segment::Entry(key.into()))
     }
 
-    /// The path of the entry `key` of the map at this path, printed as the path of the map.
+    /// Like [`entry`](Self::entry), but `key` is left out when the path is printed.
     #[must_use]
     pub fn unsaid_entry(&self, key: impl Into<String>) -> Self {
         self.with(Segment::Unprinted(key.into()))
@@ -87,8 +89,8 @@ impl FieldPath {
         Self(segments)
     }
 
-    /// The steps from the root. The printed path cannot be parsed into these, because names may contain dots and
-    /// brackets.
+    /// The steps of the path, starting at the root. Use this instead of parsing the printed path, because names may contain
+    /// dots and brackets.
     pub fn steps(&self) -> impl Iterator<Item = FieldStep<'_>> {
         self.0.iter().map(|segment| match segment {
             Segment::Field(name) => FieldStep::Name(name),
@@ -97,8 +99,8 @@ impl FieldPath {
         })
     }
 
-    /// The path with keyed list items named by key instead of index. Used to match findings between the old and the new
-    /// object, even if the item has moved.
+    /// Formats the path with the keys of list items in place of their indices. On an update, this matches a finding in the
+    /// old object with the same finding in the new one, even if the item has moved.
     pub fn identity(&self) -> String {
         let mut text = String::new();
         for (position, segment) in self.0.iter().enumerate() {
@@ -118,8 +120,8 @@ impl FieldPath {
         text
     }
 
-    /// How this path sorts in the document order `order`. A field that is not listed there comes after its listed
-    /// siblings; list items go by index.
+    /// Returns a sort key that orders paths as in `order`. Fields that `order` does not list sort after their listed
+    /// siblings. List items sort by index.
     pub fn document_position(&self, order: &DocumentOrder<'_>) -> Vec<(usize, usize, String)> {
         let mut position = Vec::with_capacity(self.0.len());
         let mut dotted = String::new();
@@ -143,12 +145,12 @@ impl FieldPath {
     }
 }
 
-/// The order of a kind's fields, to sort by.
+/// The order in which a kind's fields are reported, used to sort findings.
 #[derive(Debug)]
 pub struct DocumentOrder<'a>(Vec<&'a str>);
 
 impl<'a> DocumentOrder<'a> {
-    /// Takes dotted paths without indices, in order.
+    /// Creates the order from dotted paths without list indices, such as `spec.rotation.maxAge`.
     pub fn of(fields: &[&'a str]) -> Self {
         Self(fields.to_vec())
     }

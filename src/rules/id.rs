@@ -23,7 +23,7 @@ pub enum Layer {
 
 macro_rules! rules {
     ($($variant:ident = $id:literal, [$($layer:ident),+], $sentence:literal;)+) => {
-        /// A rule of Covenant.
+        /// Identifies one of Covenant's validation rules.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum RuleId {
             $(#[doc = $sentence] $variant,)+
@@ -33,13 +33,13 @@ macro_rules! rules {
             /// Every rule, in the order of the catalogue.
             pub const ALL: &[Self] = &[$(Self::$variant,)+];
 
-            /// The identifier as the catalogue lists it: `<kind>/<what>`, with `*` for a rule that every kind has.
-            /// [`identifier`](Self::identifier) is what outputs show.
+            /// The identifier in the form `<kind>/<name>`, where `<kind>` is `*` if the rule applies to every kind. For
+            /// output, use [`identifier`](Self::identifier), which fills in the kind.
             pub const fn as_str(self) -> &'static str {
                 match self { $(Self::$variant => $id,)+ }
             }
 
-            /// The identifier for an object of `kind`: `contract/type`.
+            /// The identifier to report for an object of `kind`. For example, `*/type` becomes `contract/type`.
             pub fn identifier(self, kind: Kind) -> String {
                 match self.as_str().split_once('/') {
                     Some(("*", what)) => format!("{}/{what}", kind.rule_prefix()),
@@ -47,12 +47,12 @@ macro_rules! rules {
                 }
             }
 
-            /// The layers that enforce the rule, outermost first.
+            /// The layers that enforce the rule, in the order in which a request passes them.
             pub const fn layers(self) -> &'static [Layer] {
                 match self { $(Self::$variant => &[$(Layer::$layer),+],)+ }
             }
 
-            /// The rule as a sentence.
+            /// A one-sentence description of the rule.
             pub const fn sentence(self) -> &'static str {
                 match self { $(Self::$variant => $sentence,)+ }
             }

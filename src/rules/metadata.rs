@@ -31,7 +31,7 @@ const FIELDS: [&str; 15] = [
     "managedFields",
 ];
 
-/// The most bytes that all annotations of an object may have together, keys and values.
+/// The maximum total size of an object's annotations, counting keys and values.
 const MAX_ANNOTATION_BYTES: u64 = 256 << 10;
 /// Validates the `metadata` of an object of `kind`.
 pub fn check(kind: Kind, object: &Value) -> Findings {
@@ -106,7 +106,7 @@ fn annotations(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut F
     }
 }
 
-/// The entries of a string map. Values of other types are reported.
+/// Returns the entries of a map of strings, and adds a finding for each value that has the wrong type.
 fn texts<'a>(value: Option<&'a Value>, path: &FieldPath, findings: &mut Findings) -> Vec<(&'a str, &'a str)> {
     let entries = match value {
         None | Some(Value::Null) => return Vec::new(),
@@ -164,7 +164,7 @@ mod tests {
         ] {
             assert_eq!(lines(Kind::SecretContract, &metadata), [] as [&str; 0], "{metadata}");
         }
-        // kubectl and API server drop the namespace of a cluster-scoped object.
+        // An invalid namespace is fine here: kubectl and the API server drop the namespace of a cluster-scoped object.
         assert!(lines(Kind::PostgreSQLInstance, &json!({"name": "i", "namespace": "Any_Thing"})).is_empty());
     }
 

@@ -1,8 +1,8 @@
-//! Pure rules: facts in, findings out. No clock, no I/O, no log.
+//! The validation rules, as pure functions from objects to findings. They use no clock, no I/O and no logging.
 //!
-//! There are three chains. SHAPE validates an object alone. TRANSITION validates an update against the stored object,
-//! whose existing errors become warnings. STATE evaluates an object against facts about other objects. The webhook,
-//! controller and CLI run the same rules, and a rule does not know where it runs.
+//! The rules fall into three groups. SHAPE rules validate an object by itself. TRANSITION rules validate an update against
+//! the stored object, whose existing errors become warnings. STATE rules evaluate an object against facts about other
+//! objects. The webhook, the controller and the CLI all run the same rules.
 
 pub mod conditions;
 mod duration;
@@ -38,9 +38,9 @@ use world::World;
 pub struct Installation {
     /// The API versions in which ExternalSecrets are read.
     pub external_secret_api_versions: Vec<String>,
-    /// Allowed locations for an import's credential, as `MOUNT/PREFIX`. Empty: no restriction.
+    /// Where an imported Database's `credentialRef` may point, as `MOUNT/PREFIX` entries. If empty, any path is allowed.
     pub credential_paths: Vec<String>,
-    /// How many findings about one object are kept; errors beyond them are only counted.
+    /// The maximum number of findings kept per object. Further errors are only counted.
     pub findings: usize,
 }
 
@@ -79,7 +79,8 @@ impl Default for Installation {
     }
 }
 
-/// SHAPE: validates a raw object against its kind's schema and all further rules. Findings are in field order.
+/// Validates an object by itself: against its kind's schema, and against the rules that need no other object. The findings
+/// are sorted by field.
 pub fn shape(kind: Kind, object: &Value, installation: &Installation) -> Findings {
     if !object.is_object() {
         let detail = "must be an object";
@@ -97,7 +98,7 @@ pub fn shape(kind: Kind, object: &Value, installation: &Installation) -> Finding
     findings.in_document_order(order(kind))
 }
 
-/// The object without its status, and with only name and namespace as metadata. This is the input for SHAPE.
+/// Copies the object without its status and with only name and namespace in `metadata`, as input for [`shape`].
 pub fn spec_of(object: &Value) -> Value {
     let mut value = object.clone();
     if let Value::Object(fields) = &mut value {
@@ -114,11 +115,11 @@ pub const fn stands_beside_others(kind: Kind) -> bool {
     !matches!(kind, Kind::SecretContract)
 }
 
-/// Validates an object against the other objects in `world` and, for an update, against `old`. Findings are in field
-/// order.
+/// Validates an object against the other objects in `world` and, for an update, against the stored version `old`. The
+/// findings are sorted by field.
 ///
-/// Errors that the stored object already has become warnings. Duplicates of immutable names are not reported: the other
-/// claimant came later, and no edit of this object could fix them.
+/// Errors that the stored object already has become warnings. If the object's names have become immutable, duplicates are
+/// not reported: the other object took the name later, and no edit of this object could fix that.
 pub fn beside(kind: Kind, object: &Value, old: Option<&Value>, world: &dyn World) -> Findings {
     let mut findings = postgresql::among(kind, object, world);
     if let Some(old) = old {
@@ -141,7 +142,7 @@ pub const fn order(kind: Kind) -> &'static [&'static str] {
     }
 }
 
-/// Runs a name's syntax check. Skips empty and overlong names, which the schema already rejects.
+/// Runs the syntax check `check` on a name. Skips empty and overlong names, because the schema already rejects them.
 fn grammar(text: &str, longest: usize, check: fn(&str) -> Vec<String>) -> Vec<String> {
     if text.is_empty() || text::is_longer(text, longest as u64) { Vec::new() } else { check(text) }
 }

@@ -1,17 +1,18 @@
-//! A list of findings, with sorting, ratcheting and counts.
+//! A list of findings that can be capped, sorted and ratcheted. Ratcheting means that on an update, errors that the stored
+//! object already has become warnings.
 
 use std::collections::{HashMap, HashSet};
 
 use super::{Finding, Severity};
 use crate::rules::field::DocumentOrder;
 
-/// Every finding of a chain, in the document order of the kind.
+/// The findings from validating one object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Findings {
     kept: Vec<Finding>,
     /// The maximum number of findings kept.
     most: usize,
-    /// The number of errors dropped beyond that maximum.
+    /// The number of errors that were dropped because the list was full.
     more: usize,
 }
 
@@ -41,7 +42,7 @@ impl Findings {
         }
     }
 
-    /// Adds all of `other`.
+    /// Appends all findings of `other`.
     pub fn extend(&mut self, other: Self) {
         for finding in other.kept {
             self.push(finding);
@@ -49,8 +50,9 @@ impl Findings {
         self.more += other.more;
     }
 
-    /// Puts them in document order (see [`FieldPath::document_position`](crate::rules::field::FieldPath::document_position))
-    /// and drops repetitions of one text at one field, as the API server does.
+    /// Sorts the findings by field (see
+    /// [`FieldPath::document_position`](crate::rules::field::FieldPath::document_position)). Like the API server, it removes
+    /// duplicates that have the same field and text.
     #[must_use]
     pub fn in_document_order(self, order: &[&str]) -> Self {
         if self.len() < 2 {
@@ -61,7 +63,7 @@ impl Findings {
             self.kept.into_iter().map(|finding| (finding.field.document_position(&order), finding)).collect();
         keyed.sort_by(|(left, _), (right, _)| left.cmp(right));
         let mut kept: Vec<Finding> = Vec::with_capacity(keyed.len());
-        // Most fields have one finding, so render the text only when a second one has the same position.
+        // Most fields have only one finding, so format the texts for comparison only when a field has a second one.
         let (mut place, mut lines) = (None, HashSet::new());
         for (position, finding) in keyed {
             if place.as_ref() == Some(&position) {
@@ -88,9 +90,11 @@ impl Findings {
         for finding in &old.kept {
             stored.entry(finding.identity()).or_default().push(finding);
         }
-        // Of the stored errors that were dropped we know only the count, so allow that many unmatched errors.
+        // If the old list overflowed, only the number of its dropped errors is known. Tolerate that many unmatched new
+        // errors.
         let mut unknown = old.more;
-        // Each stored error excuses one new error: if two copies of an item are stored, a third is rejected.
+        // Each stored error matches at most one new error. If the stored list has an item twice, a third copy is still
+        // rejected.
         let mut is_old = |finding: &Finding| {
             let before = stored.get_mut(&finding.identity());
             let known = before.and_then(|before| {
@@ -107,22 +111,22 @@ impl Findings {
         Self { kept, more: self.more.saturating_sub(unknown), ..self }
     }
 
-    /// The kept findings, in order.
+    /// Iterates over the findings, except those dropped because the list was full.
     pub fn iter(&self) -> std::slice::Iter<'_, Finding> {
         self.kept.iter()
     }
 
-    /// The kept errors.
+    /// Iterates over the errors, except those dropped because the list was full.
     pub fn errors(&self) -> impl Iterator<Item = &Finding> {
         self.kept.iter().filter(|finding| finding.severity == Severity::Error)
     }
 
-    /// The kept warnings.
+    /// Iterates over the warnings, except those dropped because the list was full.
     pub fn warnings(&self) -> impl Iterator<Item = &Finding> {
         self.kept.iter().filter(|finding| finding.severity == Severity::Warning)
     }
 
-    /// The number of errors, including dropped ones.
+    /// The number of errors, including those dropped because the list was full.
     pub fn error_count(&self) -> usize {
         self.errors().count() + self.more
     }
@@ -137,7 +141,7 @@ impl Findings {
         self.kept.is_empty() && self.more == 0
     }
 
-    /// The number of kept findings.
+    /// The number of findings, not counting those dropped because the list was full.
     pub fn len(&self) -> usize {
         self.kept.len()
     }

@@ -25,14 +25,14 @@ use crate::go::quote;
 pub enum Severity {
     /// The object is refused, or its contract is not satisfied.
     Error,
-    /// Valid but suspicious, or an existing error that ratcheting allows.
+    /// The value is valid but suspicious, or an update leaves an error that the stored object already had.
     Warning,
-    /// Worth knowing.
+    /// Informational only.
     Note,
 }
 
 impl Severity {
-    /// The word of `covenant check`: `error`, `warning`, `note`.
+    /// The severity as `covenant check` prints it: `error`, `warning` or `note`.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Error => "error",
@@ -76,7 +76,7 @@ impl Fault {
         self.as_str()
     }
 
-    /// The words that open the body.
+    /// The text that a message of this error type starts with.
     const fn words(self) -> &'static str {
         match self {
             Self::Required => "Required value",
@@ -96,39 +96,40 @@ impl Fault {
 /// An error, warning or note from one rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// The rule that found it.
+    /// The rule that reported the finding.
     pub rule: RuleId,
-    /// Its severity.
+    /// Whether the finding is an error, a warning or a note.
     pub severity: Severity,
     /// The error type.
     pub fault: Fault,
-    /// The field that it is about.
+    /// The path of the offending field.
     pub field: FieldPath,
-    /// The value, as the message shows it.
+    /// The offending value, as it appears in the message.
     pub shown: Shown,
-    /// What is wrong with the value and what is right, in lower case. May be empty.
+    /// What is wrong with the value and how to fix it, in lower case. May be empty.
     pub detail: Message,
-    /// A parser's error for the value, or the value's JSON type in quotes. May be empty.
+    /// Extra text at the end of the message: a parser's error, or the value's JSON type in quotes. May be empty.
     pub found: String,
     /// Whether the text repeats the field as `FIELD in body`, like the API server's schema errors.
     pub in_body: bool,
-    /// How far a count or length exceeds its limit. Ratcheting allows the error as long as this does not grow.
+    /// How far a count or length exceeds its limit. An update may keep this error as long as the excess does not grow.
     pub excess: Option<u64>,
-    /// A hash of the value, if the message shows only its type, so that ratcheting notices a changed value. The value itself
-    /// could be as large as the object.
+    /// A hash of the value, set if the message shows only the value's type. It detects whether an update changed the value,
+    /// without storing a copy that could be as large as the object.
     pub value: Option<u64>,
-    /// The other object that already uses the value. Admission never reveals it, because it may belong to another team.
+    /// For a duplicate, the other object that already uses the value. Admission never names it, because it may belong to
+    /// another team.
     pub holder: Option<Holder>,
 }
 
-/// Identifies an object by kind, namespace and name.
+/// The object that already uses a value that must be unique.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
-    /// Its kind; empty where the object does not say.
+    /// The object's kind; empty if it has no `kind` field.
     pub kind: String,
-    /// Its namespace; empty for a kind without namespaces.
+    /// The object's namespace; empty if it is cluster-scoped.
     pub namespace: String,
-    /// Its name.
+    /// The object's name.
     pub name: String,
 }
 
@@ -149,32 +150,32 @@ impl Finding {
         }
     }
 
-    /// `Required value: detail`.
+    /// Creates the error `Required value: <detail>`.
     pub fn required(rule: RuleId, field: FieldPath, detail: impl Into<Message>) -> Self {
         Self::new(rule, Fault::Required, field, Shown::omitted(), detail)
     }
 
-    /// `Invalid value: V: detail`.
+    /// Creates the error `Invalid value: <value>: <detail>`.
     pub fn invalid(rule: RuleId, field: FieldPath, shown: Shown, detail: impl Into<Message>) -> Self {
         Self::new(rule, Fault::Invalid, field, shown, detail)
     }
 
-    /// `Invalid value: V: detail`, for a value of the wrong JSON type.
+    /// Creates the error `Invalid value: <value>: <detail>` for a value of the wrong JSON type.
     pub fn type_invalid(rule: RuleId, field: FieldPath, shown: Shown, detail: impl Into<Message>) -> Self {
         Self::new(rule, Fault::TypeInvalid, field, shown, detail)
     }
 
-    /// `Forbidden: detail`.
+    /// Creates the error `Forbidden: <detail>`.
     pub fn forbidden(rule: RuleId, field: FieldPath, detail: impl Into<Message>) -> Self {
         Self::new(rule, Fault::Forbidden, field, Shown::omitted(), detail)
     }
 
-    /// `Duplicate value: V`.
+    /// Creates the error `Duplicate value: <value>`.
     pub fn duplicate(rule: RuleId, field: FieldPath, shown: Shown) -> Self {
         Self::new(rule, Fault::Duplicate, field, shown, "")
     }
 
-    /// `Unsupported value: V: supported values: "a", "b"`.
+    /// Creates the error `Unsupported value: <value>: supported values: "a", "b"`.
     pub fn not_supported<S: AsRef<str>>(
         rule: RuleId,
         field: FieldPath,
@@ -190,36 +191,37 @@ impl Finding {
         Self::new(rule, Fault::NotSupported, field, shown, detail)
     }
 
-    /// `Not found: V`.
+    /// Creates the error `Not found: <value>`.
     pub fn not_found(rule: RuleId, field: FieldPath, shown: Shown) -> Self {
         Self::new(rule, Fault::NotFound, field, shown, "")
     }
 
-    /// `Too long: may not be more than N bytes` (`unit` is `byte` or `character`).
+    /// Creates the error `Too long: may not be more than <limit> <unit>s`. `unit` is `byte` or `character`.
     pub fn too_long(rule: RuleId, field: FieldPath, actual: usize, limit: u64, unit: &str) -> Self {
         let detail = format!("may not be more than {limit} {}", plural(unit, limit));
         Self::new(rule, Fault::TooLong, field, Shown::omitted(), detail).over(actual, limit)
     }
 
-    /// `Too short: must be at least N characters` (`unit` is `byte` or `character`).
+    /// Creates the error `Too short: must be at least <limit> <unit>s`. `unit` is `byte` or `character`.
     pub fn too_short(rule: RuleId, field: FieldPath, limit: u64, unit: &str) -> Self {
         let detail = format!("must be at least {limit} {}", plural(unit, limit));
         Self::new(rule, Fault::TooShort, field, Shown::omitted(), detail)
     }
 
-    /// `Too many: V: must have at most N items`.
+    /// Creates the error `Too many: <actual>: must have at most <limit> items`.
     pub fn too_many(rule: RuleId, field: FieldPath, actual: usize, limit: u64) -> Self {
         let detail = format!("must have at most {limit} {}", plural("item", limit));
         Self::new(rule, Fault::TooMany, field, Shown::plain(actual), detail).over(actual, limit)
     }
 
-    /// `Too few: V: must have at least N items`.
+    /// Creates the error `Too few: <actual>: must have at least <limit> items`.
     pub fn too_few(rule: RuleId, field: FieldPath, actual: usize, limit: u64) -> Self {
         let detail = format!("must have at least {limit} {}", plural("item", limit));
         Self::new(rule, Fault::TooFew, field, Shown::plain(actual), detail)
     }
 
-    /// `Invalid value: "string": FIELD in body must be of type integer: "string"`.
+    /// Creates a type error in the API server's wording, such as `Invalid value: "string": <field> in body must be of type
+    /// integer: "string"`.
     pub fn wrong_type(field: FieldPath, wanted: &str, found: &str) -> Self {
         let detail = of_type(wanted);
         Self::type_invalid(RuleId::FieldType, field, Shown::text(found), detail)
@@ -227,14 +229,14 @@ impl Finding {
             .found(format!("\"{found}\""))
     }
 
-    /// `Forbidden: unknown field; did you mean NEAREST?`.
+    /// Creates the error `Forbidden: unknown field; did you mean <nearest>?`.
     pub(super) fn unknown_field(field: FieldPath, nearest: Option<&str>) -> Self {
         let remedy = nearest.map_or_else(String::new, |nearest| format!("did you mean {nearest}?"));
         let detail = Message { summary: "unknown field".into(), remedy: remedy.into() };
         Self::forbidden(RuleId::FieldUnknown, field, detail)
     }
 
-    /// Words the finding like a schema error of the API server.
+    /// Adds `<field> in body` to the message, as in the API server's schema errors.
     #[must_use]
     pub(super) fn in_body(mut self) -> Self {
         self.in_body = true;
@@ -262,14 +264,14 @@ impl Finding {
         self
     }
 
-    /// The same finding as a warning.
+    /// Downgrades the finding to a warning.
     #[must_use]
     pub fn as_warning(mut self) -> Self {
         self.severity = Severity::Warning;
         self
     }
 
-    /// The text without the field: what a status cause holds in `message`.
+    /// The message without the leading field path. This is the `message` of a `metav1.StatusCause`.
     pub fn body(&self) -> String {
         // Preallocate: growing the string would cost more than formatting it.
         let mut body = String::with_capacity(256);
@@ -287,29 +289,30 @@ impl Finding {
         body
     }
 
-    /// The problem without the remedy, which is in `detail.remedy`.
+    /// The part of the message that describes the problem. It leaves out the suggested fix, which is in `detail.remedy`.
     pub fn problem(&self) -> String {
         let parts = [self.opening(), self.detail.summary.to_string(), self.found.clone()];
         parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(": ")
     }
 
-    /// The error type and the value.
+    /// The start of the message: the error type and the value, such as `Invalid value: "x"`.
     fn opening(&self) -> String {
         let words = self.fault.words();
         self.shown.render().map_or_else(|| words.to_owned(), |value| [words, ": ", &value].concat())
     }
 
-    /// `field: body`, one line.
+    /// The full message on one line: `<field>: <body>`.
     pub fn line(&self) -> String {
         format!("{}: {}", self.field, self.body())
     }
 
-    /// The key that matches findings between the old and the new object.
+    /// The key by which an update's findings are matched with those of the stored object.
     fn identity(&self) -> (RuleId, Fault, String) {
         (self.rule, self.fault, self.field.identity())
     }
 
-    /// Compares with an `old` finding of the same identity: true if the value is unchanged or its excess has not grown.
+    /// Whether this finding is no worse than the stored object's matching finding: a limit is exceeded by no more than
+    /// before, or the value and the message are unchanged.
     fn is_no_worse_than(&self, old: &Self) -> bool {
         match (self.excess, old.excess) {
             (Some(new), Some(old)) => new <= old,
@@ -323,7 +326,7 @@ impl Finding {
     }
 }
 
-/// The remedy for a value of the wrong JSON type.
+/// The message detail for a value of the wrong JSON type.
 pub fn of_type(wanted: &str) -> Message {
     format!("must be of type {wanted}").into()
 }

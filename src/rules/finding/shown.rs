@@ -1,14 +1,14 @@
-//! How a message shows a value.
+//! Formats the offending value in a validation message, the way the API server does.
 
 use serde_json::Value;
 
 use crate::go::quote;
 
-/// A value as a message shows it: strings in Go's `%q`, numbers and booleans plain, everything else as Go's JSON; at
-/// most 64 characters of it. Built only from what users write in our own kinds, never from a Secret.
+/// A value to print in a validation message, truncated to 64 characters. Strings are quoted like Go's `%q`, and other values
+/// are printed as JSON. The value always comes from one of Covenant's own kinds, never from a Secret.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Shown {
-    /// No value at all (`field.OmitValueType`).
+    /// The message shows no value, like apimachinery's `field.OmitValueType`.
     Omitted,
     /// A string, quoted when shown.
     Text(String),
@@ -17,22 +17,22 @@ pub enum Shown {
 }
 
 impl Shown {
-    /// No value at all.
+    /// Leaves the value out of the message.
     pub const fn omitted() -> Self {
         Self::Omitted
     }
 
-    /// A string.
+    /// Shows a string, in quotes.
     pub fn text(value: &str) -> Self {
         Self::Text(value.to_owned())
     }
 
-    /// A number or other value that is printed without quotes.
+    /// Shows a number or another value without quotes.
     pub fn plain(value: impl ToString) -> Self {
         Self::Plain(value.to_string())
     }
 
-    /// Any JSON value.
+    /// Shows a JSON value of any type.
     pub fn json(value: &Value) -> Self {
         match value {
             Value::String(text) => Self::text(text),
@@ -57,7 +57,8 @@ impl Shown {
     }
 }
 
-/// A number as Go's `%v` writes it: shortest, with an exponent of at least two digits below 1e-4 and from 1e6 on.
+/// Formats a float like Go's `%v`, with as few digits as possible. Values below 1e-4 or from 1e6 up get an exponent of at
+/// least two digits.
 fn go_float(float: f64) -> String {
     let scientific = format!("{float:e}");
     let parts =

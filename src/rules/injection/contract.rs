@@ -1,4 +1,4 @@
-//! What injection needs of a contract. The webhook keeps this in memory, and not the object.
+//! The parts of a SecretContract that injection needs. The webhook caches these instead of the whole object.
 
 use serde_json::Value;
 
@@ -14,24 +14,24 @@ use crate::rules::{Installation, shape, spec_of};
 pub struct Contract {
     pub(super) variables: Vec<Variable>,
     targets: Vec<Target>,
-    /// The first error of its spec, if that is invalid.
+    /// The first validation error, if the contract's spec is invalid.
     pub(super) error: Option<String>,
 }
 
-/// One entry of `env` with a `secretKeyRef`.
+/// An environment variable to inject, as an `env` entry with a `secretKeyRef`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Variable {
     /// The variable's name.
     pub name: String,
-    /// The Secret.
+    /// The name of the Secret that holds the value.
     pub secret: String,
-    /// The key in it.
+    /// The Secret key that holds the value.
     pub key: String,
-    /// Whether the container starts without the key.
+    /// Whether the container can start if the key is missing.
     pub optional: bool,
 }
 
-/// One entry of `workloadRefs`.
+/// A workload to inject into: one entry of the contract's `workloadRefs`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Target {
     kind: String,
@@ -41,7 +41,7 @@ pub(super) struct Target {
 }
 
 impl Contract {
-    /// Reads and validates a contract; none if it does not inject.
+    /// Parses and validates a SecretContract. Returns `None` if it does not enable injection.
     pub fn of_object(object: &Value, installation: &Installation) -> Option<Self> {
         let contract = Self::of_valid(&EffectiveContract::of_object(object))?;
         let findings = shape(Kind::SecretContract, &spec_of(object), installation);
@@ -49,7 +49,7 @@ impl Contract {
         Some(Self { error, ..contract })
     }
 
-    /// The same for a contract that is known to be valid.
+    /// Converts an already validated SecretContract. Returns `None` if it does not enable injection.
     pub fn of_valid(contract: &EffectiveContract<'_>) -> Option<Self> {
         let variable = |key: &EffectiveKey<'_>| {
             Some(Variable {
@@ -74,12 +74,13 @@ impl Contract {
         })
     }
 
-    /// Kind and name of each workload that it lists.
+    /// The kind and name of each workload in the contract's `workloadRefs`.
     pub fn workloads(&self) -> impl Iterator<Item = (&str, &str)> {
         self.targets.iter().map(|target| (target.kind.as_str(), target.name.as_str()))
     }
 
-    /// Its entry for the Pods of `owner`. A Job that is listed itself wins over its CronJob.
+    /// Finds the `workloadRefs` entry for `owner`. For a Job, an entry for the Job itself takes precedence over one for its
+    /// CronJob.
     pub(super) fn target(&self, owner: Owner<'_>) -> Option<&Target> {
         let find = |owner: Owner<'_>| self.targets.iter().find(|target| owner.is(&target.kind, &target.name));
         find(owner).or_else(|| find(owner.cron_job()?))

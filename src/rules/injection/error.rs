@@ -1,4 +1,7 @@
-//! Why a Pod does not get its variables. Each text follows a subject, such as `the Pod` or `Deployment "api"`.
+//! The reasons why a Pod does not get its injected variables. The caller puts a subject in front of each message, such as
+//! `the Pod` or `Deployment "api"`.
+//!
+//! A pod template opts in with the `inject` label, and names its SecretContracts in the `contracts` annotation.
 
 use std::fmt;
 
@@ -11,67 +14,68 @@ use crate::go::quote::{quote_bounded, visible};
 pub enum Error {
     /// The cluster has no webhook configuration for injection.
     NotInstalled,
-    /// The webhook configuration leaves out the namespace.
+    /// The webhook configuration does not select the Pod's namespace.
     NamespaceExcluded,
-    /// A contract lists the workload, but its pod template lacks the label.
+    /// A contract lists the workload, but the pod template lacks the `inject` label.
     NoLabel(String),
-    /// The label is neither `"true"` nor `"false"`.
+    /// The `inject` label is neither `"true"` nor `"false"`.
     LabelValue,
-    /// A contract lists the workload, but the annotation does not name it. The Pods are admitted without its variables.
+    /// A contract lists the workload, but the `contracts` annotation omits it. The Pods are admitted without its variables.
     NotNamed(String),
-    /// A contract lists the labelled workload, but the annotation names no contract at all. The Pods are refused.
+    /// A contract lists the workload, which has the `inject` label but an empty `contracts` annotation. The Pods are
+    /// refused.
     NoAnnotation(String),
-    /// The annotation names no contract, and none lists the workload.
+    /// The `contracts` annotation is missing or empty, and no contract lists the workload.
     NoContracts,
-    /// The annotation names too many contracts.
+    /// The `contracts` annotation names too many contracts.
     TooManyContracts,
-    /// The contract does not exist, or does not inject.
+    /// The Pod names a contract that does not exist or does not enable injection.
     UnknownContract(String),
     /// The contract was stored with an invalid spec.
     InvalidContract {
-        /// The contract.
+        /// The contract's name.
         contract: String,
-        /// Its first error.
+        /// The contract's first validation error.
         error: String,
     },
-    /// The Pod has no controller.
+    /// The Pod has no controller owner reference, so no contract can list its workload.
     NoOwner(String),
     /// The contract does not list the Pod's workload.
     NotListed {
-        /// The contract.
+        /// The contract's name.
         contract: String,
         /// The workload's kind.
         kind: String,
         /// The workload's name.
         name: String,
     },
-    /// The Pod lacks a listed container.
+    /// The contract lists a container that the Pod does not have.
     NoContainer {
-        /// The contract.
+        /// The contract's name.
         contract: String,
-        /// The container.
+        /// The name of the missing container.
         container: String,
     },
-    /// A listed container is an init container, and those are not included.
+    /// The contract lists an init container, but does not set `includeInitContainers`.
     InitContainer {
-        /// The contract.
+        /// The contract's name.
         contract: String,
-        /// The container.
+        /// The name of the init container.
         container: String,
     },
-    /// Two contracts give one container the same variable.
+    /// Two contracts would inject the same variable into one container.
     Conflict {
-        /// The contracts.
+        /// The names of the two contracts.
         contracts: [String; 2],
-        /// The container.
+        /// The container's name.
         container: String,
-        /// The variable.
+        /// The variable's name.
         variable: String,
     },
 }
 
 impl Error {
-    /// What to change.
+    /// Tells the user how to fix the error.
     pub fn remedy(&self) -> &'static str {
         match self {
             Self::NotInstalled => {
@@ -118,7 +122,7 @@ impl Error {
         }
     }
 
-    /// The text to append to a workload's name, including the effect on its Pods.
+    /// The message followed by its effect on the workload's Pods. The caller puts the workload's name in front.
     pub fn of_workload(&self) -> String {
         let consequence = match self {
             Self::NotInstalled | Self::NamespaceExcluded | Self::NoLabel(_) => "get no injected variables",

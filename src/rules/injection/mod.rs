@@ -1,7 +1,7 @@
-//! Injection: the variables that a Pod gets from the contracts that it names.
+//! Decides which environment variables to inject into a Pod, from the SecretContracts that its annotation names.
 //!
-//! [`plan`] is the one rule. The webhook turns its result into a patch. The controller, `check` and `scan` apply it to a pod
-//! template, and so evaluate the Pods as they will be.
+//! [`plan`] makes the decision, and the webhook turns the result into a JSON patch. The controller, `covenant check` and
+//! `covenant scan` apply the same result to pod templates, so that they evaluate Pods as they will be after injection.
 
 mod contract;
 mod error;
@@ -23,19 +23,19 @@ use crate::rules::facts::{Container, EnvSource, EnvVar, InjectLabel, InjectionRe
 /// The contracts of one namespace that have `injection.mode: EnvVars`, by name.
 pub type Contracts = BTreeMap<String, Contract>;
 
-/// What injection does to a Pod.
+/// The result of planning injection for one Pod: the variables to add, and any errors.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Plan<'a> {
-    /// The variables to put before the `env` of each container, by the container's name.
+    /// The variables to prepend to each container's `env`, by container name.
     pub variables: BTreeMap<&'a str, Vec<&'a Variable>>,
-    /// Why the Pod is refused. It is admitted if there are none.
+    /// The reasons to reject the Pod. If this is empty, the Pod is admitted.
     pub errors: Vec<Error>,
 }
 
-/// Whether API servers send the labelled Pods of a namespace to the webhook.
+/// Whether the injection webhook is called for Pods in a namespace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Coverage {
-    /// They do.
+    /// The webhook is called for Pods that have the `inject` label.
     Covered,
     /// The cluster has no webhook configuration for injection.
     NotInstalled,
@@ -44,12 +44,12 @@ pub enum Coverage {
 }
 
 impl Coverage {
-    /// The coverage of a namespace under the shipped webhook configuration.
+    /// Whether the default webhook configuration covers `namespace`. It excludes `kube-system` and Covenant's own namespace.
     pub fn as_shipped(namespace: &str) -> Self {
         if ["kube-system", names::NAMESPACE].contains(&namespace) { Self::Excluded } else { Self::Covered }
     }
 
-    /// Why labelled Pods get no variables.
+    /// The error to report for a Pod that asks for injection in such a namespace; `None` if the namespace is covered.
     pub const fn error(self) -> Option<Error> {
         match self {
             Self::Covered => None,
@@ -59,8 +59,8 @@ impl Coverage {
     }
 }
 
-/// The variables to inject into a Pod of `owner`, or all reasons to reject it. Empty if the Pod lacks the label or already
-/// has the variables.
+/// Computes the variables to inject into a Pod of the workload `owner`, and all reasons to reject the Pod. The plan is empty
+/// if the Pod lacks the `inject` label or already has the variables.
 pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Contracts) -> Plan<'a> {
     let mut plan = Plan::default();
     match pod.injection.label {
@@ -80,7 +80,7 @@ pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Cont
         errors.extend(errors.is_empty().then_some(Error::NoContracts));
         plan.errors.extend(errors);
     }
-    // The contract that gives each variable of each container.
+    // Maps each (container, variable) pair to the contract that injects it, to detect conflicts.
     let mut sources = HashMap::new();
     for name in named {
         let (contract, target) = match select(name, owner, contracts) {
@@ -115,7 +115,7 @@ pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Cont
     plan
 }
 
-/// What a pod template lacks to get the variables of a contract that lists its workload.
+/// Checks that a pod template opts in to a contract that lists its workload. Reports a missing label or annotation entry.
 pub fn missing_opt_in(request: &InjectionRequest, contract: &str) -> Vec<Error> {
     if request.is_labelled() && request.contracts.is_empty() {
         return vec![Error::NoAnnotation(contract.to_owned())];
@@ -125,7 +125,7 @@ pub fn missing_opt_in(request: &InjectionRequest, contract: &str) -> Vec<Error> 
     label.into_iter().chain((!is_named).then(|| Error::NotNamed(contract.to_owned()))).collect()
 }
 
-/// The contract of this name, and its entry for the Pod's workload.
+/// Looks up the contract `name` and its `workloadRefs` entry for the Pod's workload.
 fn select<'a>(
     name: &str,
     owner: Option<Owner<'_>>,

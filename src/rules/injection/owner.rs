@@ -13,17 +13,17 @@ use crate::format::name::MAX_NAME_BYTES;
 pub struct Owner<'a> {
     pub(super) kind: &'a str,
     pub(super) name: &'a str,
-    /// Whether `name` may be only the start of the name.
+    /// Whether `name` may be truncated, and so must be matched as a prefix of the workload's name.
     is_prefix: bool,
 }
 
 impl<'a> Owner<'a> {
-    /// The workload of this kind and name.
+    /// Creates an owner from a workload's kind and exact name.
     pub const fn new(kind: &'a str, name: &'a str) -> Self {
         Self { kind, name, is_prefix: false }
     }
 
-    /// The Pod's controller, or the Deployment of that ReplicaSet.
+    /// Finds the workload from the Pod's controller owner reference. A ReplicaSet is resolved to its Deployment.
     pub fn of_pod(pod: &'a Value) -> Option<Self> {
         let metadata = raw::object(Some(pod), "metadata");
         let mut owners = raw::items(metadata, "ownerReferences").map(|item| Some(item.value));

@@ -1,4 +1,4 @@
-//! Tests of the injection rule.
+//! Tests which variables are injected into a Pod, and when the Pod is rejected.
 
 use serde_json::{Value, json};
 
@@ -23,7 +23,7 @@ fn payments() -> Value {
     contract(keys, &[("Deployment", "api", &["app"])])
 }
 
-/// A Pod of the Deployment `api`.
+/// A Pod of the Deployment `api` that asks for injection from the given contracts.
 fn pod(contracts: &str) -> Value {
     json!({"kind": "Pod",
         "metadata": {
@@ -43,7 +43,7 @@ fn owned_by(kind: &str, name: &str) -> Value {
     with(pod("a"), "/metadata/ownerReferences/0", json!({"kind": kind, "name": name, "controller": true}))
 }
 
-/// The contracts are named a, b and c.
+/// Parses up to three contracts and names them `a`, `b` and `c`, in order.
 fn named(contracts: &[Value]) -> Contracts {
     let read = |object| Contract::of_object(object, &Installation::default());
     ["a", "b", "c"]
@@ -53,7 +53,7 @@ fn named(contracts: &[Value]) -> Contracts {
         .collect()
 }
 
-/// The variables of each container afterwards, or the errors.
+/// Injects into `pod`, and returns the resulting variables as `container:NAME=secret/key` (`?` if optional), or the errors.
 fn injected(pod: &Value, contracts: &[Value]) -> Result<String, Vec<Error>> {
     let (contracts, mut facts) = (named(contracts), WorkloadFacts::of_object(pod).pod);
     let first = plan(&facts, Owner::of_pod(pod), &contracts);
@@ -214,7 +214,7 @@ fn a_contract_without_keys_is_invalid() {
     assert!(errors[0].to_string().contains("spec.requiredKeys: Required value"), "{errors:?}");
 }
 
-/// Restarts use these facts to find the containers that hold the Secret's content.
+/// The restart logic must see injected variables in a workload's facts, or it would miss containers that use the Secret.
 #[test]
 fn the_facts_of_a_contract_get_its_variables() {
     let (contract, mut facts) = (payments(), ContractFacts::of_secret(Lookup::NotInInput));

@@ -1,7 +1,8 @@
-//! Values that break no declared rule and are still almost certainly a mistake.
+//! Detects implausible Secret values: values that break no rule of a contract but are almost certainly a mistake, such as a
+//! placeholder or a trailing newline.
 //!
-//! Contracts and `covenant scan` share these checks. Each is narrow on purpose: under `policy.requirePlausibleValues` a false
-//! alarm blocks a rotation.
+//! Contracts and `covenant scan` share these checks. Each check is deliberately narrow, because with
+//! `policy.requirePlausibleValues` a false positive blocks a rotation.
 
 mod encoding;
 pub(crate) mod tls;
@@ -12,10 +13,10 @@ use std::collections::BTreeMap;
 pub(crate) use self::encoding::{decode_base64, is_encoded_twice};
 use crate::rules::text::listed;
 
-/// What to do about a line break at the end of a value.
+/// The fix to suggest for a value that ends in a line break.
 pub(crate) const WITHOUT_LINE_BREAK: &str = "encode it without one: echo adds it, printf does not";
 
-/// What to do about a value that is valid once it is decoded again.
+/// The fix to suggest for a value that was base64-encoded twice.
 pub(crate) const ENCODE_ONCE: &str =
     "encode it only once: data takes base64, stringData takes the text itself";
 
@@ -50,14 +51,14 @@ pub(crate) enum Implausible {
     BrokenUrl,
     Expired,
     Mismatched,
-    /// Reported by the scan alone.
+    /// A certificate cannot be parsed. Only `covenant scan` reports this.
     Unparsable,
-    /// Reported by the scan alone.
+    /// The value was base64-encoded twice. Only `covenant scan` reports this.
     EncodedTwice,
 }
 
 impl Implausible {
-    /// The problem, worded to follow the key's name.
+    /// Describes the problem. The caller puts the key's name in front.
     pub(crate) const fn error(self) -> &'static str {
         match self {
             Self::Encrypted => "is still encrypted by SOPS",
@@ -101,7 +102,7 @@ impl Implausible {
     }
 }
 
-/// One note for each kind of implausible value, with at most `most` names of keys.
+/// Groups the keys by their problem, and returns one message per problem. Each message names at most `most` keys.
 pub(crate) fn notes(found: &BTreeMap<&str, Implausible>, most: usize) -> Vec<String> {
     let mut keys: BTreeMap<Implausible, Vec<&str>> = BTreeMap::new();
     for (key, implausible) in found {
@@ -110,7 +111,7 @@ pub(crate) fn notes(found: &BTreeMap<&str, Implausible>, most: usize) -> Vec<Str
     keys.into_iter().map(|(implausible, keys)| implausible.note(&listed(keys.into_iter(), most))).collect()
 }
 
-/// Why the value of this key is implausible as a text, if it is.
+/// Checks a text value for common mistakes, and returns the first one found. Binary values are never reported.
 pub(crate) fn inspect(key: &str, value: &[u8]) -> Option<Implausible> {
     let text = std::str::from_utf8(value).ok()?;
     if is_sops_ciphertext(text) {
@@ -147,7 +148,7 @@ pub fn is_sops_ciphertext(text: &str) -> bool {
 /// Whether the whole text is a placeholder.
 fn is_placeholder(text: &str) -> bool {
     let inside = |opening: &str, closing: &str| text.strip_prefix(opening)?.strip_suffix(closing);
-    // `${NAME:-default}` and `${NAME:=default}` name the variable first.
+    // In `${NAME:-default}` and `${NAME:=default}`, only the part before the colon must be a variable name.
     let is_expansion = |inside: &str| {
         !inside.contains('}') && is_name(inside.split_once(':').map_or(inside, |(name, _)| name), "_.-")
     };
@@ -163,14 +164,15 @@ fn is_name(text: &str, punctuation: &str) -> bool {
         && text.chars().all(|letter| letter.is_ascii_alphanumeric() || punctuation.contains(letter))
 }
 
-/// `no value` and `nil` from Go templates, or words in one case such as `your-password`.
+/// Whether the text between `<` and `>` looks like a placeholder: words that are all lower case or all upper case, such as
+/// `your-password`, or the `no value` and `nil` that Go templates print.
 fn is_prompt(words: &str) -> bool {
     let has_only =
         |is_letter: fn(&u8) -> bool| words.bytes().all(|byte| is_letter(&byte) || b" _-".contains(&byte));
     words.len() >= "nil".len() && (has_only(u8::is_ascii_lowercase) || has_only(u8::is_ascii_uppercase))
 }
 
-/// `changeme`, `CHANGE_ME_IN_PRODUCTION` or `replace-me`, but not `changement`.
+/// Whether the text is a placeholder like `changeme`, `CHANGE_ME_IN_PRODUCTION` or `replace-me`. `changement` is not.
 fn is_request_to_change(text: &str) -> bool {
     fn after<'a>(text: &'a str, word: &str) -> Option<&'a str> {
         let (first, rest) = text.split_at_checked(word.len())?;

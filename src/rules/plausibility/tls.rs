@@ -15,14 +15,15 @@ use crate::rules::facts::SecretFacts;
 
 const CERTIFICATE_LABEL: &str = "CERTIFICATE-----";
 
-/// What is wrong with a TLS Secret, by key, and when its certificate expires.
+/// The problems found in a TLS Secret, by key, and the time at which its certificate will expire.
 #[derive(Default)]
 pub(crate) struct Tls {
     pub(crate) implausible: Vec<(&'static str, Implausible)>,
     pub(crate) next_change: Option<Timestamp>,
 }
 
-/// Evaluates the first certificate of a TLS Secret. A text that is no certificate is left to the key's `format`.
+/// Checks the first certificate of a TLS Secret for expiry and for a mismatched key. An unparsable certificate is not
+/// reported here; a contract checks that with the key's `format`.
 pub(crate) fn evaluate(secret: &SecretFacts, now: Timestamp) -> Tls {
     let mut tls = Tls::default();
     if secret.type_ != "kubernetes.io/tls" {
@@ -60,7 +61,7 @@ pub(crate) fn earliest_expiry(pem: &[u8]) -> Option<Timestamp> {
     expiries(pem)?.into_iter().min()
 }
 
-/// Like [`earliest_expiry`], for the latest.
+/// The latest expiry among the certificates in a PEM text. `None` if there are none, or any cannot be parsed.
 pub(crate) fn latest_expiry(pem: &[u8]) -> Option<Timestamp> {
     expiries(pem)?.into_iter().max()
 }
@@ -72,13 +73,14 @@ fn expiries(pem: &[u8]) -> Option<Vec<Timestamp>> {
 }
 
 fn expiry(certificate: &X509Certificate<'_>) -> Timestamp {
-    // "No expiry" is written as the last second of the year 9999, which is beyond a Timestamp.
+    // A certificate that never expires has the last second of the year 9999. `Timestamp` cannot hold that, so use its
+    // maximum.
     let seconds = certificate.validity().not_after.timestamp();
     Timestamp::from_second(seconds).unwrap_or(Timestamp::MAX)
 }
 
-/// Whether a private key certainly belongs to another certificate. Its DER contains the public key, except in short forms
-/// and with some algorithms; those are never reported.
+/// Whether the private key certainly does not match the certificate. A private key's DER normally embeds the public key, so
+/// this searches it for the certificate's public key. Encodings and algorithms that omit the public key are never reported.
 fn is_mismatched(key: &[u8], certificate: &X509Certificate<'_>) -> bool {
     let info = certificate.public_key();
     let whole: &[u8] = &info.subject_public_key.data;
@@ -86,17 +88,17 @@ fn is_mismatched(key: &[u8], certificate: &X509Certificate<'_>) -> bool {
     let is_long_form = |public: usize| key.len() > public + public / 2;
     match (info.parsed(), whole) {
         (Ok(PublicKey::RSA(rsa)), _) => lacks(rsa.modulus),
-        // Either side may compress the point to its x coordinate.
+        // The certificate or the key may store the EC point in compressed form, so compare only the x coordinate.
         (Ok(PublicKey::EC(_)), [form, point @ ..]) => {
             let x = point.get(..if *form == 4 { point.len() / 2 } else { point.len() }).unwrap_or_default();
             is_long_form(1 + 2 * x.len()) && lacks(x)
         }
-        // Ed25519 and Ed448.
+        // Ed25519 and Ed448 public keys have 32 and 57 bytes. Other algorithms are not checked.
         _ => matches!(whole.len(), 32 | 57) && is_long_form(whole.len()) && lacks(whole),
     }
 }
 
-/// The content of each PEM block whose BEGIN line ends in `label`; `None` for one that is encrypted or malformed.
+/// Decodes each PEM block whose BEGIN line ends in `label`. Yields `None` for a block that is encrypted or malformed.
 fn blocks<'a>(pem: &'a [u8], label: &'a str) -> impl Iterator<Item = Option<Zeroizing<Vec<u8>>>> + 'a {
     let mut lines = pem.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii);
     from_fn(move || {
@@ -132,7 +134,7 @@ mod tests {
         }
     }
 
-    /// Valid in 2020, with a key of the curve P-256.
+    /// A certificate with a P-256 key that is valid during 2020.
     const CERTIFICATE: &str = "-----BEGIN CERTIFICATE-----
 MIH/MIGmAgEBMAoGCCqGSM49BAMCMAwxCjAIBgNVBAMMAWEwHhcNMjAwMTAxMDAw
 MDAwWhcNMjEwMTAxMDAwMDAwWjAMMQowCAYDVQQDDAFhMFkwEwYHKoZIzj0CAQYI

@@ -1,7 +1,7 @@
-//! URLs with a password that was pasted in without percent-encoding.
+//! Detects URLs whose password was pasted in without percent-encoding.
 //!
-//! Such a URL is often valid, with another meaning: `postgresql://app:1234#x@db/app` has the host `app` and the port 1234.
-//! URLs with a port and an `@` in their path or query look much the same, so an unclear case is accepted.
+//! Such a URL often still parses, but means something else: `postgresql://app:1234#x@db/app` has the host `app` and the port
+//! 1234. A correct URL with a port and an `@` in its path or query looks very similar, so ambiguous cases are not reported.
 
 /// Whether the text is one URL whose password has `#`, `/`, `?`, `@`, a space or a stray `%`.
 pub(super) fn has_unescaped_password(text: &str) -> bool {
@@ -15,11 +15,11 @@ pub(super) fn has_unescaped_password(text: &str) -> bool {
     if user.starts_with('[') || starts_with_port(after_user) {
         return false;
     }
-    // Where the password ends if it has a delimiter in it.
+    // A `/`, `?` or `#` in the password ends the authority too early. Look for the intended `@host` in the rest of the URL.
     let overrun = tail.rsplit_once('@').map(|(before, after)| (before, split_authority(after).0));
     let overrun = overrun.filter(|(_, host)| is_host(host));
     match (after_user.rsplit_once('@'), overrun) {
-        // Several hosts, each with its own login.
+        // Not a mistake: this is a list of hosts with a login each, such as `user:pw@a,user:pw@b`.
         (Some((password, _)), _) if password.contains('@') && password.contains(',') => false,
         (Some((password, host)), _) if needs_escaping(password) && is_host(host) => true,
         (Some(_), Some((before, _))) => before.starts_with('#'),
@@ -32,18 +32,18 @@ pub(super) fn has_unescaped_password(text: &str) -> bool {
     }
 }
 
-/// `postgresql+asyncpg`, also behind another as in `jdbc:postgresql`.
+/// Whether the text is a URL scheme, including compound ones such as `postgresql+asyncpg` and `jdbc:postgresql`.
 fn is_scheme(text: &str) -> bool {
     text.starts_with(|first: char| first.is_ascii_alphabetic())
         && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "+-.:".contains(letter))
 }
 
-/// Splits where a parser ends the authority.
+/// Splits the text at the first `/`, `?` or `#`, which is where a URL parser ends the authority.
 fn split_authority(text: &str) -> (&str, &str) {
     text.split_at(text.find(['/', '?', '#']).unwrap_or(text.len()))
 }
 
-/// A port followed by more hosts, by JDBC properties or by prose.
+/// Whether the text starts with a port number followed by more hosts (`,`), JDBC properties (`;`) or prose (a space).
 fn starts_with_port(text: &str) -> bool {
     text.split_once([',', ';', ' ']).is_some_and(|(port, _)| is_number(port))
 }
@@ -52,7 +52,7 @@ fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// One or more hosts, with or without ports.
+/// Whether the text looks like a host or a comma-separated list of hosts, with optional ports.
 fn is_host(text: &str) -> bool {
     !text.is_empty()
         && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "-._:,[]".contains(letter))

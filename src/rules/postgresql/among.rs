@@ -1,4 +1,6 @@
-//! Rules of the PostgreSQL kinds that need other objects: uniqueness, and existence of referenced objects.
+//! Validates the PostgreSQL kinds against other objects: names must be unique, and referenced objects should exist.
+//!
+//! An object *claims* the database and role names in its spec. A *holder* is another object that already uses a name.
 
 use serde_json::Value;
 
@@ -16,7 +18,7 @@ use crate::rules::id::RuleId;
 use crate::rules::limits;
 use crate::rules::world::{Key, World};
 
-/// Validates a Database against the other objects.
+/// Checks that no other object uses a Database's names or credential path, and that its Instance exists.
 pub fn database(object: &Value, world: &dyn World) -> Findings {
     let database = EffectiveDatabase::of_object(object);
     let mut findings = Findings::new();
@@ -40,15 +42,15 @@ pub fn database(object: &Value, world: &dyn World) -> Findings {
             findings.push(finding);
         }
     }
-    // Only warn for a bound Database: one restored from a backup names a Tenant that is gone, and must be admitted
-    // before it can be released.
+    // For a bound Database, downgrade all errors to warnings. A Database restored from a backup may name a Tenant that no
+    // longer exists, and it must be admitted before it can be released.
     if database.tenant.is_some() {
         return findings.iter().cloned().map(Finding::as_warning).collect();
     }
     findings
 }
 
-/// Validates a Tenant against the other objects.
+/// Checks that no other object uses a Tenant's database, role or Secret name, and that the objects it refers to exist.
 pub fn tenant(object: &Value, world: &dyn World) -> Findings {
     let tenant = EffectiveTenant::of_object(object);
     let mut findings = Findings::new();
@@ -70,7 +72,7 @@ pub fn tenant(object: &Value, world: &dyn World) -> Findings {
     findings
 }
 
-/// Checks that no Database or Tenant claims the database that the Instance connects to.
+/// Checks that no Database or Tenant uses the Instance's `endpoint.database`, which Covenant itself connects to.
 pub fn instance(object: &Value, world: &dyn World) -> Findings {
     let own = EffectiveInstance::of_object(object).database;
     if own.is_empty() || texts::RESERVED_DATABASES.contains(&own) {
@@ -82,14 +84,15 @@ pub fn instance(object: &Value, world: &dyn World) -> Findings {
     duplicate(rule, field, own, texts::OWN_DATABASE_IS_TAKEN, holders).into_iter().collect()
 }
 
-/// Unbound Tenants with this key. Bound ones are found through their Database.
+/// The Tenants with this index key that are not bound yet. A bound Tenant's names are found through its Database instead.
 fn unbound_tenants<'a>(key: &Key, world: &'a dyn World) -> impl Iterator<Item = &'a Value> {
     world
         .having(Kind::PostgreSQLTenant, key)
         .filter(|tenant| stored::recorded_uid(tenant, "databaseRef").is_empty())
 }
 
-/// The names that an object claims on a server, each with its field path, and the rule IDs to report.
+/// The Instance, database and role names that a Tenant or Database asks for, each with its field path, and the rule IDs to
+/// report errors under.
 struct Claim<'a> {
     duplicate: RuleId,
     reserved: RuleId,
@@ -99,10 +102,11 @@ struct Claim<'a> {
     login_role: (&'static str, Option<&'a str>),
 }
 
-/// Builds a key from an Instance's name and a database or role name.
+/// Builds an index key from an Instance's name and a database or role name.
 type MakeKey = fn(String, String) -> Key;
 
-/// Reports database and role names that another object claims. `own` is the UID of this claim's Tenant.
+/// Reports database and role names that another object already uses. `own` is the UID of the Tenant that the names are for:
+/// that Tenant and its Database do not conflict with each other.
 fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findings: &mut Findings) {
     let is_own = |uid: &str| !own.is_empty() && uid == own;
     let is_other_database = |&other: &&Value| {
@@ -123,7 +127,8 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
         else {
             continue;
         };
-        // A restored Database may not have been released yet when its Tenant is restored.
+        // After a restore from backup, the Tenant has a new UID, and its old Database may not be released yet. So only warn
+        // if the names are held for a Tenant with the same namespace and name.
         if holders.iter().all(|holder| stored::names_tenant(holder, object)) {
             finding = finding.as_warning();
             finding.detail = texts::KEPT_FROM_FORMER_TENANT;
@@ -134,7 +139,8 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
     }
 }
 
-/// Reports a value that `holders` already use: an error, or a warning if all of them are being deleted or released.
+/// Reports `value` as a duplicate if any object in `holders` uses it. If all of them are being deleted or released, the
+/// finding is only a warning.
 fn duplicate<'a>(
     rule: RuleId,
     field: &'static str,
@@ -153,7 +159,7 @@ fn duplicate<'a>(
     Some(if stored::is_leaving(holder) { finding.as_warning() } else { finding })
 }
 
-/// Checks that the Instance exists, and that the claim is not for its `endpoint.database`.
+/// Checks that the Instance exists, and that the requested database is not the Instance's `endpoint.database`.
 fn on_instance(claim: &Claim<'_>, world: &dyn World, findings: &mut Findings) {
     let (field, name) = claim.instance;
     if let Some(instance) = world.find(Kind::PostgreSQLInstance, "", name) {
@@ -168,14 +174,15 @@ fn on_instance(claim: &Claim<'_>, world: &dyn World, findings: &mut Findings) {
     }
 }
 
-/// Reports `name` if it equals `own`, the Instance's `endpoint.database`. SHAPE already reports built-in databases.
+/// Reports the database `name` if it equals `own`, the Instance's `endpoint.database`. Built-in databases such as `postgres`
+/// are skipped, because another rule already reports them.
 pub fn reserved_by(own: &str, name: &str, rule: RuleId, field: &'static str) -> Option<Finding> {
     let is_reserved = name == own && !texts::RESERVED_DATABASES.contains(&name);
     is_reserved.then(|| invalid(rule, field, name, texts::INSTANCE_OWN_DATABASE))
 }
 
-/// Warns if the Database cannot be bound now, with the same text for every cause. If it is known, also validates the
-/// delivered name.
+/// Warns if the Database in `spec.databaseRef` cannot be bound now; the text is the same for every cause. If that Database
+/// exists, also checks that `<instance>-<tenant>-postgresql` is not too long.
 fn database_ref(
     object: &Value,
     tenant: &EffectiveTenant<'_>,
@@ -200,7 +207,7 @@ fn database_ref(
     delivered_name(instance_of(tenant, world), tenant, field, findings);
 }
 
-/// The Instance that a Tenant's database is on, as far as it is known.
+/// The name of the Tenant's Instance, from `spec.provision` or from the referenced Database. `None` if it is unknown.
 fn instance_of<'a>(tenant: &EffectiveTenant<'a>, world: &'a dyn World) -> Option<&'a str> {
     tenant.instance().or_else(|| {
         let database = world.find(Kind::PostgreSQLDatabase, "", tenant.source.database_ref()?)?;
@@ -218,8 +225,9 @@ fn secret_name(tenant: &EffectiveTenant<'_>, world: &dyn World) -> Option<String
     tenant.declared_secret_name.map(str::to_owned).or_else(|| external_secret_name(tenant, world))
 }
 
-/// The Tenants in `namespace` that might be delivered under `name`: those with that `secretName`, and those whose own
-/// name could be the `<tenant>` in `<instance>-<tenant>-postgresql`, which can be split at any `-`.
+/// The Tenants in `namespace` whose Secret or ExternalSecret might be called `name`. These are the Tenants with that
+/// `secretName`, and those whose default name `<instance>-<tenant>-postgresql` could equal it. Both parts may contain
+/// hyphens, so every split is tried.
 fn candidates<'a>(namespace: &str, name: &str, world: &'a dyn World) -> Vec<&'a Value> {
     let key = Key::Secret(namespace.to_owned(), name.to_owned());
     let mut found: Vec<_> = world.having(Kind::PostgreSQLTenant, &key).collect();

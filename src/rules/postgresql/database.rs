@@ -1,4 +1,4 @@
-//! SHAPE of PostgreSQLDatabase.
+//! Validates a PostgreSQLDatabase by itself, without looking at other objects.
 
 use serde_json::Value;
 
@@ -35,7 +35,7 @@ pub const ORDER: &[&str] = &[
     "status",
 ];
 
-/// Every rule beyond the schema.
+/// Runs the checks on a Database that its schema does not cover.
 pub fn shape(object: &Value, installation: &Installation) -> Findings {
     let database = EffectiveDatabase::of_object(object);
     let mut findings = Findings::new();

@@ -17,7 +17,7 @@ const RULE: RuleId = RuleId::TenantDelivery;
 /// Labels and annotations in these domains and their subdomains have a meaning for Kubernetes or Covenant.
 const RESERVED_DOMAINS: [&str; 4] = ["kubernetes.io", "k8s.io", names::DATABASE_GROUP, names::SECRETS_GROUP];
 
-/// The schema refuses a map with more entries.
+/// Only this many entries of a map are validated, because the schema already rejects a larger map.
 const MAX_ENTRIES: usize = 32;
 
 pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
@@ -31,7 +31,7 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
             let detail = Message::new("is a standard key of the Secret", "choose another name");
             findings.push(Finding::invalid(RULE, field.clone(), Shown::text(key), detail));
         }
-        // The value is not shown: a team may have put a credential of its own into it.
+        // Leave the value out of the message, because a team may have put a credential in it.
         if let Some(detail) = segments(value).into_iter().find_map(placeholder_error) {
             findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail));
         }
@@ -92,7 +92,7 @@ fn metadata_key(field: &FieldPath, key: &str, findings: &mut Findings) {
     }
 }
 
-/// The recommended labels under `app.kubernetes.io` are meant for users, except the one that Covenant sets.
+/// Whether a label or annotation key is reserved. Users may set the `app.kubernetes.io` keys, except `managed-by`.
 fn is_reserved(key: &str) -> bool {
     match key.split_once('/') {
         None => false,

@@ -1,4 +1,4 @@
-//! Names of databases and roles on a server.
+//! Validates the names of PostgreSQL databases and roles.
 
 use super::invalid;
 use crate::api::texts;
@@ -6,12 +6,10 @@ use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
 
-/// What a name is for: databases and roles have different reserved names.
+/// Whether a name is for a database or for a role. The two have different reserved names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// A database.
     Database,
-    /// A login role.
     Role,
 }
 
@@ -25,15 +23,15 @@ impl Purpose {
     }
 }
 
-/// Whether `name` is a lower-case letter and then up to 62 lower-case letters, digits and `_`.
+/// Whether `name` matches `^[a-z][a-z0-9_]{0,62}$`.
 pub(super) fn fits(name: &str) -> bool {
     name.len() <= 63
         && name.starts_with(|first: char| first.is_ascii_lowercase())
         && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_')
 }
 
-/// A message suffix such as `, for example 'orders_db'`: the name rewritten to be valid and unreserved, with `prefix`
-/// if needed. Empty if that fails. The CRDs' CEL makes the same suggestion.
+/// Suggests a valid, unreserved replacement for `name`, as a message suffix such as `, for example 'orders_db'`. Adds
+/// `prefix` if needed, and returns an empty string if that does not help. The CRDs' CEL rules make the same suggestion.
 fn proposal(name: &str, is_reserved: impl Fn(&str) -> bool, prefix: &str) -> String {
     // Leaves room for a prefix of five characters within the limit of 63.
     const CUT: usize = 58;
@@ -46,7 +44,7 @@ fn proposal(name: &str, is_reserved: impl Fn(&str) -> bool, prefix: &str) -> Str
     }
 }
 
-/// Validates an explicitly set name.
+/// Validates a database or role name that the spec sets explicitly.
 pub(super) fn check(
     reserved_rule: RuleId,
     purpose: Purpose,
@@ -68,7 +66,7 @@ pub(super) fn check(
     }
 }
 
-/// Validates `metadata.name` as the default of an omitted field.
+/// Checks that the Tenant's `metadata.name` is usable as the default for an omitted database or role name.
 pub(super) fn check_default(purpose: Purpose, name: &str, field: &'static str, findings: &mut Findings) {
     if fits(name) && !purpose.is_reserved(name) {
         return;

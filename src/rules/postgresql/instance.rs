@@ -1,4 +1,4 @@
-//! SHAPE of PostgreSQLInstance.
+//! Validates a PostgreSQLInstance by itself, without looking at other objects.
 
 use std::net::IpAddr;
 
@@ -35,7 +35,7 @@ pub const ORDER: &[&str] = &[
     "status",
 ];
 
-/// Every rule beyond the schema.
+/// Runs the checks on an Instance that its schema does not cover.
 pub fn shape(object: &Value) -> Findings {
     let instance = EffectiveInstance::of_object(object);
     let mut findings = Findings::new();
@@ -57,7 +57,7 @@ pub fn shape(object: &Value) -> Findings {
     findings
 }
 
-/// `hostaddr` is set with the policy Pinned, and only with it. The schema reports a missing endpoint.
+/// Requires `hostaddr` if `addressPolicy` is Pinned, and forbids it if it is Resolve. The schema reports a missing endpoint.
 fn address_policy(object: &Value, instance: &EffectiveInstance<'_>) -> Option<Finding> {
     let endpoint = object.pointer("/spec/endpoint")?.as_object()?;
     let has_address = endpoint.get("hostaddr").is_some_and(|address| !address.is_null());

@@ -1,5 +1,7 @@
-//! The rules of the PostgreSQL kinds. They repeat the CRDs' CEL rules with the same messages, for stored objects and the
-//! CLI, and add checks that CEL cannot express.
+//! Validation rules for PostgreSQLInstance, PostgreSQLDatabase and PostgreSQLTenant.
+//!
+//! They repeat the CRDs' CEL rules with the same messages, so that the CLI and already stored objects get those checks too.
+//! They also add checks that CEL cannot express.
 
 mod among;
 pub mod database;
@@ -28,7 +30,7 @@ use super::{grammar, limits};
 use crate::api::{Kind, Message, texts};
 use crate::format::dns_subdomain;
 
-/// Validates an object against the other objects.
+/// Validates an object against the other objects in `world`: unique names, and references that resolve.
 pub(super) fn among(kind: Kind, object: &Value, world: &dyn World) -> Findings {
     match kind {
         Kind::PostgreSQLDatabase => among::database(object, world),
@@ -38,7 +40,7 @@ pub(super) fn among(kind: Kind, object: &Value, world: &dyn World) -> Findings {
     }
 }
 
-/// Whether the stored object's claimed names have become immutable.
+/// Whether the stored object's database and role names can no longer be changed.
 pub(super) fn has_fixed_names(kind: Kind, old: &Value, world: &dyn World) -> bool {
     match kind {
         Kind::PostgreSQLDatabase => stored::is_fixed_database(old),
@@ -56,7 +58,7 @@ pub(super) fn transition(kind: Kind, object: &Value, old: &Value, world: &dyn Wo
     }
 }
 
-/// The text `value` at `field` breaks a rule.
+/// Creates an `Invalid value` error for the string `value` at `field`.
 fn invalid(rule: RuleId, field: &'static str, value: &str, detail: impl Into<Message>) -> Finding {
     Finding::invalid(rule, FieldPath::dotted(field), Shown::text(value), detail)
 }

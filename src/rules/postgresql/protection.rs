@@ -1,5 +1,5 @@
-//! Denies deleting a Database or Instance that is in use. The finalizers are the real protection; this tells the user
-//! before the object is marked for deletion.
+//! Denies the deletion of a Database or Instance that is in use. Finalizers provide the real protection. This check gives
+//! the user an error before the object is marked for deletion, which cannot be undone.
 
 use serde_json::Value;
 
@@ -10,18 +10,18 @@ use crate::rules::id::RuleId;
 use crate::rules::text::counted;
 use crate::rules::world::{Key, World};
 
-/// How many names a refusal shows.
+/// The maximum number of Database names listed in an error message.
 const SHOWN: usize = 3;
 
 /// The field selector that lists the Tenants bound to a Database.
 const RECORD: &str = "status.databaseRef.uid";
 
-/// A deletion that is refused.
+/// The reason why a deletion is denied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
-    /// The rule that refuses.
+    /// The rule that denies the deletion.
     pub rule: RuleId,
-    /// What is in the way and what to do first. It never names a Tenant.
+    /// Says what blocks the deletion and what to do first. It never reveals a Tenant's name.
     pub message: String,
 }
 
@@ -47,7 +47,8 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
         .filter(|&tenant| !stored::is_deleting(tenant))
         .map(stored::uid)
         .collect();
-    // If another Tenant's status names this Database, spec.tenantRef does not identify all its users.
+    // The message normally points to `spec.tenantRef`. If a different Tenant's status also names this Database, it gives a
+    // kubectl command that lists all of them instead.
     let is_named = users.iter().all(|user| *user == stored::tenant_uid(object));
     let whom = if is_named {
         "the PostgreSQLTenant that spec.tenantRef names".to_owned()

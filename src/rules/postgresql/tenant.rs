@@ -1,4 +1,4 @@
-//! SHAPE of PostgreSQLTenant.
+//! Validates a PostgreSQLTenant by itself, without looking at other objects.
 
 use serde_json::Value;
 
@@ -38,7 +38,7 @@ pub const ORDER: &[&str] = &[
     "status",
 ];
 
-/// Every rule beyond the schema.
+/// Runs the checks on a Tenant that its schema does not cover.
 pub fn shape(object: &Value) -> Findings {
     let tenant = EffectiveTenant::of_object(object);
     let mut findings = Findings::new();
@@ -57,7 +57,7 @@ pub fn shape(object: &Value) -> Findings {
     findings
 }
 
-/// Requires exactly one source. The schema reports a missing or mistyped `spec`.
+/// Requires exactly one of `provision` and `databaseRef`. The schema reports a `spec` that is missing or has the wrong type.
 fn source(object: &Value, tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
     match tenant.source {
         TenantSource::Both { .. } => {
@@ -91,8 +91,8 @@ fn names(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
     delivered_name(provision.instance, tenant, "spec.provision.instanceRef.name", findings);
 }
 
-/// Checks that the Instance's and the Tenant's names fit into one object name. `field` is the reference that determines
-/// the Instance.
+/// Checks that `<instance>-<tenant>-postgresql` is short enough for an object name. The error is reported at `field`, the
+/// reference that determines the Instance.
 pub(super) fn delivered_name(
     instance: Option<&str>,
     tenant: &EffectiveTenant<'_>,

@@ -1,4 +1,4 @@
-//! Table tests of SHAPE for the PostgreSQL kinds: a spec, and the prefixes of the expected errors.
+//! Table tests for validating a single PostgreSQL object. Each case has a spec and the prefixes of the expected errors.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,7 @@
-//! TRANSITION rules of the PostgreSQL kinds: validates updates against the stored object.
+//! Validates an update of a Tenant or Database against the stored object.
+//!
+//! A Database is *bound* by setting `spec.tenantRef`, and *released* when that Tenant is deleted. Removing `spec.tenantRef`
+//! afterwards *re-opens* it, so that another Tenant can bind it.
 
 use serde_json::Value;
 
@@ -27,8 +30,8 @@ pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
     let mut findings = Findings::new();
     let bound_database = stored::database_of(old, world);
     if stored::has_begun(old) || bound_database.is_some() {
-        // A Tenant that lost its status may be edited back to match its Database. Once it has a phase, the CRD forbids
-        // that.
+        // Exception: a Tenant that lost its status may be edited to match the Database that is bound to it. Once the
+        // Tenant's phase shows that binding has begun, the CRD forbids this edit too.
         let is_restored = bound_database.is_some_and(|database| is_target(object, database));
         for path in ["spec.provision", "spec.databaseRef"] {
             if changes(object, old, path) && (stored::has_begun(old) || !is_restored) {
@@ -47,7 +50,7 @@ pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
     findings
 }
 
-/// Whether `tenant` requests exactly this Database.
+/// Whether the Tenant's spec asks for this Database, by name or by the same Instance, database and role.
 fn is_target(tenant: &Value, database: &Value) -> bool {
     let (tenant, effective) = (EffectiveTenant::of_object(tenant), EffectiveDatabase::of_object(database));
     if let Some(name) = tenant.source.database_ref() {
@@ -58,7 +61,8 @@ fn is_target(tenant: &Value, database: &Value) -> bool {
         && tenant.login_role() == effective.login_role
 }
 
-/// Checks only names in the stored `spec`: an extension removed before it was installed must not block updates.
+/// The installed extensions that this update removes from `spec.extensions`. Only names in the stored spec count, so an
+/// extension that was removed while it was still being installed does not block later updates.
 fn removed_extensions<'a>(object: &Value, old: &'a Value) -> Vec<&'a str> {
     let is_wanted =
         |name: &str| raw::texts(stored::spec(object), "extensions").any(|item| item.value == name);
@@ -125,7 +129,7 @@ fn refused_binding(detail: impl Into<Message>) -> Finding {
     forbidden(RuleId::DatabaseBinding, "spec.tenantRef", detail)
 }
 
-/// Validates setting tenantRef. These checks apply to every user, whatever their permissions.
+/// Validates an update that sets `spec.tenantRef`. These checks apply to every user, regardless of permissions.
 fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dyn World) -> Option<Finding> {
     let is_in = |parent: Option<&Value>| {
         let record = raw::object(parent, "tenantRef");
@@ -141,7 +145,7 @@ fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dy
     if stored::is_deleting(old) {
         return Some(refused_binding(Message::new("cannot be set while the database is being deleted", "")));
     }
-    // Allow restoring the recorded tenantRef, even if that Tenant is terminating or deleted.
+    // Allow restoring the `tenantRef` that the Database's status records, even if that Tenant is terminating or deleted.
     if !world.knows_absence() || is_in(stored::release(old)) || is_in(stored::status(old)) {
         return None;
     }
@@ -171,7 +175,8 @@ fn asks_for(tenant: &Value, name: &str) -> bool {
     }
 }
 
-/// Validates removing tenantRef, including one that was set without admission.
+/// Validates an update that removes `spec.tenantRef`. This is allowed after a release, or to undo a reference that bypassed
+/// admission.
 fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     let uid = stored::tenant_uid(old);
     let released =
@@ -193,8 +198,9 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     Some(refused_binding(text))
 }
 
-/// Warns that the former Tenant's password still works after re-opening. The controller revokes it only if there is a second
-/// login role, and a hand-back keeps it on purpose.
+/// Warns that the former Tenant's password still works after `spec.tenantRef` is removed. There is no warning if the
+/// Database has a second login role, because the controller then revokes the password. Nor is there one if a `hand-back`
+/// annotation keeps the password on purpose.
 fn kept_access(old: &Value) -> Option<Finding> {
     let has = |field| raw::field(stored::status(old), field).is_some();
     let remedy = if raw::field(stored::spec(old), "credentialRef").is_some() {
@@ -215,9 +221,9 @@ fn kept_access(old: &Value) -> Option<Finding> {
     (!has("twinRole") && !has("handBackPending")).then(|| finding.as_warning())
 }
 
-/// Whether `spec.tenantRef` was set to `uid` without admission: the Database's status or another Tenant's status records a
-/// different binding, and the Tenant with this UID does not record this one. Removing the reference is safe, because that
-/// other record remains.
+/// Whether `spec.tenantRef` was set to `uid` by bypassing admission. Two things must hold: the Tenant with this UID does not
+/// name the Database in its status, and the status of the Database or of another Tenant records a different binding.
+/// Removing such a reference is safe, because that status still identifies the real owner.
 fn is_misplaced(old: &Value, uid: &str, world: &dyn World) -> bool {
     let own = stored::uid(old);
     let has_it = |tenant: &Value| !own.is_empty() && stored::recorded_uid(tenant, "databaseRef") == own;

@@ -1,4 +1,4 @@
-//! Tests of the rules that need other objects or the stored one.
+//! Tests the PostgreSQL rules that compare an object with other objects or with its stored version.
 
 mod bindings;
 
@@ -71,7 +71,7 @@ fn world(objects: &[Value]) -> Objects {
     world
 }
 
-/// The findings as `severity field: words`, the words up to the first colon.
+/// Validates `object` against `objects`, and returns each finding in short form, such as `error spec.database: Forbidden`.
 fn found(kind: Kind, object: &Value, old: Option<&Value>, objects: &[Value]) -> Vec<String> {
     let findings = beside(kind, object, old, &world(objects));
     let short = |body: String| body.split(':').next().unwrap_or_default().to_owned();
@@ -129,7 +129,7 @@ fn terminating_holders_and_restored_bindings_only_warn() {
     assert!(found(TENANT, &dynamic("orders"), None, &[instance("postgres"), own]).is_empty());
 }
 
-/// A bound Tenant and its Database keep their names; any other claimant came later.
+/// A bound Tenant and its Database cannot change their names, so they are not blamed when a later object asks for the same.
 #[test]
 fn updates_ignore_duplicates_of_immutable_names() {
     let owned = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");
@@ -246,7 +246,8 @@ fn the_target_is_frozen_once_binding_has_begun() {
             assert!(lines.iter().all(|line| *line == format!("error {field}: Forbidden")), "{lines:?}");
         }
     }
-    // The Tenant lost its status, but a Database has its UID. Only an edit back to that Database is allowed.
+    // The Tenant lost its status, but a Database is still bound to it. `spec.provision` may only change to match that
+    // Database.
     let bound_database = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");
     let objects = [instance("postgres"), bound_database];
     let moved = with(dynamic("orders"), json!({"spec": {"provision": {"database": "other"}}}));
@@ -316,7 +317,7 @@ fn objects_in_use_cannot_be_deleted() {
         "{message}"
     );
     assert!(message.contains("the PostgreSQLTenant that spec.tenantRef names"), "{message}");
-    // spec.tenantRef is absent, or names another Tenant.
+    // If `spec.tenantRef` is absent or names another Tenant, the message must give a command to find the Tenants instead.
     for object in [database("legacy", "a", "a"), bound_to(database("legacy", "a", "a"), "other")] {
         let message = refused(DATABASE, &object, std::slice::from_ref(&user)).unwrap();
         assert!(message.contains("-A --field-selector status.databaseRef.uid=uid-legacy)"), "{message}");
@@ -340,7 +341,7 @@ fn objects_in_use_cannot_be_deleted() {
     assert_eq!(message(&[lost]), None);
 }
 
-/// An empty world that counts lookups.
+/// A `World` that has no objects and counts the lookups.
 #[derive(Default)]
 struct Asked(Cell<usize>);
 

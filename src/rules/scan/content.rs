@@ -1,4 +1,4 @@
-//! What a scan keeps of a Secret that it has read: no value.
+//! Summarizes a Secret for the scan, so that its values need not stay in memory.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,25 +11,26 @@ use crate::api::secret_contract::EffectiveContract;
 use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
 use crate::rules::secret_contract::state::{Report, Settings, variable_error};
 
-/// A Secret without its values.
+/// A Secret's type, its key names and the problems found in its values, without the values themselves.
 #[derive(Clone, Debug)]
 pub struct Content {
     pub(super) type_: String,
     pub(super) keys: BTreeSet<String>,
     /// The keys whose value is empty.
     pub(super) empty: BTreeSet<String>,
-    /// The keys that cannot be environment variables, and why.
+    /// The keys that cannot be used as environment variables, each with the reason.
     pub(super) unfit: BTreeMap<String, &'static str>,
     /// The keys that would fail `policy.requirePlausibleValues`.
     pub(super) implausible: BTreeSet<String>,
-    /// What the scan may warn about, by key.
+    /// Suspicious values that the scan may warn about, by key.
     pub(super) suspicions: Vec<(String, Suspicion)>,
-    /// Its owner, without a namespace.
+    /// The Secret's first owner reference. Its namespace is left empty.
     pub(super) owner: Option<ObjectRef>,
 }
 
 impl Content {
-    /// Only generated contracts need the verdict of their policy, so it is evaluated only if a time is given.
+    /// Summarizes `secret`. If `plausible_at` is given, also evaluates `policy.requirePlausibleValues` at that time, which
+    /// is needed only to generate contracts.
     pub fn of_secret(secret: SecretFacts, plausible_at: Option<Timestamp>) -> Self {
         let entries = || secret.data.iter().map(|(key, value)| (key, value.expose()));
         Self {

@@ -1,7 +1,8 @@
-//! Contracts to start from: one for each Secret and set of keys that containers take.
+//! Generates starter SecretContracts for `covenant scan --contracts`: one for each Secret and each distinct set of keys that
+//! containers use.
 //!
-//! One contract for each Secret would demand every key in every container, and its remedy would hand out keys that a
-//! container must not have.
+//! A single contract per Secret would require every key in every container. Fixing the resulting findings would give
+//! containers keys that they must not have.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,24 +26,26 @@ use crate::rules::{self, Installation};
 /// A generated contract.
 #[derive(Debug)]
 pub struct Contract {
-    /// Its namespace and name.
+    /// The contract's namespace and name.
     pub name: SecretName,
-    /// The first object that uses its Secret.
+    /// The first object that uses the contract's Secret.
     pub user: ObjectRef,
-    /// Its spec.
+    /// The generated spec.
     pub spec: SecretContractSpec,
-    /// The keys because of which it lacks `policy.requirePlausibleValues`.
+    /// The keys whose values would fail `policy.requirePlausibleValues`. If there are any, the spec does not set that
+    /// policy.
     pub implausible_keys: Vec<String>,
 }
 
-/// Each key that is taken, and whether it is required.
+/// Maps each Secret key that a container uses to whether the key is required.
 type Keys<'a> = BTreeMap<&'a str, bool>;
 
-/// A user with those of its containers that take one set of keys.
+/// An object that uses a Secret, and the names of its containers that use the same set of keys.
 type Taker<'a> = (&'a User, Vec<&'a str>);
 
 impl Estate {
-    /// The contracts of these rows. No name is that of an existing contract, so that applying them replaces none.
+    /// Generates contracts for the Secrets in `rows`. Names of existing contracts are avoided, so applying the result
+    /// overwrites nothing.
     pub fn contracts(&self, rows: &[Row<'_>]) -> Vec<Contract> {
         let mut taken = self.contracts.clone();
         let mut contracts = Vec::new();
@@ -82,7 +85,7 @@ fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec)> {
     specs
 }
 
-/// The users of a Secret by the keys that they take, and by whether they pull images with it.
+/// Groups the objects that use a Secret by the set of keys they use, and by whether they use it as an image pull Secret.
 fn takers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Taker<'a>>> {
     let mut takers: BTreeMap<_, Vec<Taker<'a>>> = BTreeMap::new();
     for (user, uses) in &row.users {
@@ -113,14 +116,16 @@ fn takers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Taker<'a>>> {
     takers
 }
 
-/// The known keys of a Secret, and whether each is certain. Certificates and Tenants list all keys that they may write.
+/// The known keys of a Secret, each with whether it is certain to exist. Keys predicted from a Certificate or a Tenant are
+/// not certain, because some of them may never be written.
 fn all_keys<'a>(row: &'a Row<'_>) -> impl Iterator<Item = (&'a str, bool)> {
     let may_omit = |maker: &&Maker| matches!(maker.object.kind.as_str(), "Certificate" | "PostgreSQLTenant");
     let is_certain = row.content.is_some() || !row.makers.iter().any(may_omit);
     row.keys.iter().flatten().map(move |key| (key.as_str(), is_certain))
 }
 
-/// The keys that fail `policy.requirePlausibleValues` in a contract with these rules. It inspects a TLS pair in any case.
+/// The keys that would fail `policy.requirePlausibleValues` in a contract that requires the keys in `rules`. The policy
+/// checks `tls.crt` and `tls.key` even if `rules` does not list them.
 fn implausible_keys(row: &Row<'_>, rules: &[RequiredKey]) -> Vec<String> {
     let is_inspected = |key: &&String| {
         rules.is_empty() || key.starts_with("tls.") || rules.iter().any(|rule| rule.name == **key)
@@ -128,7 +133,7 @@ fn implausible_keys(row: &Row<'_>, rules: &[RequiredKey]) -> Vec<String> {
     row.content.into_iter().flat_map(|content| &content.implausible).filter(is_inspected).cloned().collect()
 }
 
-/// A contract without workloads. No length and no pattern is guessed.
+/// Builds a contract's spec without `workloadRefs`. It does not guess lengths or patterns for the keys.
 fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
     let rule = |(key, required): (&&str, &bool)| RequiredKey {
         name: (*key).to_owned(),
@@ -158,7 +163,8 @@ fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
     }
 }
 
-/// The reference to a workload; none if a contract cannot name it, or if the contract's own rules would not accept it.
+/// Builds the `workloadRefs` entry for a workload. Returns `None` if contracts do not support its kind, or if the entry
+/// would make the contract invalid or unsatisfied.
 fn reference(base: &SecretContractSpec, (user, containers): &Taker<'_>, pulls: bool) -> Option<WorkloadRef> {
     let (object, workload) = (&user.object, user.workload.as_ref()?);
     let kind = WorkloadKind::from_word(&object.kind);
@@ -198,14 +204,15 @@ fn manifest(name: &SecretName, spec: &SecretContractSpec) -> Value {
     })
 }
 
-/// Names from the input may be anything, such as a variable that is substituted later.
+/// Whether the generated contract passes validation. It may not, because names in the scanned manifests can be anything,
+/// such as a variable that is substituted later.
 fn is_admitted(name: &SecretName, spec: &SecretContractSpec) -> bool {
     let (kind, contract) = (Kind::SecretContract, manifest(name, spec));
     !rules::metadata::check(kind, &contract).has_errors()
         && !rules::shape(kind, &contract, &Installation::default()).has_errors()
 }
 
-/// `wanted` as a valid name, with a number if it is taken.
+/// Turns `wanted` into a valid object name, and appends a number if that name is already in use.
 fn free_name(namespace: &str, wanted: &str, taken: &BTreeSet<SecretName>) -> SecretName {
     let is_valid = |letter: &char| matches!(letter, 'a'..='z' | '0'..='9' | '-' | '.');
     let stem: String = wanted.chars().filter(is_valid).take(240).collect();

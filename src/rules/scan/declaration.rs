@@ -1,4 +1,5 @@
-//! `--made-elsewhere`: Secrets that a Job, an operator or a person makes.
+//! Parses `--made-elsewhere`, which declares Secrets that are created outside the scanned manifests, for example by a Job,
+//! an operator or a person.
 
 use std::collections::BTreeSet;
 use std::str::FromStr;
@@ -7,12 +8,12 @@ use super::SecretName;
 use super::makers::matches;
 use crate::format::secret_key;
 
-/// `[NAMESPACE/]NAME[:KEY,KEY]`, where `*` in the namespace or the name stands for any text.
+/// One value of `--made-elsewhere`: `[NAMESPACE/]NAME[:KEY,KEY]`. The namespace and the name may contain the wildcard `*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Declaration {
     namespace: String,
     name: String,
-    /// All keys of the Secrets; none if they are not given.
+    /// The complete set of keys of the declared Secrets; `None` if the declaration lists no keys.
     pub(super) keys: Option<BTreeSet<String>>,
 }
 

@@ -1,4 +1,5 @@
-//! Adds a maker to an estate, and reports what is wrong with its definition, whether or not its Secret is used.
+//! Adds objects that create Secrets ("makers") to the scan, and reports mistakes in their manifests, whether or not anything
+//! uses the Secret.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
@@ -74,7 +75,7 @@ impl Estate {
     }
 }
 
-/// kubeseal records in the template for which namespace it has encrypted the values.
+/// Warns if a SealedSecret was probably encrypted for another namespace. kubeseal records that namespace in `spec.template`.
 fn sealed_for_other_namespace(object: &Value, reference: &ObjectRef) -> Option<Finding> {
     let own = word_at(object, "/metadata/namespace").filter(|it| !it.contains('$'))?;
     let sealed =

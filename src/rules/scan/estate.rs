@@ -1,4 +1,7 @@
-//! The users and makers of an input or a cluster. Objects are added one at a time, and only what the rules need is kept.
+//! Collects the scanned objects into an `Estate`. Objects are added one at a time, and only what the rules need is kept.
+//!
+//! A *user* is an object that refers to a Secret, and a *maker* is one that creates a Secret. The *input* is the scanned
+//! manifests, as opposed to the objects *stored* in the cluster.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -17,16 +20,17 @@ use crate::api::Kind;
 use crate::rules::facts::{Lookup, SecretFacts};
 use crate::rules::secret_contract::state::mount_errors;
 
-/// What the caller knows beyond the objects, and wants.
+/// The options of a scan.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
-    /// Secrets that something else makes.
+    /// The Secrets declared with `--made-elsewhere`, which are created outside the scanned manifests.
     pub made_elsewhere: Vec<Declaration>,
-    /// Whether nothing else makes Secrets.
+    /// Whether the scanned objects are the only source of Secrets (`--complete`), so that any other Secret is missing.
     pub is_complete: bool,
-    /// Whether the objects are those of a cluster. Then the stored Secret counts, whatever its makers promise.
+    /// Whether the objects come from a cluster. If so, references are checked against the actual Secrets, not predicted
+    /// ones.
     pub is_cluster: bool,
-    /// The time at which values must be plausible, if contracts are wanted.
+    /// If contracts are to be generated, the time at which to evaluate `policy.requirePlausibleValues`.
     pub contracts_at: Option<Timestamp>,
     /// The current time. Without it, no certificate is reported as expired.
     pub now: Option<Timestamp>,
@@ -34,46 +38,46 @@ pub struct Settings {
     pub substitutes_variables: bool,
 }
 
-/// Everything that was added.
+/// Everything that a scan knows: which objects use Secrets, which objects create them, and which Secrets exist.
 #[derive(Debug, Default)]
 pub struct Estate {
     pub(super) settings: Settings,
     pub(super) makers: Makers,
     pub(super) borrowed: BTreeMap<SecretName, Borrowed>,
-    /// The Secrets that other roots make and that nothing uses. A wrong name may mean one of them.
+    /// Unused Secrets that other parts of the repository create. They are suggested when a Secret's name looks like a typo.
     pub(super) spare: BTreeMap<SecretName, Maker>,
     pub(super) presumptions: Presumptions,
-    /// The SecretProviderClasses that something mounts.
+    /// The SecretProviderClasses that a volume mounts.
     pub(super) mounted_classes: BTreeSet<SecretName>,
-    /// The ACME issuers. A ClusterIssuer has an empty namespace.
+    /// The cert-manager issuers that use ACME. A ClusterIssuer has an empty namespace.
     pub(super) acme_issuers: BTreeSet<SecretName>,
     pub(super) config_maps: BTreeSet<SecretName>,
-    /// The fingerprints of each maker's spec, to recognize its stored version.
+    /// Hashes of the spec fields of each object that creates a Secret, to tell whether the cluster has the same spec.
     pub(super) specs: HashMap<Identity, HashSet<u64>>,
-    /// The ids of the makers whose stored version has failed.
+    /// The `ObjectRef::id` of each Secret-creating object whose copy in the cluster reports a failure.
     pub(super) failed: BTreeSet<usize>,
     pub(super) users: BTreeMap<Identity, User>,
-    /// What is wrong with single objects. That of a replaced definition is dropped.
+    /// Findings that concern a single object. They are discarded if a later manifest redefines the object.
     pub(super) errors: BTreeMap<Identity, Vec<Finding>>,
     pub(super) duplicates: Vec<Finding>,
-    /// The keys that templates keep from their Secrets, by the ExternalSecret's id.
+    /// By ExternalSecret id: the keys that it fetches but that its template leaves out of the Secret.
     pub(super) replaced_keys: HashMap<usize, BTreeSet<String>>,
-    /// The Secrets of the input whose values could be read.
+    /// The Secrets in the scanned manifests whose values could be read.
     pub(super) given: BTreeMap<SecretName, Content>,
-    /// The answers of the cluster for the Secrets that are used.
+    /// The result of reading each referenced Secret from the cluster.
     pub(super) stored: BTreeMap<SecretName, Lookup<Content>>,
-    /// The Secrets that the cluster lists.
+    /// The names of the Secrets that exist in the cluster.
     pub(super) listed: BTreeSet<SecretName>,
-    /// The Secrets that are never suggested, because something outside the report uses or owns them.
+    /// Secrets never to suggest in place of a missing one, because an object outside the report uses or owns them.
     pub(super) reserved: BTreeSet<SecretName>,
-    /// Whether the cluster may have users that were not read.
+    /// Whether some objects in the cluster could not be read. Any Secret might then be in use.
     pub(super) has_unread_users: bool,
-    /// The objects of the input, which replace their stored versions.
+    /// The objects in the scanned manifests. They take precedence over their versions in the cluster.
     defined: BTreeSet<Identity>,
     /// Namespace and name of the existing contracts.
     pub(super) contracts: BTreeSet<SecretName>,
     pub(super) injection: Injection,
-    /// The files that each user expects in mounts of Secrets.
+    /// For each workload, the files that its variables and arguments expect in mounted Secrets.
     pub(super) mounted_paths: BTreeMap<Identity, Vec<MountedPath>>,
     pub(super) running: RunningPods,
     pub(super) digests: HashMap<Identity, u64>,
@@ -82,12 +86,12 @@ pub struct Estate {
 }
 
 impl Estate {
-    /// An estate without objects.
+    /// Creates an empty estate.
     pub fn new(settings: Settings) -> Self {
         Self { settings, ..Self::default() }
     }
 
-    /// Adds an object. Returns whether it can use or make Secrets.
+    /// Adds an object to the scan. Returns whether the object can use or create Secrets.
     pub fn add(&mut self, object: &Value, reference: &ObjectRef) -> bool {
         if Kind::of(&reference.api_version, &reference.kind) == Some(Kind::SecretContract) {
             self.contracts.insert(SecretName::new(&reference.namespace, &reference.name));
@@ -108,7 +112,7 @@ impl Estate {
         self.add_user(object, reference, mentions, false) || is_maker
     }
 
-    /// Records what decides whether other objects make or use a Secret.
+    /// Records the ConfigMaps, ACME issuers and mounted SecretProviderClasses, which affect how other objects are evaluated.
     fn add_context(&mut self, object: &Value, reference: &ObjectRef, mentions: &mut Mentions) {
         self.mounted_classes.extend(mentions.mounted_classes.drain(..));
         let name = |namespace| SecretName::new(namespace, &reference.name);
@@ -125,18 +129,19 @@ impl Estate {
         }
     }
 
-    /// Adds a user from the cluster, as far as it uses what the input makes. The input's own version of it wins.
+    /// Adds an object from the cluster, keeping only its references to Secrets that the scanned manifests create. The object
+    /// is ignored if the manifests define it too.
     pub fn add_affected(&mut self, object: &Value, reference: &ObjectRef) {
         let mut mentions = Mentions::of_object(object, reference);
         self.mounted_classes.extend(mentions.mounted_classes.drain(..));
         for it in mentions.references.iter_mut().filter(|it| it.secret.is_anywhere()) {
-            // The input's Secret of that name may not be the one that is meant.
+            // The reference has no known namespace, so it may mean another Secret with the same name.
             it.grade = it.grade.max(Grade::Weak);
         }
         self.add_user(object, reference, mentions, true);
     }
 
-    /// Adds a stored object of a kind without namespaces, as far as it uses Secrets in `namespace`.
+    /// Adds a cluster-scoped object from the cluster, keeping only its references that may point into `namespace`.
     pub(crate) fn add_for_namespace(&mut self, object: &Value, reference: &ObjectRef, namespace: &str) {
         let mut mentions = Mentions::of_object(object, reference);
         for it in mentions.references.iter_mut().filter(|it| it.secret.is_anywhere()) {
@@ -152,22 +157,22 @@ impl Estate {
         self.config_maps.insert(name);
     }
 
-    /// Keeps a Secret from being suggested for a missing one.
+    /// Prevents a Secret from being suggested in place of a missing one.
     pub(crate) fn reserve(&mut self, name: SecretName) {
         self.reserved.insert(name);
     }
 
-    /// Records that some objects of the cluster could not be read, so that no stored Secret is known to be unused.
+    /// Records that some objects in the cluster could not be read. No Secret in the cluster is then considered unused.
     pub(crate) const fn set_unread_users(&mut self) {
         self.has_unread_users = true;
     }
 
-    /// Adds the values of a Secret of the input.
+    /// Inspects the values of a Secret from the scanned manifests, and records the result.
     pub fn add_values(&mut self, name: SecretName, secret: SecretFacts) {
         self.given.insert(name, Content::of_secret(secret, self.settings.contracts_at));
     }
 
-    /// Adds the cluster's answer for a Secret.
+    /// Records the result of reading a Secret from the cluster.
     pub fn add_stored(&mut self, name: SecretName, secret: Lookup<SecretFacts>) {
         self.stored.insert(name, secret.map(|secret| Content::of_secret(secret, self.settings.contracts_at)));
     }
@@ -177,7 +182,7 @@ impl Estate {
         self.listed.insert(name);
     }
 
-    /// Whether the cluster has listed a Secret.
+    /// Whether the Secret was seen when listing the cluster's Secrets.
     pub fn is_listed(&self, name: &SecretName) -> bool {
         self.listed.contains(name)
     }
@@ -187,7 +192,7 @@ impl Estate {
         self.contracts.contains(&SecretName::new(namespace, name))
     }
 
-    /// Whether the caller has said that nothing else makes Secrets.
+    /// Whether the scanned objects were declared to be the only source of Secrets (`--complete`).
     pub const fn is_complete(&self) -> bool {
         self.settings.is_complete
     }
@@ -197,40 +202,40 @@ impl Estate {
         self.pod_templates
     }
 
-    /// The namespaces in which objects make Secrets.
+    /// The namespaces in which the scanned objects create Secrets.
     pub fn namespaces_of_makers(&self) -> BTreeSet<String> {
         self.makers.iter().map(|maker| maker.target().namespace).collect()
     }
 
-    /// All matches, weak ones included.
+    /// All references to Secrets, including uncertain ones (`Grade::Weak`).
     pub(super) fn uses(&self) -> impl Iterator<Item = &Use> {
         self.users.values().flat_map(|user| &user.uses)
     }
 
-    /// The Secrets of all matches. A weak one may be a password, so these must not be shown.
+    /// The names of all referenced Secrets. Never print them: an uncertain reference may really be a password.
     pub(super) fn referenced(&self) -> BTreeSet<&SecretName> {
         self.uses().map(|used| &used.secret).collect()
     }
 
-    /// The matches in the object that was added last under this reference.
+    /// The Secret references that were found in this object when it was last added.
     pub(crate) fn uses_of(&self, object: &Value, reference: &ObjectRef) -> &[Use] {
         self.users.get(&user_identity(object, reference)).map_or(&[], |user| &user.uses)
     }
 
-    /// The namespaces of the Secrets that are referred to, or that a weak match may refer to.
+    /// The namespaces of all referenced Secrets, including those of uncertain references.
     pub(crate) fn namespaces_in_use(&self) -> BTreeSet<String> {
         let secrets = self.referenced().into_iter().filter(|secret| !secret.is_anywhere());
         secrets.map(|secret| secret.namespace.clone()).collect()
     }
 
-    /// The listed Secrets for which it matters whether a ConfigMap has the same name.
+    /// The Secrets in the cluster that are named by a field that could also mean a ConfigMap of the same name.
     pub(crate) fn ambiguous_names(&self) -> BTreeSet<SecretName> {
         let uses = self.uses().filter(|used| used.origin.grade == Grade::SecretOrConfigMap);
         uses.map(|used| &used.secret).filter(|secret| self.is_listed(secret)).cloned().collect()
     }
 
-    /// The Secrets that are used and whose keys only the cluster can tell. One that may be in any namespace is replaced by
-    /// those that have its name, if there are any.
+    /// The referenced Secrets that must be read from the cluster to learn their keys. A reference with an unknown namespace
+    /// expands to all known Secrets of that name, if there are any.
     pub fn secrets_to_read(&self) -> BTreeSet<SecretName> {
         let namesakes = self.namesakes();
         let mut used = BTreeSet::new();
@@ -264,7 +269,8 @@ impl Estate {
         let is_known = known.is_some();
         let mut user = known.unwrap_or_else(|| User::without_uses(object, reference));
         if !is_known && !only_if_affected && has_row(reference.group(), &reference.kind) {
-            // The field that names a maker's own Secret is no use of it.
+            // A field that names the Secret that this object creates, such as a Certificate's `secretName`, is not a use of
+            // it.
             let made = self.makers.of_object(reference);
             mentions.references.retain(|it| made.iter().all(|maker| maker.target() != it.secret));
         }
@@ -314,7 +320,8 @@ impl Estate {
         true
     }
 
-    /// Whether the input has its own version of a stored object. There, a kind without namespaces may have been given any.
+    /// Whether the scanned manifests also define this object from the cluster. For a cluster-scoped object, ignore the
+    /// namespace, because its manifest may have been given one anyway.
     fn is_defined(&self, stored: &ObjectRef) -> bool {
         let identity = stored.identity();
         if !stored.namespace.is_empty() {
@@ -325,7 +332,8 @@ impl Estate {
     }
 }
 
-/// Objects with the same `generateName` do not replace each other.
+/// The object's key in `users`. An object without a name gets a unique key, so that objects with the same `generateName` do
+/// not replace each other.
 fn user_identity(object: &Value, reference: &ObjectRef) -> Identity {
     let mut identity = reference.identity();
     if object.pointer("/metadata/name").is_none() {

@@ -1,4 +1,4 @@
-//! Compares the users of each Secret with its makers, and reports where they disagree.
+//! Compares the references to each Secret with the objects that create it (its "makers"), and reports mismatches.
 
 use std::collections::BTreeSet;
 
@@ -12,11 +12,11 @@ use crate::rules::finding::Severity;
 use crate::rules::suggestion::nearest;
 use crate::rules::text::first_of;
 
-/// How many keys or makers a message names.
+/// The maximum number of keys or objects listed in one message.
 const NAMED: usize = 6;
 
 impl Estate {
-    /// All errors and warnings, in the order of the objects.
+    /// Evaluates the Secrets in `rows` and returns all findings, sorted by the object that they are about.
     pub fn findings(&self, rows: &[Row<'_>]) -> Vec<Finding> {
         let mut findings: Vec<_> = self.errors.values().flatten().chain(&self.duplicates).cloned().collect();
         findings.extend(self.injection_errors());
@@ -34,7 +34,8 @@ impl Estate {
         findings
     }
 
-    /// Of two makers that each want to own the Secret, the one that comes second fails. Which one that is, is not known.
+    /// Reports two objects that both want to own the same Secret. The one that is applied second fails, and the scan cannot
+    /// tell which that will be.
     fn second_owner(&self, row: &Row<'_>) -> Option<Finding> {
         if row.presence != Presence::Made || row.secret.is_anywhere() {
             return None;
@@ -69,7 +70,7 @@ impl Estate {
 
     fn missing_keys(&self, row: &Row<'_>, user: &User, references: &[&Use]) -> Option<Finding> {
         let keys = row.keys.as_ref()?;
-        // Istio reads a certificate from these keys too.
+        // Istio also accepts a certificate under `cert` and `key`, so such a Secret does not need `tls.crt` and `tls.key`.
         let has_certificate = keys.contains("cert") && keys.contains("key");
         let needed = references.iter().filter(|it| !(it.optional || it.way == Way::Tls && has_certificate));
         let missing =
@@ -78,7 +79,7 @@ impl Estate {
         let missing: BTreeSet<&str> = missing.map(|(key, _)| key).collect();
         let first = *missing.first()?;
         let is_stored = row.presence == Presence::Stored;
-        // The input may be about to change what its maker fetches.
+        // The keys were read from the cluster, but applying the manifests may add the missing ones. In that case, only warn.
         let may_change = is_stored
             && !self.settings.is_cluster
             && !row.makers.is_empty()
@@ -166,7 +167,8 @@ fn unfit_variables(row: &Row<'_>, user: &User, references: &[&Use]) -> Vec<Findi
     row.content.into_iter().flat_map(|content| &content.unfit).filter_map(finding).collect()
 }
 
-/// What happens to a user without the Secret or, if the Secret `exists`, without the key. It is appended to a sentence.
+/// A sentence to append to a finding. It says what happens to `user` without the Secret or, if the Secret `exists`, without
+/// the key.
 pub(super) const fn consequence(user: &User, reference: &Use, exists: bool) -> &'static str {
     match (reference.origin.grade, reference.way) {
         (Grade::MaybeIdle, _) => ". The setting may have no effect",
@@ -181,7 +183,7 @@ pub(super) const fn consequence(user: &User, reference: &Use, exists: bool) -> &
     }
 }
 
-/// `the keys "a", "b"`. A key that is not a string was read as an empty one.
+/// Formats keys for a message, such as `the keys "a", "b"`. An empty key may have been a non-string value in the manifest.
 fn taken_keys(keys: &BTreeSet<&str>) -> String {
     let named: Vec<_> = keys.iter().filter(|key| !key.is_empty()).collect();
     let noun = if named.len() == 1 { "key" } else { "keys" };

@@ -1,4 +1,4 @@
-//! What a scan finds.
+//! The findings that `covenant scan` reports.
 
 use super::{ObjectRef, SecretName};
 use crate::api::Message;
@@ -6,56 +6,60 @@ use crate::api::words::closed_words;
 use crate::rules::finding::Severity;
 
 closed_words! {
-    /// The reasons of `covenant scan`.
+    /// The reason codes of the findings of `covenant scan`.
     pub enum ScanReason {
-        /// An object takes a key that the Secret does not have and no maker makes.
+        /// An object refers to a key that the Secret does not have, and that no object will add to it.
         KeyNotMade,
-        /// A Secret is used, and it does not exist in the cluster, or nothing makes it although --complete is given.
+        /// A referenced Secret does not exist in the cluster or, with --complete, nothing in the input creates it.
         SecretNotMade,
-        /// Nothing makes a Secret that is used, but another has a similar name, the same name in another namespace, or
-        /// the keys that are taken.
+        /// Nothing creates a referenced Secret, but another Secret may be the intended one. It has a similar name, the same
+        /// name in another namespace, or the referenced keys.
         SimilarSecret,
-        /// The maker of a Secret is not applied together with its user: it is in another overlay, or in a file or folder that
-        /// nothing includes.
+        /// The object that creates a Secret is not applied together with the object that uses it. It is in another overlay,
+        /// or in a file or folder that nothing includes.
         MakerLeftOut,
-        /// With --base: a root still uses a Secret whose maker the change has removed.
+        /// With --base: the change removes the object that creates a Secret, but the Secret is still used.
         MakerRemoved,
-        /// The template of an ExternalSecret reads a field that spec.data does not fetch, so it fails or leaves a gap.
+        /// The template of an ExternalSecret reads a field that spec.data does not fetch, so it fails or renders an
+        /// incomplete value.
         TemplateFieldMissing,
-        /// An object that makes a Secret is defined twice with different content. Only one reaches the cluster.
+        /// An object that creates a Secret is defined twice with different content. Only one definition reaches the cluster.
         MakerDefinedTwice,
-        /// Two ExternalSecrets or SealedSecrets own one Secret. Their keys do not add up: the second one fails.
+        /// Two ExternalSecrets or SealedSecrets own the same Secret. Their keys are not merged: the second one fails.
         MakerConflict,
-        /// The template of a SealedSecret names another namespace than the SealedSecret is in, so it probably cannot be decrypted.
+        /// A SealedSecret's template names a different namespace than its metadata, so it probably cannot be decrypted.
         SealedForOtherNamespace,
-        /// A Secret in imagePullSecrets has a type that the kubelet ignores, or lacks the key of its type.
+        /// A Secret in imagePullSecrets has a type that the kubelet ignores, or lacks the key that its type requires.
         PullSecretIgnored,
         /// A container cannot start because of its mounts, or because a value cannot be an environment variable.
         ContainerCannotStart,
-        /// A value is almost certainly a mistake: a placeholder, a variable that ends in a line break, a URL whose password is not
-        /// percent-encoded, base64 applied twice, or a certificate that is broken, expired or not the one of its key.
+        /// A value is almost certainly a mistake: a placeholder, a variable that ends in a line break, a URL whose password
+        /// is not percent-encoded, base64 applied twice, or a certificate that is malformed, has expired or does not match
+        /// its private key.
         ImplausibleValue,
-        /// A variable or an argument is a path in the mount of a Secret that has no such file.
+        /// An environment variable or an argument names a file in a mounted Secret, but the mount has no such file.
         FileNotMounted,
-        /// Running Pods take a Secret as variables, and started before its data was last written.
+        /// Running Pods read a Secret into environment variables, and started before its data was last written.
         StalePods,
-        /// The Pods of a workload do not get the variables that a contract should inject: they are refused, or the webhook is not
-        /// asked about them.
+        /// The Pods of a workload do not get the variables that a contract should inject. Either the webhook refuses the
+        /// Pods, or it is not called for them.
         NotInjected,
-        /// A workload asks for the variables of a contract that is not in the input. An error (NotInjected) with --complete.
+        /// A workload asks for the variables of a contract that is not in the input. With --complete, this is the error
+        /// NotInjected.
         ContractUnknown,
-        /// Nothing in the input makes some of the Secrets that are used. A Job, an operator or a person may.
+        /// Some referenced Secrets are not created by anything in the input. A Job, an operator or a person may create them.
         MakerUnknown,
-        /// You may not read some objects of the cluster, so they are not checked.
+        /// You lack permission to read some objects in the cluster, so they are not checked.
         NotReadable,
-        /// The input has no Pod template, so no workload was checked. An error with --complete.
+        /// The input has no Pod template, so no workload was checked. With --complete, this is an error.
         NoPodTemplate,
-        /// The input has templates of a Helm chart, which are skipped until Helm renders them.
+        /// The input contains unrendered templates of a Helm chart, which are skipped.
         ChartNotRendered,
-        /// A root cannot be built, so it is not scanned. With --base it is an error if the change has broken the build.
+        /// A root, such as a kustomize overlay, cannot be built, so it is not scanned. With --base, this is an error if the
+        /// change broke the build.
         RootBroken,
-        /// A step of a root's build is skipped, such as a remote base, a Helm chart or a plugin. A scan without --complete
-        /// reports the errors of that root as warnings.
+        /// A build step of a root, such as a remote base, a Helm chart or a plugin, is skipped. Without --complete, the scan
+        /// reports that root's errors as warnings.
         NotFollowed,
         /// A file that no root includes cannot be read, or Flux or Argo CD name a path in another repository.
         FileSkipped,
@@ -67,19 +71,19 @@ closed_words! {
 /// One error, warning or note.
 #[derive(Clone, Debug)]
 pub struct Finding {
-    /// How much it weighs.
+    /// The finding's severity.
     pub severity: Severity,
-    /// A word for programs.
+    /// The machine-readable reason code.
     pub reason: ScanReason,
-    /// The object in which it is found.
+    /// The object at which the finding is reported.
     pub object: ObjectRef,
-    /// The Secret that it is about, if there is one.
+    /// The Secret that the finding is about, if any.
     pub secret: Option<SecretName>,
-    /// The first key that it is about.
+    /// The Secret key that the finding is about. If there are several, this is the first.
     pub key: Option<String>,
-    /// What is wrong, and what to do.
+    /// The description of the problem and the suggested fix.
     pub text: Message,
-    /// Another object that the text speaks of.
+    /// Another object that the message mentions.
     pub related: Option<ObjectRef>,
 }
 

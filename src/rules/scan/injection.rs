@@ -1,6 +1,8 @@
-//! Injection in a scan: a labelled workload uses the Secrets of the contracts that it names.
+//! Applies variable injection during a scan. A workload with the `inject` label uses the Secrets of the contracts that it
+//! names.
 //!
-//! A contract may follow its workload in the input, so such workloads are added again once all contracts are known.
+//! A contract may come after its workload in the input, so such workloads are added a second time once all contracts are
+//! known.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,17 +21,18 @@ use crate::rules::injection::{self, Contract, Contracts, Coverage, Error, Owner}
 /// What a scan knows about injection.
 #[derive(Debug, Default)]
 pub(super) struct Injection {
-    /// The contracts that inject, by namespace.
+    /// The contracts that enable injection, by namespace.
     contracts: BTreeMap<String, Contracts>,
-    /// The namespaces and names of those that do not.
+    /// The namespace and name of each contract that does not enable injection.
     others: BTreeSet<(String, String)>,
-    /// None while contracts are being added. Then, whether a contract that was not added does not exist.
+    /// `None` until all contracts are added. Then `Some(true)` if the list is complete, so that any other contract does not
+    /// exist.
     knows_absence: Option<bool>,
-    /// The labelled workloads that wait for that.
+    /// The workloads with the `inject` label, held back until all contracts are added.
     pub(super) pending: BTreeMap<Identity, (Value, ObjectRef)>,
-    /// The workloads of the cluster that were added only because they use what the input makes.
+    /// The workloads from the cluster that were added only because they may use Secrets that the scanned manifests create.
     pub(super) affected: BTreeSet<Identity>,
-    /// What the cluster says of namespaces.
+    /// For each namespace, whether the cluster's injection webhook covers it.
     coverage: BTreeMap<String, Coverage>,
 }
 
@@ -44,7 +47,7 @@ impl Injection {
         }
     }
 
-    /// Adds the injected variables to the pod template of `object`, and returns what is wrong.
+    /// Adds the injected variables to the pod template of `object`, and returns any injection problems as findings.
     pub(super) fn apply(
         &mut self,
         object: &Value,
@@ -68,7 +71,7 @@ impl Injection {
         };
         let finding = |error: &Error| match error {
             Error::UnknownContract(name) if !is_known(name) => Some(unknown_contract(reference, name)),
-            // `injection_errors` reports it.
+            // Skip this error here, because `injection_errors` reports it.
             Error::NoAnnotation(_) => None,
             _ => Some(not_injected(reference, error)),
         };
@@ -76,8 +79,8 @@ impl Injection {
     }
 }
 
-/// Whether the object is a workload of its own. A Pod of a workload has its variables already, and the pod template of an
-/// operator's kind may end up in a workload of any name.
+/// Whether to evaluate injection for this object. Only top-level workloads qualify. A Pod that belongs to a workload already
+/// has its variables, and an operator may put its custom resource's pod template into a workload of any name.
 fn is_evaluated(object: &Value, kind: &str) -> bool {
     match kind {
         "Pod" | "ReplicaSet" | "Job" => controller(object).is_none(),
@@ -103,31 +106,31 @@ fn unknown_contract(workload: &ObjectRef, name: &str) -> Finding {
 }
 
 impl Estate {
-    /// Adds a contract of the cluster, unless the input has its own version.
+    /// Adds a contract from the cluster, unless the scanned manifests define one with the same name.
     pub fn add_stored_contract(&mut self, object: &Value, reference: &ObjectRef) {
         if !self.has_contract(&reference.namespace, &reference.name) {
             self.injection.add_contract(object, reference);
         }
     }
 
-    /// The contracts that inject, by namespace.
+    /// The contracts that enable injection, by namespace.
     pub(super) fn injecting_contracts(&self) -> &BTreeMap<String, Contracts> {
         &self.injection.contracts
     }
 
-    /// The namespaces of the users, including the labelled workloads that wait for their contracts.
+    /// The namespaces of all objects that use Secrets, including workloads whose injection has not been evaluated yet.
     pub(super) fn namespaces_of_users(&self) -> BTreeSet<&str> {
         self.users.values().map(|user| user.object.namespace.as_str()).collect()
     }
 
-    /// Adds the contracts of another root, except those of which this one has its own version.
+    /// Adds contracts from another part of the repository. A contract that is already defined here takes precedence.
     pub(super) fn borrow_contracts(&mut self, namespace: &str, mut contracts: Contracts) {
         contracts.retain(|name, _| !self.has_contract(namespace, name));
         self.injection.contracts.entry(namespace.to_owned()).or_default().append(&mut contracts);
     }
 
-    /// Says that no more contracts follow, and gives the labelled workloads their variables. `knows_absence` is whether a
-    /// contract that was not added does not exist.
+    /// Injects variables into the workloads that have the `inject` label. Call this after adding the last contract. Set
+    /// `knows_absence` if the list of contracts is complete, so that any other contract does not exist.
     pub fn finish_contracts(&mut self, knows_absence: bool) {
         self.injection.knows_absence = Some(knows_absence);
         for (identity, (object, reference)) in std::mem::take(&mut self.injection.pending) {
@@ -137,18 +140,18 @@ impl Estate {
         }
     }
 
-    /// The namespaces that have a labelled pod template.
+    /// The namespaces in which a pod template has the `inject` label.
     pub fn namespaces_with_injection(&self) -> BTreeSet<String> {
         let labelled = self.users.values().filter(|user| user.injection.is_labelled());
         labelled.map(|user| user.object.namespace.clone()).collect()
     }
 
-    /// Records whether the cluster injects in a namespace. Without this, it is taken to do so as shipped.
+    /// Records whether the cluster's injection webhook covers a namespace. Otherwise the default configuration is assumed.
     pub fn set_coverage(&mut self, namespace: String, coverage: Coverage) {
         self.injection.coverage.insert(namespace, coverage);
     }
 
-    /// The workloads whose Pods are admitted without the variables that they should have.
+    /// Reports workloads that lack the label or annotation for injection, or whose namespace the webhook does not cover.
     pub(super) fn injection_errors(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         for (namespace, contracts) in &self.injection.contracts {
@@ -158,7 +161,8 @@ impl Estate {
                     let identity = [group, kind, namespace, workload].map(str::to_owned);
                     let Some(user) = self.users.get(&identity) else { continue };
                     if self.injection.affected.contains(&identity) && !self.has_contract(namespace, name) {
-                        // The input has neither of the two.
+                        // Both the workload and the contract come from the cluster, so the scanned manifests are not at
+                        // fault.
                         continue;
                     }
                     let errors = injection::missing_opt_in(&user.injection, name);

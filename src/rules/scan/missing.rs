@@ -1,4 +1,5 @@
-//! The finding for a Secret that is needed, and neither made nor stored.
+//! Reports required Secrets that no scanned object creates or that the cluster lacks, and suggests the likely intended
+//! Secret.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +22,7 @@ impl Estate {
         missing.into_iter().filter_map(|row| self.missing_secret(row, &candidates)).collect()
     }
 
-    /// The Secrets that may have been meant by one of the `missing`.
+    /// Collects the Secrets that can be suggested in place of the `missing` ones.
     fn candidates<'a>(&'a self, rows: &'a [Row<'_>], missing: &[&'a Row<'_>]) -> Candidates<'a> {
         let used: BTreeMap<&SecretName, &Row<'_>> = rows.iter().map(|row| (row.secret, row)).collect();
         let mut candidates = Candidates::for_secrets(missing.iter().map(|row| row.secret));
@@ -29,7 +30,8 @@ impl Estate {
             self.reserved.contains(secret)
                 || self.reserved.contains(&SecretName::new(SecretName::ANY_NAMESPACE, &secret.name))
         };
-        // To point a reference at a stored Secret hands its credentials out, so nothing else may own or use it.
+        // Following a suggestion gives the workload that Secret's credentials. So suggest a Secret from the cluster only if
+        // nothing else owns or uses it.
         for secret in self.listed.iter().filter(|_| !self.has_unread_users) {
             if candidates.concerns(secret) && !used.contains_key(secret) && !is_reserved(secret) {
                 candidates.insert(secret, Candidate { has_namespace: true, ..Candidate::default() });
@@ -54,7 +56,8 @@ impl Estate {
                 candidates.insert(secret, candidate);
             }
         }
-        // Among so many makers, having the same keys says little.
+        // Match Secrets from other parts of the repository by name only. There are so many that equal keys would be a
+        // coincidence.
         for secret in self.spare.keys().filter(|it| !made.contains(it) && !used.contains_key(it)) {
             candidates.insert(secret, Candidate { has_namespace: true, ..Candidate::default() });
         }
@@ -64,7 +67,7 @@ impl Estate {
     fn missing_secret(&self, row: &Row<'_>, candidates: &Candidates<'_>) -> Option<Finding> {
         let (secret, (user, reference)) = (row.secret, row.neediest()?);
         let named = row.makers.first().or(row.ineffective.first()).copied();
-        // A Secret that would not have the keys is not the one that was meant.
+        // Do not suggest a Secret that is known to lack one of the required keys.
         let taken = row.required_keys();
         let fits = |other: &SecretName| {
             let keys = self.promised_keys(other).or_else(|| self.spare.get(other)?.keys.clone());
@@ -78,7 +81,7 @@ impl Estate {
         let meant = meant.as_ref();
         let needed = needed(row, user);
         let effect = consequence(user, reference, false);
-        // An operator that is content without the Secret may look for it elsewhere, or not need it.
+        // Only warn if a custom resource is ready without the Secret. Its operator may look elsewhere, or may not need it.
         let is_content = reference.way == Way::Field && user.is_running;
         let severity = if is_content { Severity::Warning } else { reference.severity() };
         let (reason, severity, summary) = if row.presence == Presence::Absent && row.presumed.is_none() {
@@ -133,7 +136,7 @@ fn suggestion(secret: &SecretName, meant: &SecretName, maker: Option<&Maker>, is
     }
 }
 
-/// `Secret "mail", needed by Deployment "web" and 2 others`.
+/// Names a Secret and the objects that need it, such as `Secret "mail", needed by Deployment "web" and 2 others`.
 pub(super) fn needed(row: &Row<'_>, user: &User) -> String {
     let needy = row.users.iter().filter(|(_, uses)| uses.iter().any(|used| !used.optional)).count();
     let others = if needy > 1 { format!(" and {}", counted(needy - 1, "other")) } else { String::new() };

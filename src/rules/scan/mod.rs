@@ -1,4 +1,9 @@
-//! Who uses a Secret, what makes it, and what is wrong between the two. No contract is needed.
+//! The rules of `covenant scan`, which finds broken references to Secrets without needing a SecretContract.
+//!
+//! - A *user* is an object that refers to a Secret, such as a Deployment.
+//! - A *maker* is an object that creates a Secret or writes keys into it, such as an ExternalSecret.
+//! - The *input* is the scanned manifests. A *stored* object comes from the cluster instead.
+//! - An [`Estate`] collects all objects of a scan. A [`Row`] has the users and makers of one Secret.
 
 mod content;
 mod contracts;
@@ -39,51 +44,52 @@ use crate::go::quote::{quote_bounded, visible};
 /// Namespace and name of a Secret.
 #[derive(Clone, Debug, serde::Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct SecretName {
-    /// Its namespace.
+    /// The Secret's namespace, or [`Self::ANY_NAMESPACE`] if it is unknown.
     pub namespace: String,
-    /// Its name.
+    /// The Secret's name.
     pub name: String,
 }
 
 impl SecretName {
-    /// The namespace of a Secret that an operator reads from its own namespace, which the reference does not name.
+    /// The placeholder for an unknown namespace. For example, an operator may read a Secret from its own namespace, which
+    /// the reference does not state.
     pub const ANY_NAMESPACE: &'static str = "*";
 
-    /// Whether its namespace is not known.
+    /// Whether the Secret's namespace is unknown.
     pub fn is_anywhere(&self) -> bool {
         self.namespace == Self::ANY_NAMESPACE
     }
 
-    /// The Secret `name` in `namespace`.
+    /// Identifies the Secret `name` in `namespace`.
     pub fn new(namespace: &str, name: &str) -> Self {
         Self { namespace: namespace.to_owned(), name: name.to_owned() }
     }
 }
 
-/// `Secret "web"`.
+/// Formats the name as `Secret "web"`, without the namespace.
 impl fmt::Display for SecretName {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "Secret {}", quote_bounded(&self.name))
     }
 }
 
-/// An object of the input or of the cluster.
+/// Identifies a scanned object, from a manifest or from the cluster.
 #[derive(Clone, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct ObjectRef {
-    /// Its namespace.
+    /// The object's namespace.
     pub namespace: String,
-    /// Its kind.
+    /// The object's kind.
     pub kind: String,
-    /// Its name, or else its `generateName`.
+    /// The object's name, or its `generateName` if it has no name.
     pub name: String,
-    /// Its `apiVersion`.
+    /// The object's `apiVersion`.
     pub api_version: String,
-    /// The caller's number for it, by which the caller finds file and line.
+    /// A number that the caller assigns, and later uses to look up the object's file and line.
     pub id: usize,
 }
 
 impl ObjectRef {
-    /// The reference to `object`, which is in `namespace` unless it names another.
+    /// Creates a reference to `object`. `namespace` is the default for an object that does not set one.
     pub fn new(object: &Value, namespace: &str, id: usize) -> Self {
         let metadata = raw::object(Some(object), "metadata");
         let own = |parent, field| word(parent, field).unwrap_or_default().to_owned();
@@ -96,33 +102,33 @@ impl ObjectRef {
         }
     }
 
-    /// Its API group; empty for the core group.
+    /// The object's API group; empty for the core group.
     pub fn group(&self) -> &str {
         self.api_version.split_once('/').map_or("", |(group, _)| group)
     }
 
-    /// What two definitions of one object have in common.
+    /// The key that is equal for two manifests that define the same Kubernetes object.
     fn identity(&self) -> Identity {
         [self.group(), &self.kind, &self.namespace, &self.name].map(str::to_owned)
     }
 }
 
-/// Group, kind, namespace and name.
+/// An object's API group, kind, namespace and name.
 type Identity = [String; 4];
 
-/// `Deployment "web"`.
+/// Formats the reference as `Deployment "web"`, without the namespace.
 impl fmt::Display for ObjectRef {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{} {}", visible(&self.kind), quote_bounded(&self.name))
     }
 }
 
-/// A text field that is not empty.
+/// The string field `name` of `parent`; `None` if it is missing or empty.
 fn word<'a>(parent: Option<&'a Value>, name: &str) -> Option<&'a str> {
     raw::text(parent, name).filter(|text| !text.is_empty())
 }
 
-/// A text that is not empty, at a JSON pointer.
+/// The string at a JSON pointer; `None` if it is missing or empty.
 fn word_at<'a>(value: &'a Value, pointer: &str) -> Option<&'a str> {
     value.pointer(pointer)?.as_str().filter(|text| !text.is_empty())
 }

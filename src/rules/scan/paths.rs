@@ -1,5 +1,5 @@
-//! Variables and arguments that name a file in the mount of a Secret. If the file is not there, the Pod starts and the
-//! program fails.
+//! Finds environment variables and arguments that name a file in a mounted Secret, and warns if that file will not exist.
+//! The Pod would start, but the program would fail.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -14,23 +14,23 @@ use crate::rules::finding::Severity;
 use crate::rules::suggestion::nearest;
 use crate::rules::text::first_of;
 
-/// How many files a message names.
+/// The maximum number of files listed in one message.
 const NAMED: usize = 6;
 
 /// A file that a container expects in the mount of a Secret.
 #[derive(Debug)]
 pub(super) struct MountedPath {
     user: ObjectRef,
-    /// The variable or argument, as it follows the user's name in a message.
+    /// Where the path appears, worded for a message, such as `the variable "CA_FILE"`.
     origin: String,
     pub(super) secret: SecretName,
     /// The name of the file or folder directly below the mount.
     file: String,
-    /// The names that the volume's `items` put there; empty if it has all keys of the Secret.
+    /// The top-level file and folder names from the volume's `items`. Empty if the volume exposes all keys of the Secret.
     listed: BTreeSet<String>,
 }
 
-/// The files that the containers of a user expect in mounts of Secrets.
+/// Finds the paths in a workload's variables and arguments that point into a mounted Secret.
 pub(super) fn mounted_paths(object: &Value, user: &User) -> Vec<MountedPath> {
     let Some(pod) = user.workload.as_ref().map(|workload| &workload.pod) else { return Vec::new() };
     if !pod.volumes.iter().any(|volume| matches!(volume.source, VolumeSource::Secret(_))) {
@@ -62,7 +62,8 @@ pub(super) fn mounted_paths(object: &Value, user: &User) -> Vec<MountedPath> {
     paths
 }
 
-/// The absolute paths that are a whole variable, with its name, or a whole argument or its `--flag=` value.
+/// Yields the absolute paths that are the whole value of a variable, an argument or a `--flag=value`. A path from a variable
+/// comes with the variable's name.
 fn literal_paths(container: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
     let variables = items_at(container, "/env");
     let variables = variables.filter_map(|it| Some((Some(word_at(it, "/name")?), word_at(it, "/value")?)));
@@ -75,14 +76,16 @@ fn literal_paths(container: &Value) -> impl Iterator<Item = (Option<&str>, &str)
     variables.chain(arguments).filter(|(_, path)| path.starts_with('/'))
 }
 
-/// The Secret whose mount is the deepest one around the path, and the first name below that mount.
+/// If the innermost mount that contains `path` is a Secret volume, returns that Secret and the first path segment below the
+/// mount.
 fn resolve<'a>(
     path: &'a str,
     container: &'a Container,
     pod: &'a PodTemplate,
 ) -> Option<(&'a SecretSource, &'a str)> {
     let path: Vec<&str> = segments(path).collect();
-    // Lists, patterns and variables are no paths. Neither is `..data`, the kubelet's own link.
+    // Skip the path if a segment is not a valid Secret key. This excludes path lists, globs, variables and the kubelet's
+    // `..data`.
     if path.iter().any(|name| !secret_key(name).is_empty()) {
         return None;
     }
@@ -92,7 +95,7 @@ fn resolve<'a>(
     });
     let (mount, below) = around.min_by_key(|(_, below)| below.len())?;
     let file = *below.first()?;
-    // Another mount further down creates the folders on its way.
+    // The entry also exists if another volume is mounted at or below it, because mounting creates the parent folders.
     let on_the_way = path.get(..=path.len() - below.len())?;
     let is_folder = container
         .volume_mounts
@@ -110,7 +113,7 @@ fn segments(path: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Estate {
-    /// Warns about each path whose mount is known not to have the file.
+    /// Warns about each path that names a file that the mounted Secret is known not to provide.
     pub(super) fn missing_files(&self, rows: &[Row<'_>]) -> Vec<Finding> {
         let keys: HashMap<_, _> =
             rows.iter().filter_map(|row| Some((row.secret, row.keys.as_ref()?))).collect();

@@ -1,4 +1,4 @@
-//! Paths in volumes and mounts, as the kubelet reads them.
+//! Splits and compares the paths in volumes and mounts the way the kubelet does.
 
 use super::VolumeMount;
 
@@ -17,18 +17,18 @@ pub(crate) fn same_path(left: &str, right: &str) -> bool {
 }
 
 impl VolumeMount {
-    /// Whether it mounts only part of its volume.
+    /// Whether this mount exposes only part of its volume, through `subPath` or `subPathExpr`.
     pub(crate) const fn has_sub_path(&self) -> bool {
         self.sub_path.is_some() || self.sub_path_expr.is_some()
     }
 
-    /// The mounted path inside the volume: empty for the whole volume, `None` if the path has variables.
+    /// The path inside the volume that is mounted. Empty if the whole volume is mounted; `None` if the path has variables.
     pub(crate) fn literal_sub_path(&self) -> Option<String> {
         self.sub_path_expr.as_deref().map_or_else(|| Some(self.sub_path.clone().unwrap_or_default()), literal)
     }
 }
 
-/// A `subPathExpr` without variables, as the kubelet expands it: `$$` is a dollar sign. None if it has variables.
+/// Expands a `subPathExpr` like the kubelet, where `$$` becomes `$`. Returns `None` if it refers to a variable.
 fn literal(expression: &str) -> Option<String> {
     let mut text = String::new();
     let mut rest = expression;

@@ -1,11 +1,11 @@
-//! `$(NAME)` in the fields of a container, as the kubelet expands it.
+//! Finds `$(NAME)` variable references in a container's fields, following the kubelet's expansion rules.
 
-/// A variable that a text uses.
+/// One `$(NAME)` reference to an environment variable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reference {
-    /// Its name.
+    /// The variable's name.
     pub name: String,
-    /// Whether it is in the user or password part of a URI, where some characters must be percent-encoded.
+    /// Whether the reference is in the user or password part of a URI, where some characters must be percent-encoded.
     pub in_user_info: bool,
 }
 

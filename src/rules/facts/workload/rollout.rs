@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::{objects, text};
 use crate::api::{names, raw};
 
-/// The rollout of a Deployment, StatefulSet or DaemonSet, in the same terms for all three.
+/// The rollout state of a Deployment, StatefulSet or DaemonSet, normalized across the three kinds.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rollout {
     /// `metadata.resourceVersion`.
@@ -15,15 +15,15 @@ pub struct Rollout {
     pub generation: i64,
     /// `spec.selector`.
     pub selector: Value,
-    /// The time in Covenant's annotation on the pod template.
+    /// The time of the Secret change for which Covenant last restarted the workload, from a pod template annotation.
     pub restarted_for: Option<Timestamp>,
     /// Why a change of the pod template would not replace all Pods.
     pub obstacle: Option<Obstacle>,
     /// `spec.progressDeadlineSeconds`, which only a Deployment has.
     pub progress_deadline: Option<i64>,
-    /// How many Pods have the current template.
+    /// The number of Pods that have the current pod template.
     pub updated: i64,
-    /// Whether Pods of an earlier template remain, or the status is for an older generation.
+    /// Whether a rollout is in progress: Pods of an earlier template remain, or the status is for an older generation.
     pub is_running: bool,
     /// Whether all Pods have the current template and are available.
     pub is_complete: bool,
@@ -34,11 +34,11 @@ pub struct Rollout {
 pub enum Obstacle {
     /// Another controller owns the workload and would undo the change.
     Owned,
-    /// `spec.paused`.
+    /// The Deployment has `spec.paused` set.
     Paused,
-    /// The update strategy `OnDelete`.
+    /// The update strategy is `OnDelete`, so a Pod is replaced only when someone deletes it.
     OnDelete,
-    /// A StatefulSet's `partition`.
+    /// The StatefulSet has a `partition` above zero, so Pods with a lower ordinal are not updated.
     Partition,
 }
 

@@ -1,4 +1,5 @@
-//! Lists each container's references to Secrets. `scan`, restarts and rotation all use this, so they agree.
+//! Lists each container's references to Secrets. `covenant scan`, workload restarts and password rotation share this code,
+//! so they agree on which containers use a Secret.
 
 use std::collections::HashMap;
 
@@ -13,7 +14,7 @@ pub(crate) struct Taken<'a> {
     pub(crate) secret: &'a str,
     pub(crate) part: Part<'a>,
     pub(crate) via: Via,
-    /// Whether the Pod starts without the Secret or the key.
+    /// Whether the Pod can start if the Secret or the key is missing.
     pub(crate) optional: bool,
 }
 
@@ -22,19 +23,19 @@ pub(crate) struct Taken<'a> {
 pub(crate) enum Part<'a> {
     /// Every key, or a part that is known only at run time.
     All,
-    /// A key that a variable or a volume's `items` name.
+    /// A single key, named by a `secretKeyRef` or in a volume's `items`.
     Key(&'a str),
     /// A key in `items` that the mount's `subPath` leaves out. The Pod needs it, but this container does not see it.
     Hidden(&'a str),
     /// The key that a `subPath` selects from a volume without `items`.
     File {
         key: String,
-        /// False in a projected volume, where another source may have the file.
+        /// Whether the file must come from this Secret. False in a projected volume, where another source may provide it.
         is_certain: bool,
     },
 }
 
-/// How the content gets into a container.
+/// How a Secret's data reaches a container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Via {
     /// `env` or `envFrom`.
@@ -80,7 +81,7 @@ fn variables(container: &Container) -> impl Iterator<Item = Taken<'_>> {
 
 fn files<'a>(mount: &VolumeMount, volume: &'a VolumeSource) -> Vec<Taken<'a>> {
     let via = if mount.has_sub_path() { Via::SubPath } else { Via::Mount };
-    // A path with variables may show any file, like an empty path.
+    // A `subPathExpr` with variables could select any file, so treat it like a mount of the whole volume.
     let sub_path = mount.literal_sub_path().unwrap_or_default();
     let shown = components(&sub_path).unwrap_or_default();
     let is_shown = |path| shown.is_empty() || components(path).is_some_and(|path| path.starts_with(&shown));

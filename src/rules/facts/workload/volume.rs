@@ -1,4 +1,4 @@
-//! A volume of a pod template: which keys of which Secret become which files.
+//! Parses the volumes of a pod template, to find out which Secret keys become which files.
 
 use serde_json::Value;
 
@@ -8,58 +8,58 @@ use crate::api::raw;
 /// One entry of `volumes`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Volume {
-    /// `name`; empty where it has none.
+    /// The volume's name; empty if it is not set.
     pub name: String,
-    /// What it holds.
+    /// Where the volume's files come from.
     pub source: VolumeSource,
 }
 
-/// What a volume holds.
+/// Where a volume's files come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum VolumeSource {
-    /// `secret`.
+    /// A `secret` volume.
     Secret(SecretSource),
-    /// `projected`, with its sources in order; if two write the same path, the later wins. `configMap` and
-    /// `downwardAPI` volumes are treated as projected volumes with one source.
+    /// A `projected` volume, with its sources in order. If two sources write the same path, the later one wins. `configMap`
+    /// and `downwardAPI` volumes are treated as projected volumes with one source.
     Projected(Vec<ProjectedSource>),
-    /// Anything else.
+    /// Any other volume type, such as `emptyDir`.
     Other,
 }
 
-/// Keys of a Secret as files.
+/// A Secret that a volume exposes as files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SecretSource {
-    /// The Secret.
+    /// The Secret's name.
     pub name: String,
-    /// `items`; empty = every key, as a file of its own name.
+    /// The keys listed in `items`. If empty, every key becomes a file that is named after the key.
     pub items: Vec<KeyToPath>,
     /// Whether the Secret, and each of the listed keys, may be absent.
     pub optional: bool,
-    /// `defaultMode`: who may read the files.
+    /// The volume's `defaultMode`: the permission bits of the files.
     pub mode: Option<i64>,
 }
 
-/// One entry of `items`.
+/// One entry of a volume's `items`, which maps a Secret key to a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyToPath {
-    /// The key.
+    /// The key in the Secret.
     pub key: String,
-    /// The path of its file in the volume.
+    /// The file's path, relative to the volume.
     pub path: String,
-    /// `mode`, instead of the volume's.
+    /// The file's permission bits, which override the volume's `defaultMode`.
     pub mode: Option<i64>,
 }
 
 /// One source of a projected volume.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProjectedSource {
-    /// `secret`.
+    /// A `secret` source.
     Secret(SecretSource),
-    /// Anything else.
+    /// Any other source, such as a ConfigMap or a service account token.
     Other {
-        /// The paths that it lists explicitly.
+        /// The file paths that the source lists explicitly.
         paths: Vec<String>,
-        /// Whether it also has files named after the keys of an object that Covenant does not read.
+        /// Whether the source adds files with unknown names. True for a ConfigMap without `items`, whose keys are not read.
         open: bool,
     },
 }
@@ -87,7 +87,7 @@ impl Volume {
 }
 
 impl VolumeSource {
-    /// The Secrets that it takes files from.
+    /// The Secrets that this volume exposes as files.
     pub fn secrets(&self) -> impl Iterator<Item = &SecretSource> {
         let (own, projected) = match self {
             Self::Secret(secret) => (Some(secret), &[][..]),
@@ -102,7 +102,7 @@ impl VolumeSource {
 }
 
 impl SecretSource {
-    /// `name` is the field with the Secret's name: `secretName` in a volume, `name` in a projected source.
+    /// `name` says which field holds the Secret's name: `secretName` in a volume, `name` in a projected source.
     fn of_object(object: Option<&Value>, name: &str, mode: Option<i64>) -> Self {
         let item = |item| KeyToPath {
             key: text(Some(item), "key"),

@@ -108,7 +108,7 @@ fn a_tenant_ref_that_bypassed_admission_can_be_removed() {
     assert_eq!(of(&deleting, &[]), forbidden);
     let more = with(open(&moved), json!({"spec": {"note": 1}}));
     assert_eq!(found(DATABASE, &more, Some(&moved), &[instance("postgres")]), forbidden);
-    // Afterwards only the recorded tenantRef can be restored.
+    // After the removal, `spec.tenantRef` may only be set to the Tenant that `status.tenantRef` records.
     let left = open(&moved);
     let put_back = |uid: &str| {
         let whole = json!({"namespace": "shop", "name": "shop", "uid": uid});

@@ -1,14 +1,15 @@
-//! Annotations that make a Secret, copy it, or fill it in.
+//! Recognizes annotations that ask an operator to create a Secret, copy it, or add keys to it.
 
 use serde_json::Value;
 
 use super::{Maker, Reach, Role, named};
 use crate::rules::scan::word;
 
-/// The keys that every issued certificate has.
+/// The keys that the Secret of an issued certificate always has.
 pub(super) const TLS_KEYS: [&str; 2] = ["tls.crt", "tls.key"];
 
-/// Annotations whose value is the name of a Secret that an operator makes, with the keys that it is known to have.
+/// Annotations that ask an operator to create the Secret named in their value, each with the keys that Secret is known to
+/// get.
 const NAMING: [(&str, &[&str]); 3] = [
     ("service.beta.openshift.io/serving-cert-secret-name", &TLS_KEYS),
     ("service.alpha.openshift.io/serving-cert-secret-name", &TLS_KEYS),
@@ -27,7 +28,7 @@ const COPIED: [&str; 4] = [
     "kubed.appscode.com/sync",
 ];
 
-/// Annotations with which a Secret gets keys that its manifest does not list.
+/// Annotations that let an operator add keys to a Secret beyond those in its manifest.
 const FILLED_IN: [&str; 5] = [
     "reflector.v1.k8s.emberstack.com/reflects",
     "replicator.v1.mittwald.de/replicate-from",
@@ -40,8 +41,8 @@ pub(super) fn asks_cert_manager(annotations: &Value) -> bool {
     ISSUERS.iter().any(|name| annotations.get(name).is_some())
 }
 
-/// The Secrets that a map of annotations asks for, anywhere in an object. `tls` is the field beside it, as in the `ingress` of
-/// Helm values.
+/// The Secrets that operators create because of these annotations, which may be nested anywhere in an object. `tls` is the
+/// `tls` section that belongs to them, such as `ingress.tls` for `ingress.annotations` in Helm values.
 pub(in crate::rules::scan) fn of_annotations(annotations: &Value, tls: Option<&Value>) -> Vec<Maker> {
     let maker = |name: &str, keys: &[&str]| Maker {
         listed_keys: keys.iter().map(|key| (*key).to_owned()).collect(),
@@ -56,7 +57,8 @@ pub(in crate::rules::scan) fn of_annotations(annotations: &Value, tls: Option<&V
     makers
 }
 
-/// Applies the annotations that `object` gives its Secrets, which are at `pointers`.
+/// Adjusts `makers` for annotations that copy a Secret to other namespaces or add keys to it. `pointers` are the JSON
+/// pointers at which `object` holds the annotations for its Secrets.
 pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -> Vec<Maker> {
     let own = object.pointer("/metadata/annotations");
     let template = word(own, "cert-manager.io/secret-template");

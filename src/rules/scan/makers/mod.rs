@@ -1,4 +1,7 @@
-//! What makes Secrets, and which keys they will have.
+//! Predicts which Secrets the scanned objects will create, and with which keys.
+//!
+//! A *maker* is an object that creates a Secret or writes keys into it, such as an ExternalSecret, a Certificate or a plain
+//! Secret manifest.
 
 mod annotations;
 mod presumed;
@@ -15,52 +18,52 @@ pub use self::table::{sealed_keys, tls_secrets};
 use super::references::Mentions;
 use super::{Identity, ObjectRef, SecretName, word_at};
 
-/// One Secret that an object makes.
+/// Describes one Secret that an object, such as an ExternalSecret, creates or writes keys into.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Maker {
-    /// The object.
+    /// The object that creates or writes the Secret.
     pub object: ObjectRef,
-    /// The name of the Secret. Unless the `reach` is [`Reach::Pattern`], `*` is a character like any other.
+    /// The name of the Secret. `*` is a wildcard only if `reach` is [`Reach::Pattern`].
     pub secret: String,
-    /// Where the Secret appears.
+    /// The namespaces in which the Secret appears.
     pub reach: Reach,
-    /// Every key that it may have; none where the object does not tell.
+    /// Every key that the Secret may have; `None` if the object does not determine them all.
     pub keys: Option<BTreeSet<String>>,
-    /// Its type; none where the object does not tell.
+    /// The Secret's type; `None` if the object does not determine it.
     pub type_: Option<String>,
-    /// Whether the object has another purpose, so that it is normal that nothing uses the Secret.
+    /// Whether the Secret is only a side effect of the object, like a database cluster's CA. Such a Secret is often unused.
     pub is_byproduct: bool,
-    /// Keys that it has, where `keys` is not known. Any other key may exist too.
+    /// Keys that the Secret is known to have when `keys` is `None`. It may have others too.
     pub listed_keys: BTreeSet<String>,
-    /// Its namespace, if that is written in the object. Otherwise it is the object's.
+    /// The Secret's namespace, if the manifest states it. If `None`, the Secret is in the namespace of `object`.
     pub namespace: Option<String>,
-    /// What the object does to it.
+    /// Whether the object creates the Secret, owns it, or only merges keys into it.
     pub role: Role,
-    /// The issuer of a Certificate. A ClusterIssuer has an empty namespace.
+    /// For a Certificate, the namespace and name of its issuer. A ClusterIssuer has an empty namespace.
     pub issuer: Option<SecretName>,
 }
 
-/// What a maker does to its Secret.
+/// How an object writes its Secret.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Role {
-    /// It creates the Secret, or adds its keys to one that exists.
+    /// The object creates the Secret, or adds its keys if the Secret already exists.
     #[default]
     Creates,
-    /// It creates the Secret, and does not share it with a second owner or a plain Secret.
+    /// The object creates the Secret and needs sole ownership. It conflicts with a second owner or a plain Secret manifest.
     Owns,
-    /// It writes keys, but only if something else has created the Secret.
+    /// The object adds keys to an existing Secret, but never creates it.
     Merges,
-    /// It creates the Secret while a Pod mounts the object.
+    /// The Secret exists only while a Pod mounts the object, as with a SecretProviderClass.
     WhileMounted,
 }
 
-/// Where a maker's Secret appears.
+/// The namespaces in which an object creates its Secret.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Reach {
     /// In the object's namespace.
     #[default]
     Namespace,
-    /// In the object's namespace, under a name of which only a pattern is known.
+    /// In the object's namespace, but the Secret's name is known only as a wildcard pattern.
     Pattern,
     /// In other namespaces, as a copy.
     OtherNamespaces,
@@ -69,12 +72,13 @@ pub enum Reach {
 }
 
 impl Maker {
-    /// The Secrets that `object` makes.
+    /// The Secrets that `object` creates or writes keys into.
     pub fn of_object(object: &Value, reference: &ObjectRef) -> Vec<Self> {
         Self::with_outputs(object, reference, Mentions::of_object(object, reference).outputs)
     }
 
-    /// The Secrets of the object's row in the table, and the `outputs` that its fields name.
+    /// Combines the Secrets that `table` predicts for the object's kind with `outputs`, the Secrets found by searching its
+    /// fields.
     pub(super) fn with_outputs(object: &Value, reference: &ObjectRef, outputs: Vec<Self>) -> Vec<Self> {
         let mut makers = table::read(object, reference);
         makers.retain(|maker| !maker.secret.is_empty());
@@ -97,7 +101,7 @@ impl Maker {
         makers
     }
 
-    /// The same Secret in `namespace`, which may be [`SecretName::ANY_NAMESPACE`].
+    /// Places the Secret in `namespace`, which may be [`SecretName::ANY_NAMESPACE`].
     pub(super) fn in_namespace(self, namespace: &str) -> Self {
         if namespace == SecretName::ANY_NAMESPACE {
             Self { reach: Reach::Cluster, ..self }
@@ -106,7 +110,7 @@ impl Maker {
         }
     }
 
-    /// Namespace and name of the Secret, or of the original of a copy.
+    /// The Secret's namespace and name. For a copy in other namespaces, this is the original Secret.
     pub fn target(&self) -> SecretName {
         SecretName::new(self.target_namespace(), &self.secret)
     }
@@ -126,7 +130,7 @@ impl Maker {
         }
     }
 
-    /// Namespace and name under which it is indexed; empty for a part that varies.
+    /// The key under which `Makers` indexes this entry: the Secret's namespace and name, each left empty if it is not fixed.
     pub(super) fn slot(&self) -> SecretName {
         match self.reach {
             Reach::Namespace => self.target(),
@@ -136,12 +140,13 @@ impl Maker {
     }
 }
 
-/// A Secret of which only the name is known.
+/// A `Maker` for a Secret of which only the name is known.
 pub(super) fn named(secret: &str) -> Maker {
     Maker { secret: secret.to_owned(), ..Maker::default() }
 }
 
-/// The Secrets of an object within another. A chart may change it, so no list of keys is complete.
+/// The Secrets created by a manifest that is embedded in another object, such as in Helm values. The chart may modify the
+/// manifest, so its list of keys is never treated as complete.
 pub(super) fn of_embedded(object: &Value, reference: &ObjectRef) -> impl Iterator<Item = Maker> + use<> {
     let makers = table::read(object, reference).into_iter();
     makers.filter(|maker| maker.role != Role::Merges).map(|maker| Maker {
@@ -151,18 +156,18 @@ pub(super) fn of_embedded(object: &Value, reference: &ObjectRef) -> impl Iterato
     })
 }
 
-/// The makers of an input. Of several definitions of one object the last counts.
+/// An index of the scanned objects that create Secrets. If an object is defined more than once, the last definition wins.
 #[derive(Debug, Default)]
 pub struct Makers {
     definitions: BTreeMap<Identity, Vec<Maker>>,
-    /// The objects that have, or had, a maker in each slot.
+    /// Maps each `Maker::slot` key to the objects that create that Secret. Entries stay when an object is redefined.
     slots: HashMap<SecretName, BTreeSet<Identity>>,
-    /// The slots of each name.
+    /// Maps each Secret name to its keys in `slots`.
     by_name: HashMap<String, BTreeSet<SecretName>>,
 }
 
 impl Makers {
-    /// Adds the makers of one object, and returns those of its earlier definition.
+    /// Records the Secrets that `object` creates. If the object was defined before, returns the entries that were replaced.
     pub fn insert(&mut self, object: &ObjectRef, makers: Vec<Maker>) -> Vec<Maker> {
         let identity = object.identity();
         for maker in &makers {
@@ -178,7 +183,7 @@ impl Makers {
         earlier.unwrap_or_default()
     }
 
-    /// All makers of one Secret. With [`SecretName::ANY_NAMESPACE`], those of every Secret of that name.
+    /// The objects that create or write one Secret. [`SecretName::ANY_NAMESPACE`] matches that name in every namespace.
     pub fn of_secret(&self, namespace: &str, name: &str) -> Vec<&Maker> {
         let slots: Vec<_> = if namespace == SecretName::ANY_NAMESPACE {
             self.slots_named(name).cloned().collect()
@@ -193,25 +198,26 @@ impl Makers {
         makers.filter(|maker| maker.makes(namespace, name)).collect()
     }
 
-    /// The slots that have, or had, a maker of this name.
+    /// The index keys (`Maker::slot`) of all Secrets with this name, including those of objects that were since redefined.
     pub(super) fn slots_named(&self, name: &str) -> impl Iterator<Item = &SecretName> {
         self.by_name.get(name).into_iter().flatten()
     }
 
-    /// The Secrets that one object makes.
+    /// The Secrets that one object creates or writes keys into.
     pub(super) fn of_object(&self, object: &ObjectRef) -> &[Maker] {
         self.definitions.get(&object.identity()).map_or(&[], Vec::as_slice)
     }
 
-    /// All makers, by kind, namespace and name.
+    /// Iterates over all entries, sorted by the object's group, kind, namespace and name.
     pub fn iter(&self) -> impl Iterator<Item = &Maker> {
         self.definitions.values().flatten()
     }
 }
 
-/// Splits the makers of one Secret into those whose keys it gets, and those that another maker overrules.
+/// Splits the objects that write one Secret into those whose keys end up in it, and those that lose to another object.
 ///
-/// An ExternalSecret that owns its Secret replaces the data of a plain one. A SealedSecret refuses to touch a plain one.
+/// An ExternalSecret that owns its Secret overwrites the data of a plain Secret manifest. A SealedSecret refuses to
+/// overwrite a plain Secret.
 pub(super) fn overrule(makers: Vec<&Maker>) -> (Vec<&Maker>, Vec<&Maker>) {
     let is_plain = |maker: &Maker| maker.object.kind == "Secret" && maker.reach == Reach::Namespace;
     let is_owner = |maker: &Maker, kind| maker.role == Role::Owns && maker.object.kind == kind;
@@ -224,19 +230,20 @@ pub(super) fn overrule(makers: Vec<&Maker>) -> (Vec<&Maker>, Vec<&Maker>) {
     }
 }
 
-/// Whether one of these makers creates the Secret.
+/// Whether any of these objects creates the Secret, as opposed to only merging keys into it.
 pub(super) fn any_creates(makers: &[&Maker]) -> bool {
     makers.iter().any(|maker| maker.role != Role::Merges)
 }
 
-/// The keys that several makers give one Secret; none if no maker creates it, or if the keys of one are not known.
+/// The keys that a Secret will have after all of `makers` have written it. `None` if none of them creates the Secret, or if
+/// the keys of any of them are unknown.
 pub fn combined_keys(makers: &[&Maker]) -> Option<BTreeSet<String>> {
     let (makers, _) = overrule(makers.to_vec());
     let sets: Vec<_> = makers.iter().map(|maker| maker.keys.as_ref()).collect::<Option<_>>()?;
     any_creates(&makers).then(|| sets.into_iter().flatten().cloned().collect())
 }
 
-/// Whether `name` matches a `pattern` in which `*` stands for any text.
+/// Whether `name` matches `pattern`, in which `*` matches any text.
 pub fn matches(pattern: &str, name: &str) -> bool {
     let mut parts = pattern.split('*');
     let Some(rest) = parts.next().and_then(|first| name.strip_prefix(first)) else { return false };

@@ -1,4 +1,5 @@
-//! Objects that probably make a Secret, although no table says so. They prove nothing, and only silence warnings.
+//! Guesses which objects create a Secret when their kind is not in `table`, such as a Job whose script mentions the Secret's
+//! name. A guess never proves that the Secret exists; it only suppresses warnings.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -9,14 +10,16 @@ use crate::rules::facts::WorkloadFacts;
 use crate::rules::scan::references::is_skipped_kind;
 use crate::rules::scan::{ObjectRef, SecretName, items_at, word_at};
 
-/// Groups whose objects are named after an application, and make no Secret of that name.
+/// A custom resource is presumed to create a Secret with its own name, except in these API groups. Their objects are often
+/// named after an application, but create no such Secret.
 const OTHER_GROUPS: [&str; 5] =
     ["*.fluxcd.io", "argoproj.io", "*.openshift.io", "operators.coreos.com", "*.k8s.io"];
 
-/// The same for kinds.
+/// Kinds that are not presumed to create a Secret with their own name.
 const OTHER_KINDS: [&str; 5] = ["*Monitor", "*Route", "*Rule", "*Policy", "Probe"];
 
-/// The presumed makers of each Secret. Its name may be any word of a script, so it must not be shown unless something uses it.
+/// Maps Secret names to the object that probably creates them. A name may be any word from a Job's script, even a password,
+/// so print it only if something refers to that Secret.
 #[derive(Debug, Default)]
 pub(in crate::rules::scan) struct Presumptions {
     objects: Vec<ObjectRef>,
@@ -24,7 +27,7 @@ pub(in crate::rules::scan) struct Presumptions {
 }
 
 impl Presumptions {
-    /// Adds an object, which uses the Secrets `used`.
+    /// Records the Secrets that an object probably creates. Secrets in `used` are excluded, because the object reads them.
     pub(in crate::rules::scan) fn add(
         &mut self,
         object: &Value,
@@ -59,7 +62,7 @@ impl Presumptions {
     }
 }
 
-/// The words of the commands, arguments and variables of a Job that mentions secrets there.
+/// If a Job's commands, arguments or variables contain "secret", returns all their words as possible Secret names.
 fn named_by_job<'a>(job: &'a Value, kind: &str) -> BTreeSet<&'a str> {
     let pod = WorkloadFacts::pod_spec_path(kind).iter().try_fold(job, |parent, name| parent.get(name));
     let containers =
@@ -82,7 +85,8 @@ fn named_by_job<'a>(job: &'a Value, kind: &str) -> BTreeSet<&'a str> {
     texts.into_iter().flat_map(|text| text.split(is_separator)).collect()
 }
 
-/// The Secrets that a Role names, if it may create Secrets. `create` cannot be limited by name, so another rule names them.
+/// If a Role allows creating Secrets, returns the Secret names in any of its rules. RBAC cannot restrict `create` by name,
+/// so the names usually appear in another rule, such as one for `update`.
 fn named_by_role(role: &Value) -> BTreeSet<&str> {
     let has = |rule, list, word| items_at(rule, list).any(|item| item == word || item == "*");
     let rules = || items_at(role, "/rules").filter(|rule| has(rule, "/resources", "secrets"));

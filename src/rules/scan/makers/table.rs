@@ -1,4 +1,4 @@
-//! The kinds that make Secrets. A new maker is one row.
+//! The table of kinds that are known to create Secrets. To support another kind, add a row.
 
 use std::collections::BTreeSet;
 
@@ -11,14 +11,15 @@ use crate::api::{names, raw};
 use crate::rules::facts::{ExternalSecretFacts, SecretFacts, written_keys};
 use crate::rules::scan::{ObjectRef, SecretName, items_at, keys_at, word, word_at};
 
-/// Gives the Secrets that an object of this name makes.
+/// Returns the Secrets that an object creates, given the object and its name.
 type Read = fn(&Value, &str) -> Vec<Maker>;
 
-/// The annotations of the object itself are those of its Secret.
+/// For kinds whose Secret gets the object's own annotations.
 const OWN: &[&str] = &["/metadata/annotations"];
 const VAULT: &[&str] = &["/spec/destination/annotations"];
 
-/// API group, kind, how an object of that kind is read, and where it has the annotations of its Secret.
+/// Each row has the API group, the kind, the function that predicts its Secrets, and JSON pointers to the Secrets'
+/// annotations.
 #[rustfmt::skip]
 const TABLE: &[(&str, &str, Read, &[&str])] = &[
     ("", "Secret", secret, OWN),
@@ -49,12 +50,12 @@ const TABLE: &[(&str, &str, Read, &[&str])] = &[
     ("objectbucket.io", "ObjectBucketClaim", |_, name| vec![byproduct(name)], &[]),
 ];
 
-/// Whether the table has a kind.
+/// Whether this kind is in the table of kinds that create Secrets.
 pub(crate) fn has_row(group: &str, kind: &str) -> bool {
     TABLE.iter().any(|row| row.1 == kind && row.0 == group)
 }
 
-/// The Secrets that an object makes, and their copies.
+/// The Secrets that an object creates, including copies in other namespaces. Empty if its kind is not in the table.
 pub(super) fn read(object: &Value, reference: &ObjectRef) -> Vec<Maker> {
     let row = TABLE.iter().find(|(group, kind, ..)| *kind == reference.kind && *group == reference.group());
     let Some((_, _, read, pointers)) = row else { return Vec::new() };
@@ -71,7 +72,7 @@ fn own_name(_: &Value, name: &str) -> Vec<Maker> {
     vec![named(name)]
 }
 
-/// A Secret with these keys, and perhaps with more in another version of its operator.
+/// Sets the keys that the Secret is known to have. The list is not exhaustive, because other operator versions may add keys.
 fn listing(keys: &[&str], maker: Maker) -> Maker {
     Maker { listed_keys: keys.iter().map(|key| (*key).to_owned()).collect(), ..maker }
 }
@@ -84,7 +85,8 @@ fn type_at(object: &Value, pointer: &str) -> String {
     word_at(object, pointer).unwrap_or(SecretFacts::DEFAULT_TYPE).to_owned()
 }
 
-/// SOPS leaves the keys in the clear. An empty Secret is a placeholder, which a controller fills.
+/// Reads a plain Secret manifest. This works for SOPS files too, because SOPS does not encrypt key names. If the Secret is
+/// empty, assume that a controller fills in unknown keys.
 fn secret(object: &Value, name: &str) -> Vec<Maker> {
     let keys: BTreeSet<_> = keys_at(object, "/data").chain(keys_at(object, "/stringData")).cloned().collect();
     let type_ = type_at(object, "/type");
@@ -105,7 +107,7 @@ fn sealed_secret(object: &Value, name: &str) -> Vec<Maker> {
     vec![Maker { keys, type_, role: Role::Owns, ..named(name) }]
 }
 
-/// The keys that a SealedSecret will give its Secret; none for the old form, which seals the Secret whole.
+/// The keys that a SealedSecret will give its Secret. `None` for the legacy format, which encrypts the whole Secret.
 pub fn sealed_keys(object: &Value) -> Option<BTreeSet<String>> {
     let is_whole = raw::field(Some(raw::object(Some(object), "spec")?), "data").is_some();
     let keys = keys_at(object, "/spec/encryptedData").chain(keys_at(object, "/spec/template/data"));
@@ -160,14 +162,16 @@ fn certificate(object: &Value, _: &str) -> Vec<Maker> {
 
 fn tenant(object: &Value, _: &str) -> Vec<Maker> {
     let tenant = EffectiveTenant::of_object(object);
-    // A Tenant that asks for an existing Database learns its Instance from there.
+    // The default Secret name contains the Instance's name. A Tenant with `databaseRef` does not state it, so use a
+    // wildcard.
     let is_named = tenant.declared_secret_name.is_some() || tenant.instance().is_some();
     let secret = tenant.secret_name(tenant.instance().unwrap_or("*")).unwrap_or_default();
     let reach = if is_named { Reach::Namespace } else { Reach::Pattern };
     vec![Maker { reach, keys: Some(tenant.secret_keys().map(str::to_owned).collect()), ..named(&secret) }]
 }
 
-/// cert-manager skips a TLS block without hosts, and a listener without a host name.
+/// The Secrets that cert-manager creates for an annotated Ingress, Gateway or ListenerSet. cert-manager skips TLS blocks
+/// without hosts and listeners without a host name.
 fn annotated_for_cert_manager(object: &Value, _: &str) -> Vec<Maker> {
     if !object.pointer("/metadata/annotations").is_some_and(annotations::asks_cert_manager) {
         return Vec::new();
@@ -181,13 +185,13 @@ fn annotated_for_cert_manager(object: &Value, _: &str) -> Vec<Maker> {
     names.into_iter().map(|name| listing(&TLS_KEYS, named(name))).collect()
 }
 
-/// The TLS Secrets of an Ingress, a Gateway or a ListenerSet, each with its namespace if that is written.
+/// The TLS Secrets of an Ingress, a Gateway or a ListenerSet, each as its namespace (if stated) and its name.
 pub fn tls_secrets(object: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
     let of_ingress = items_at(object, "/spec/tls").filter_map(of_tls_block);
     of_ingress.chain(items_at(object, "/spec/listeners").flat_map(of_listener))
 }
 
-/// Contour and others take `namespace/name`.
+/// Reads `secretName` from an Ingress TLS block. Contour and some other controllers accept `namespace/name` there.
 fn of_tls_block(block: &Value) -> Option<(Option<&str>, &str)> {
     let name = word(Some(block), "secretName")?;
     Some(name.split_once('/').map_or((None, name), |(namespace, name)| (Some(namespace), name)))
@@ -250,7 +254,8 @@ fn vault_secret(object: &Value, name: &str) -> Vec<Maker> {
     if keys.is_empty() {
         keys.extend(items_at(object, "/spec/keys").filter_map(Value::as_str).map(str::to_owned));
     }
-    // With `Merge` it keeps the keys that others write, and the PKI engine returns keys of its own.
+    // The keys are not fully known with `Merge`, which keeps keys that others wrote, or with the PKI engine, which adds its
+    // own.
     let is_complete = !keys.is_empty()
         && word_at(object, "/spec/reconcileStrategy") != Some("Merge")
         && word_at(object, "/spec/secretEngine") != Some("pki");

@@ -1,4 +1,4 @@
-//! What each kind makes, and how the makers of one Secret combine.
+//! Tests which Secrets each kind creates, and which keys a Secret gets when several objects write it.
 
 use serde_json::json;
 
@@ -24,7 +24,7 @@ fn makers(objects: &[Value]) -> Makers {
     makers
 }
 
-/// `-` without a maker, `?` where the keys are not known, else the keys.
+/// The predicted keys of a Secret, joined by spaces. Returns `-` if no object writes it, and `?` if its keys are unknown.
 fn keys(objects: &[Value], namespace: &str, name: &str) -> String {
     let makers = makers(objects);
     let makers = makers.of_secret(namespace, name);

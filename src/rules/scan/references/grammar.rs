@@ -1,13 +1,15 @@
-//! The field names and shapes by which any object refers to a Secret.
+//! The heuristics that recognize a Secret reference in an object of any kind, by the field's name and the shape of its
+//! value.
 //!
-//! Names are compared in lower case, without `-` and `_`. In a pattern, `*` is any text, and a plural matches too.
+//! Field names are compared in lower case, with `-` and `_` removed. In a pattern, `*` matches any text. A pattern also
+//! matches the plural of a name.
 
 use serde_json::{Map, Value};
 
 use crate::api::names::{DATABASE_GROUP, SECRETS_GROUP};
 use crate::rules::scan::makers::matches;
 
-/// What the value of a field, or an item of its list, looks like.
+/// The structure of a field's value. If the value is a list, this describes each item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shape {
     /// A string.
@@ -18,28 +20,29 @@ pub(super) enum Shape {
     OfKind,
     /// A map with `name` and `type: Secret`.
     OfType,
-    /// A map with `name` and `key`, and at most `namespace` and `optional` besides.
+    /// A map with `name` and `key`. The only other fields allowed are `namespace` and `optional`.
     Selector,
-    /// A map with `name`, and at most `namespace` besides.
+    /// A map with `name`. The only other field allowed is `namespace`.
     NameOnly,
     /// A map of any form.
     Map,
 }
 
-/// What a match says about the name in it.
+/// How to interpret the name in a field that matches a rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Meaning {
     /// The object writes this Secret.
     Output,
     /// The object reads this Secret.
     Sure,
-    /// The name of a Secret, or something else, such as a password.
+    /// The value may be the name of a Secret, but it may also be something else, such as a password.
     Weak,
-    /// The name of a Secret or of a ConfigMap.
+    /// The value names either a Secret or a ConfigMap.
     SecretOrConfigMap,
 }
 
-/// Meaning, shape, and patterns for the field. A pattern `parent>field` also needs that parent.
+/// A rule gives a meaning to fields whose value has the shape and whose name matches one of the patterns. The pattern
+/// `parent>field` also requires the parent field's name to match.
 type Rule = (Meaning, Shape, &'static [&'static str]);
 
 /// The first rule that matches applies.
@@ -73,27 +76,28 @@ const RULES: &[Rule] = &[
     (Meaning::Sure, Shape::Text, &[
         "*secretname", "*secretref", "*pullsecret", "existing*secret", "env*secret", "extraenv*secret",
         "*credentialname", "*credentialsname",
-        // VolSync.
+        // In VolSync, `repository` is the name of a Secret.
         "restic>repository", "kopia>repository",
     ]),
     (Meaning::Weak, Shape::Text, &["*secret", "existingsecret*"]),
 ];
 
-/// Fields below which nothing is a reference: they describe other objects, or hold values.
+/// Fields that are not searched for references, because they describe other objects or hold plain data.
 #[rustfmt::skip]
 const SKIPPED_FIELDS: &[&str] = &[
     "metadata", "status", "sops", "remoteref", "patches", "ignoredifferences", "*labels", "*annotations",
     "stringdata", "encrypteddata", "template>data", "ephemeralcontainers",
 ];
 
-/// Fields below which a "secret" is an entry of a cloud's store.
+/// Inside these fields, a "secret" is an entry in a cloud provider's secret store, not a Kubernetes Secret.
 pub(super) const OTHER_STORES: &[&str] = &["*keyvault*", "*secretmanager*", "*secretsmanager*"];
 
-/// Fields beside a Secret's name that hold one of its keys.
+/// Fields that name a key of the Secret when they appear next to the Secret's name.
 pub(super) const KEY_FIELDS: &[&str] =
     &["key", "keyname", "valueskey", "userkey", "usernamekey", "passwordkey"];
 
-/// Group and kind of objects that hold values, schemas, or patterns for other objects.
+/// The groups and kinds that are not searched for references, because they hold data, schemas or templates for other
+/// objects.
 const SKIPPED_KINDS: &[(&str, &str)] = &[
     ("", "Secret"),
     ("", "ConfigMap"),
@@ -106,7 +110,7 @@ const SKIPPED_KINDS: &[(&str, &str)] = &[
     ("*", "*Report"),
     ("apiextensions.crossplane.io", "Composit*"),
     ("kustomize.config.k8s.io", "*"),
-    // These are copies of references, in namespaces that do not have the Secrets.
+    // The next three hold copies of other objects' references, in namespaces where those Secrets do not exist.
     ("acme.cert-manager.io", "*"),
     ("operators.coreos.com", "ClusterServiceVersion"),
     ("packages.operators.coreos.com", "*"),
@@ -117,7 +121,8 @@ const SKIPPED_KINDS: &[(&str, &str)] = &[
     (DATABASE_GROUP, "PostgreSQLTenant"),
 ];
 
-/// Group and kind of objects whose Secrets are in the namespace of an operator or a gateway, which the object does not name.
+/// The groups and kinds whose Secrets are in the namespace of an operator or a gateway. The object does not state that
+/// namespace.
 const ANY_NAMESPACE: &[(&str, &str)] = &[
     ("*", "Cluster*"),
     ("*", "*Class"),
@@ -127,8 +132,8 @@ const ANY_NAMESPACE: &[(&str, &str)] = &[
     (DATABASE_GROUP, "PostgreSQLInstance"),
 ];
 
-/// Groups whose other kinds are known to read Secrets from their own namespace. An unknown kind may have no namespace at all,
-/// although kustomize has given it one.
+/// API groups whose objects are known to read Secrets from their own namespace, unless `ANY_NAMESPACE` lists the kind. A
+/// kind of any other group might be cluster-scoped, even if kustomize has given the object a namespace.
 const OWN_NAMESPACE: &[&str] = &[
     "",
     "*.fluxcd.io",
@@ -141,7 +146,7 @@ const OWN_NAMESPACE: &[&str] = &[
 /// Where a kind holds the values of a Helm chart.
 pub(super) struct HelmValues {
     pub(super) kind: &'static str,
-    /// Patterns for the field with the values.
+    /// Patterns that match the field that holds the Helm values.
     pub(super) fields: &'static [&'static str],
     /// JSON pointer to the namespace of the release.
     pub(super) namespace: &'static str,
@@ -167,7 +172,8 @@ pub(super) struct Field<'a> {
 impl Field<'_> {
     pub(super) fn is_any(self, patterns: &[&str]) -> bool {
         let is_like = |pattern: &str, name: &str| {
-            // Most comparisons end at the last letter, which keeps the walk cheap.
+            // Compare the last letter first. That rules out most patterns cheaply, and this runs for every field of every
+            // object.
             let last = pattern.as_bytes().last();
             (last == Some(&b'*') || last == name.as_bytes().last())
                 && match pattern.split_once('>') {
@@ -183,7 +189,7 @@ impl Field<'_> {
         self.is_any(SKIPPED_FIELDS)
     }
 
-    /// The first rule for this field whose shape the value has.
+    /// Finds the first rule that matches both this field's name and, according to `has_shape`, its value.
     pub(super) fn rule(self, has_shape: impl Fn(Shape) -> bool) -> Option<(Meaning, Shape)> {
         let applies = |shape| match shape {
             Shape::Selector => has_shape(shape) && !self.name.contains("config"),
@@ -200,7 +206,7 @@ impl Shape {
         let text = |field| map.get(field).and_then(Value::as_str);
         let says_secret = |field| text(field).is_some_and(|it| it.eq_ignore_ascii_case("secret"));
         let has_only = |fields: &[&str]| map.keys().all(|field| fields.contains(&field.as_str()));
-        // Beside `secretName`, `name` is that of a volume or the like.
+        // If the map also has `secretName`, then `name` is not the Secret's name but, for example, a volume's.
         let is_named = || {
             text("name").is_some()
                 && (text("kind").is_none() || says_secret("kind"))
@@ -220,7 +226,7 @@ impl Shape {
     }
 }
 
-/// A field's name as the patterns spell it.
+/// Normalizes a field name for matching: lower case, with `-` and `_` removed.
 pub(super) fn normalize(name: &str) -> String {
     let mut name = name.to_ascii_lowercase();
     name.retain(|letter| letter != '-' && letter != '_');
@@ -232,12 +238,13 @@ pub(crate) fn is_skipped_kind(group: &str, kind: &str) -> bool {
     is_listed(SKIPPED_KINDS, group, kind)
 }
 
-/// Whether the Secrets of this kind may be in any namespace. A kind that is called just `Cluster` is a database or the like.
+/// Whether this kind may read its Secrets from any namespace. The kind `Cluster` itself is excluded from the `Cluster*`
+/// pattern, because it is usually a namespaced database cluster.
 pub(super) fn reads_any_namespace(group: &str, kind: &str) -> bool {
     kind != "Cluster" && is_listed(ANY_NAMESPACE, group, kind)
 }
 
-/// Whether it is known that a reference without a namespace means that of its object.
+/// Whether, in this API group, a reference without a namespace is known to mean the object's own namespace.
 pub(super) fn reads_own_namespace(group: &str) -> bool {
     OWN_NAMESPACE.iter().any(|groups| matches(groups, group))
 }

@@ -1,21 +1,21 @@
-//! The keys that a map names beside the name of a Secret.
+//! Finds which keys a Secret reference asks for, by looking at the fields next to the Secret's name.
 
 use serde_json::{Map, Value};
 
 use super::grammar::{Field, KEY_FIELDS, Shape, normalize};
 use crate::format::secret_key;
 
-/// A key, and its path below the map as part of a JSON pointer.
+/// A Secret key, and the JSON pointer to it, relative to the map that holds the reference.
 pub(super) type Key<'a> = (&'a str, String);
 
-/// The keys of a reference that is a map with `name`.
+/// The keys named in a reference of the form `{name: ..., key: ...}`.
 pub(super) fn of_map(map: &Map<String, Value>) -> Vec<Key<'_>> {
     collect(map, |field| KEY_FIELDS.contains(&field), true)
 }
 
-/// The keys beside the text field `field`.
+/// The keys named by the siblings of `field`, a string field that holds a Secret's name.
 pub(super) fn beside<'a>(field: Field<'_>, siblings: &'a Map<String, Value>, is_sure: bool) -> Vec<Key<'a>> {
-    // With a second Secret in the map, it is not known which of them has a key.
+    // If the map names a second Secret, it is unclear which one a key belongs to, so no keys are returned.
     let is_reference = |(name, value): &(&String, &Value)| {
         let name = normalize(name);
         let other = Field { name: &name, ..field };
@@ -25,7 +25,7 @@ pub(super) fn beside<'a>(field: Field<'_>, siblings: &'a Map<String, Value>, is_
     };
     let is_alone = siblings.iter().filter(is_reference).count() == 1;
     let is_key = |name: &str| match name {
-        // Beside `existingSecret`, charts take the value itself from `key`.
+        // Next to `existingSecret`, Helm charts use `key` for a literal value, so it counts only next to these fields.
         "key" => is_sure && field.is_any(&["*secretname", "*secretref"]),
         "secretkey" => is_sure && field.name == "secretname" && siblings.len() == 2,
         _ if name.starts_with("existingsecret") => {
@@ -36,7 +36,8 @@ pub(super) fn beside<'a>(field: Field<'_>, siblings: &'a Map<String, Value>, is_
     if is_alone { collect(siblings, is_key, is_sure) } else { Vec::new() }
 }
 
-/// The texts of the fields that `is_key` accepts; `with_lists` adds those of `items[].key` and `secretKeys.*`.
+/// Collects the string values of the fields that `is_key` accepts. `with_lists` also collects `items[].key` and
+/// `secretKeys.*`.
 fn collect(map: &Map<String, Value>, is_key: impl Fn(&str) -> bool, with_lists: bool) -> Vec<Key<'_>> {
     let mut keys = Vec::new();
     for (name, value) in map {
@@ -57,7 +58,7 @@ fn collect(map: &Map<String, Value>, is_key: impl Fn(&str) -> bool, with_lists: 
     keys
 }
 
-/// A field's name as a step of a JSON pointer.
+/// Escapes a field name as one segment of a JSON pointer, including the leading `/`.
 pub(super) fn step(name: &str) -> String {
     format!("/{}", name.replace('~', "~0").replace('/', "~1"))
 }

@@ -20,38 +20,39 @@ pub(super) enum Grade {
     /// The object needs the Secret.
     #[default]
     Sure,
-    /// The field names a Secret, but may have no effect: it is in Helm values or in a template for other objects.
+    /// The field names a Secret, but may have no effect, for example because it is in Helm values or in a template.
     MaybeIdle,
-    /// The field may hold something else, even a password. It counts, and is shown, only if such a Secret is made or stored.
+    /// The field may hold something else, even a password. It counts as a reference, and is printed, only if a Secret of
+    /// that name exists or will be created.
     Weak,
-    /// Like `Weak`, and it does not count if a ConfigMap has the name.
+    /// Like `Weak`, but the reference is ignored if a ConfigMap has the same name.
     SecretOrConfigMap,
 }
 
 /// A field that names a Secret.
 #[derive(Debug)]
 pub(super) struct Reference {
-    /// The name may be one that no Secret can have, such as a template.
+    /// The referenced Secret. Its name is not validated, and may be an unexpanded template.
     pub(super) secret: SecretName,
-    /// JSON pointer to the name.
+    /// JSON pointer to the field that holds the Secret's name.
     pub(super) path: String,
-    /// The keys that are named beside it, each with its JSON pointer.
+    /// The Secret keys that the reference asks for, each with its JSON pointer.
     pub(super) keys: Vec<(String, String)>,
     pub(super) grade: Grade,
     pub(super) is_optional: bool,
-    /// Whether the namespace is only assumed to be that of the object.
+    /// Whether the Secret's namespace is a guess: the reference states none, so the object's own namespace is assumed.
     pub(super) assumes_namespace: bool,
     /// Whether the field is `imagePullSecrets`.
     pub(super) is_for_kubelet: bool,
 }
 
-/// What the fields of one object say about Secrets.
+/// The Secrets that one object reads or creates, as found by searching its fields.
 #[derive(Debug, Default)]
 pub(super) struct Mentions {
     pub(super) references: Vec<Reference>,
-    /// The Secrets that its fields, annotations and embedded objects make.
+    /// The Secrets that the object creates, according to its fields, annotations and embedded manifests.
     pub(super) outputs: Vec<Maker>,
-    /// The SecretProviderClasses that it mounts.
+    /// The SecretProviderClasses that the object mounts.
     pub(super) mounted_classes: Vec<SecretName>,
 }
 

@@ -1,4 +1,4 @@
-//! Tells from the schema of a kind whether its objects can refer to a Secret, so that a cluster scan lists no others.
+//! Decides from a kind's OpenAPI schema whether its objects can refer to a Secret. A cluster scan lists only such kinds.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,7 +36,7 @@ struct GroupVersionKind {
 type Components = BTreeMap<String, Schema>;
 
 impl Schema {
-    /// Whether objects of `kind` can hold a reference. It errs towards yes, also for a kind without a schema.
+    /// Whether objects of `kind` can refer to a Secret. Returns true if in doubt, for example if the kind has no schema.
     pub(crate) fn can_refer(components: &Components, kind: &str) -> bool {
         let schema = components.values().find(|schema| schema.kinds.iter().any(|it| it.kind == kind));
         let root = Field { parent: "", name: "" };
@@ -50,7 +50,7 @@ impl Schema {
         seen: &mut BTreeSet<String>,
     ) -> bool {
         if let Some(name) = self.reference.strip_prefix("#/components/schemas/") {
-            // Schemas may be recursive.
+            // Schemas may be recursive, so follow each `$ref` only once per field.
             let is_new = seen.insert(format!("{}>{} {name}", field.parent, field.name));
             return is_new
                 && components.get(name).is_none_or(|it| it.holds_reference(field, components, seen));
@@ -68,7 +68,8 @@ impl Schema {
             })
     }
 
-    /// Whether the user chooses the names of fields. Maps of scalars are like labels, except a storage class's `parameters`.
+    /// Whether the schema allows arbitrary field names, any of which could be a reference. Maps of scalars, such as labels,
+    /// do not count, except for a StorageClass's `parameters`.
     fn has_unnamed_fields(&self, field: Field<'_>) -> bool {
         let is_nested = |values: &Value| {
             matches!(values.get("type").and_then(Value::as_str), Some("object" | "array"))

@@ -1,10 +1,11 @@
-//! Each rule of the grammar, on the fields of real kinds and charts.
+//! Tests the detection of Secret references, with field names from real CRDs and Helm charts.
 
 use serde_json::json;
 
 use super::*;
 
-/// `GRADE NAMESPACE/NAME KEY…` for each reference, then `makes NAMESPACE/NAME` for each output.
+/// Searches an object with this spec, and formats the result: `GRADE NAMESPACE/NAME KEY…` for each reference, then `makes
+/// NAMESPACE/NAME` for each Secret that it creates.
 fn mentions(api_version: &str, kind: &str, spec: Value) -> String {
     let object = json!({"apiVersion": api_version, "kind": kind, "metadata": {"name": "web"}, "spec": spec});
     let found = Mentions::of_object(&object, &ObjectRef::new(&object, "shop", 0));
@@ -127,7 +128,7 @@ fn the_walk_ends_at_any_depth() {
     let mut object = Value::from_iter([("spec", spec), ("secretRef", json!({"name": "a"}))]);
     let found = Mentions::of_object(&object, &ObjectRef::default());
     assert_eq!(found.references.len(), 1);
-    // Dropping it whole would recurse.
+    // Take the value apart level by level, because dropping it at once would overflow the stack.
     object = object["spec"].take();
     while let Some(inner) = object.pointer_mut("/a/0") {
         object = inner.take();

@@ -1,4 +1,4 @@
-//! Applies the grammar to every field of an object.
+//! Walks all fields of an object and applies the rules in `grammar`, to find the Secrets that it reads or creates.
 
 use serde_json::{Map, Value};
 
@@ -10,7 +10,7 @@ use crate::rules::scan::makers::{self, Maker};
 use crate::rules::scan::users::controller;
 use crate::rules::scan::{ObjectRef, SecretName, word, word_at};
 
-/// Fields that are nested deeper are not read, so that no input can exhaust the stack.
+/// Fields nested deeper than this are ignored, so that no input can overflow the stack.
 const MAX_DEPTH: usize = 200;
 
 pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
@@ -18,7 +18,7 @@ pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
     let Some(fields) = object.as_object().filter(|_| !grammar::is_skipped_kind(group, kind)) else {
         return Mentions::default();
     };
-    // Only for a stored object is it certain whether its kind has namespaces.
+    // Only an object read from the cluster reliably shows whether its kind is namespaced. A manifest may omit the namespace.
     let is_stored = word_at(object, "/metadata/uid").is_some();
     let has_namespace = word_at(object, "/metadata/namespace").is_some();
     let is_anywhere = match grammar::reads_any_namespace(group, kind) {
@@ -28,7 +28,8 @@ pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
     };
     let scope = Scope {
         namespace: if is_anywhere { SecretName::ANY_NAMESPACE } else { &reference.namespace },
-        // An operator may keep old revisions, or copy its objects to where they have no effect.
+        // References in templates and in operator-owned objects may have no effect: these can be old revisions or unused
+        // copies.
         may_be_idle: kind.ends_with("Template") || controller(object).is_some(),
         ..Scope::default()
     };
@@ -44,18 +45,18 @@ pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
     walk.found
 }
 
-/// Whether a HelmRelease or an Application installs its chart in another cluster than its own.
+/// Whether a Flux HelmRelease or an Argo CD Application installs its chart in a different cluster.
 fn deploys_to_other_cluster(object: &Value) -> bool {
     object.pointer("/spec/kubeConfig").is_some()
         || word_at(object, "/spec/destination/name").is_some_and(|name| name != "in-cluster")
         || word_at(object, "/spec/destination/server").is_some_and(|it| !it.contains("kubernetes.default"))
 }
 
-/// What the fields above say about those below.
+/// The context that a field inherits from its enclosing fields.
 #[derive(Clone, Copy, Default)]
 struct Scope<'a> {
     namespace: &'a str,
-    /// The name of the release, within Helm values.
+    /// The name of the Helm release, set only inside Helm values.
     release: Option<&'a str>,
     may_be_idle: bool,
     below: Below,
@@ -65,11 +66,11 @@ struct Scope<'a> {
 enum Below {
     #[default]
     Other,
-    /// A "secret" here is an entry of a cloud's store.
+    /// Inside a cloud provider's secret store settings, where a "secret" is not a Kubernetes Secret.
     OtherStore,
-    /// A `{name, key}` here selects from a ConfigMap.
+    /// Inside a `configMaps` field, where `{name, key}` refers to a ConfigMap.
     ConfigMaps,
-    /// Every name here is that of a Secret that the object writes.
+    /// Inside a field that describes outputs, where every name is a Secret that the object writes.
     Output,
 }
 
@@ -93,7 +94,7 @@ impl<'a> Walk<'a> {
     fn fields(&mut self, map: &'a Fields, parent: &str, scope: Scope<'_>) {
         for (written, value) in map {
             let is_text = value.is_string();
-            // A name in capitals is that of a variable, and its text the variable's value.
+            // Skip upper-case fields such as `SECRET_NAME`. They are environment variables, not references.
             let is_variable = is_text && !written.bytes().any(|letter| letter.is_ascii_lowercase());
             if is_variable || !(is_text || value.is_object() || value.is_array()) {
                 continue;
@@ -112,7 +113,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Descends into a map or a list. Its field's name may change the scope.
+    /// Descends into a map or a list, after updating the scope according to the field's name.
     fn enter(&mut self, field: Field<'_>, value: &'a Value, siblings: &'a Fields, scope: Scope<'_>) {
         if let Some(values) = self.values.filter(|it| scope.release.is_none() && field.is_any(it.fields)) {
             let (namespace, name) = (word_at(self.object, values.namespace), &self.reference.name);
@@ -172,7 +173,8 @@ impl<'a> Walk<'a> {
         }
         if let (Some((meaning, shape)), Some(name)) = (rule, text(map, "name")) {
             let is_list_of_secrets = field.name == "secrets";
-            // A chart may create such a Secret itself, and `secrets` is a common name for entries of other stores.
+            // Treat two cases as uncertain. With `create` or `data`, a chart may create the Secret itself. And a deeply
+            // nested `secrets` list often names entries of an external store.
             let is_doubtful = ["create", "data"].iter().any(|field| map.contains_key(*field))
                 || (is_list_of_secrets && self.depth() > 2);
             let meaning = if is_doubtful { Meaning::Weak } else { meaning };
@@ -184,7 +186,7 @@ impl<'a> Walk<'a> {
             if field.is_any(&["spec>valuesfrom"]) && !map.contains_key("valuesKey") {
                 keys.push(("values.yaml", "/name".to_owned()));
             }
-            // Kubernetes itself does not need the Secrets that a ServiceAccount lists.
+            // A Secret in a ServiceAccount's top-level `secrets` list need not exist, so that reference may have no effect.
             let may_be_idle = scope.may_be_idle || (is_list_of_secrets && self.depth() == 1);
             let (scope, at) = (Scope { may_be_idle, ..scope }, pointer(&self.path));
             let secret = SecretName::new(namespace_in(map, scope), &fill_in(name, scope));
@@ -195,7 +197,7 @@ impl<'a> Walk<'a> {
     }
 
     fn text(&mut self, field: Field<'_>, name: &str, siblings: &'a Fields, scope: Scope<'_>) {
-        // No pattern for a text is shorter, and most fields are.
+        // Fast path: most field names are shorter than "secret", and no pattern for a string field matches those.
         if field.name.len() < "secret".len() || name.is_empty() || scope.below == Below::OtherStore {
             return;
         }
@@ -216,7 +218,8 @@ impl<'a> Walk<'a> {
         if meaning == Meaning::Output || scope.below == Below::Output {
             return self.output(name, namespace, None, scope);
         }
-        // Some kinds read their `spec.secretName`, and others write it.
+        // The reference is uncertain next to `create: true`, and in `spec.secretName`, which some kinds read and others
+        // write.
         let is_doubtful = siblings.get("create") == Some(&Value::Bool(true))
             || (field.is_any(&["spec>secretname"]) && self.depth() == 2);
         let meaning = if is_doubtful { Meaning::Weak } else { meaning };
@@ -230,7 +233,7 @@ impl<'a> Walk<'a> {
         self.push(field, secret, (meaning, scope), siblings, (pointer(&self.path), &parent), keys);
     }
 
-    /// Records a reference. `paths` point to the name and to the `map` that holds it.
+    /// Records a reference. `path` is the JSON pointer to the Secret's name, and `parent` points to the enclosing `map`.
     fn push(
         &mut self,
         field: Field<'_>,
@@ -269,10 +272,10 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Annotations are not searched for references, but some ask an operator for a Secret.
+    /// Records the Secrets that annotations ask an operator to create. Annotations are not searched for references.
     fn annotations(&mut self, field: Field<'_>, value: &Value, siblings: &Fields, scope: Scope<'_>) {
         let (annotations, tls) = match field.name {
-            // The object's own TLS section is read by its row in the table of makers.
+            // Read `spec.tls` only for nested objects. `makers::table` already handles it for the top-level object.
             "metadata" => {
                 let spec = siblings.get("spec").filter(|_| self.path.len() > 1);
                 (value.get("annotations"), spec.and_then(|spec| spec.get("tls")))
@@ -284,7 +287,8 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Reads a whole object within another. Whether, and where, it is applied is up to a chart or an operator.
+    /// Searches a manifest that is embedded in another object. A chart or an operator decides whether and where it is
+    /// applied, so its references may have no effect.
     fn embedded_object(&mut self, value: &'a Value, map: &'a Fields, scope: Scope<'_>) {
         let mut inner = ObjectRef::new(value, scope.namespace, self.reference.id);
         inner.name = fill_in(&inner.name, scope);
@@ -302,7 +306,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// How many fields lead from the object to here.
+    /// The nesting depth of the current position, counting fields but not list indices.
     fn depth(&self) -> usize {
         self.path.iter().filter(|step| matches!(step, Step::Field(_))).count()
     }
@@ -317,7 +321,7 @@ const fn grade(meaning: Meaning, scope: Scope<'_>) -> Grade {
     }
 }
 
-/// Whether a map is disabled, or is the `tls` of a listener that does not terminate TLS.
+/// Whether a map has `enabled: false`, or configures TLS passthrough, which needs no certificate.
 fn is_switched_off(map: &Fields) -> bool {
     map.get("enabled") == Some(&Value::Bool(false))
         || text(map, "mode").is_some_and(|mode| mode.eq_ignore_ascii_case("passthrough"))
@@ -332,7 +336,7 @@ fn namespace_in<'a>(map: &'a Fields, scope: Scope<'a>) -> &'a str {
     written.map_or(scope.namespace, |namespace| valid_namespace(namespace, scope))
 }
 
-/// A namespace that is still a variable may turn out to be any.
+/// Resolves a namespace from a manifest. An invalid name, such as an unexpanded variable, could become any namespace.
 fn valid_namespace<'a>(written: &'a str, scope: Scope<'a>) -> &'a str {
     if written == scope.namespace || written.contains(".Release.Namespace") {
         scope.namespace

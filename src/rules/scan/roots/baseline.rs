@@ -1,4 +1,7 @@
-//! `--base`: what a change breaks. Two revisions are compared by root, namespace and Secret, never by file or line.
+//! Implements `--base`, which reports only what a change breaks compared with a base revision.
+//!
+//! A *root* is a set of manifests that are applied together, such as a kustomize overlay. A *maker* is an object that
+//! creates a Secret. The two revisions are compared by root, namespace and Secret, never by file or line.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -8,40 +11,43 @@ use crate::rules::finding::Severity;
 use crate::rules::scan::makers::{Maker, Reach};
 use crate::rules::scan::{Finding, ObjectRef, Presence, Row, ScanReason, SecretName};
 
-/// What the comparison needs of the base revision. Its Secrets are named without kustomize's hash.
+/// The scan results of the base revision, to compare the current one with. Secret names are stored without kustomize's hash
+/// suffix.
 #[derive(Debug, Default)]
 pub struct Baseline {
-    /// By the id of the root.
+    /// The results for each root (such as an overlay), by its id.
     roots: BTreeMap<String, Former>,
-    /// The Secrets that some root needed and had no maker for.
+    /// The Secrets that were required somewhere in the base revision, but that nothing created.
     unmade: HashSet<SecretName>,
 }
 
-/// One root of the base revision.
+/// The scan results for one root (such as an overlay) in the base revision.
 #[derive(Debug, Default)]
 struct Former {
     holdings: Holdings,
     used: HashSet<SecretName>,
-    /// The Secrets that it made or borrowed, each with a maker and the id of that maker's root.
+    /// The Secrets that were created in this root or for it, each with the creating object and the id of that object's root.
     made: HashMap<SecretName, (ObjectRef, String)>,
-    /// The Secrets that it used and that had a presumed maker.
+    /// The referenced Secrets that a Job or an operator was presumed to create.
     presumed: HashSet<SecretName>,
     /// The highest severity of each finding.
     findings: HashMap<Key, Severity>,
 }
 
-/// What makes a finding the same in both revisions.
+/// Identifies a finding across the two revisions.
 #[derive(Debug, Hash, PartialEq, Eq)]
 struct Key {
     reason: &'static str,
     secret: Option<SecretName>,
-    /// Kind, namespace and name of its object. None for a missing maker, which is reported at just one of the users.
+    /// The kind, namespace and name of the finding's object. `None` if the finding is that nothing creates the Secret,
+    /// because that is reported at only one of the objects that use it.
     object: Option<[String; 3]>,
-    /// The key of the Secret, or the text of a finding that is about no Secret.
+    /// The Secret key that the finding is about or, if it is not about a Secret, its message.
     detail: Option<String>,
 }
 
-/// A finding names only the first of the keys that its user lacks; the comparison needs all of them.
+/// The comparison keys of a finding. A `KeyNotMade` finding gets one for each missing Secret key, so that a newly missing
+/// key counts as a change.
 fn keys(root: &Root, finding: &Finding, rows: &[Row<'_>]) -> Vec<Key> {
     let ObjectRef { kind, namespace, name, id, .. } = &finding.object;
     let name = root.hashed_names.get(name).unwrap_or(name);
@@ -65,7 +71,7 @@ fn keys(root: &Root, finding: &Finding, rows: &[Row<'_>]) -> Vec<Key> {
 }
 
 impl Baseline {
-    /// Evaluates the roots of the base revision.
+    /// Scans the base revision and records the results.
     pub fn new(roots: &Roots) -> Self {
         let mut baseline = Self::default();
         for (root, foreign) in roots.all.iter().zip(&roots.foreign) {
@@ -79,7 +85,9 @@ impl Baseline {
                 if let Some(maker) = row.makers.first().filter(|_| row.presence == Presence::Made) {
                     let lender = foreign.get(row.secret).and_then(|maker| roots.all.get(maker.root));
                     let made = (maker.object.clone(), lender.unwrap_or(root).id.clone());
-                    // A reference to any namespace has a row in the namespace of its maker only while there is one.
+                    // Record the Secret under the name that each reference uses. A reference with an unknown namespace
+                    // resolves to a real one only while something creates the Secret, so it would not be found after the
+                    // change removes that object.
                     let wanted =
                         row.users.iter().flat_map(|(_, uses)| uses).map(|used| root.unhashed(&used.secret));
                     former.made.extend(wanted.map(|secret| (secret, made.clone())));
@@ -105,13 +113,13 @@ impl Baseline {
         baseline
     }
 
-    /// Pairs the roots of both revisions, and finds the makers that are new.
+    /// Matches each current root with its base version, and finds the unused Secrets that the change adds.
     pub(super) fn changes<'a>(&'a self, roots: &'a Roots) -> Changes<'a> {
         let current: HashMap<&str, &Root> = roots.iter().map(|root| (root.id.as_str(), root)).collect();
         let gone: Vec<_> = self.roots.iter().filter(|(id, _)| !current.contains_key(id.as_str())).collect();
         let (mut formers, mut new_makers) = (HashMap::new(), HashMap::<_, Vec<_>>::new());
         for root in roots.iter() {
-            // A root that was moved or renamed still holds the objects of one that is gone.
+            // To detect a moved or renamed root, pick the removed root that shares the most objects with it.
             let moved = || {
                 let shared =
                     gone.iter().map(|(_, former)| (former.holdings.shared_with(&root.holdings), *former));
@@ -139,7 +147,7 @@ impl Baseline {
     }
 }
 
-/// What a reference and a maker that one change adds can have in common.
+/// How a new, unused Secret can be related to a new, broken reference: by the same name, or by the same root and namespace.
 #[derive(Hash, PartialEq, Eq)]
 enum Near<'a> {
     Name(&'a str),
@@ -147,19 +155,19 @@ enum Near<'a> {
     Namespace(&'a str, String),
 }
 
-/// The base revision beside the current roots.
+/// Compares the current revision with the base revision.
 pub(super) struct Changes<'a> {
     baseline: &'a Baseline,
-    /// By id.
+    /// The roots (such as overlays) of the current revision, by id.
     current: HashMap<&'a str, &'a Root>,
-    /// By the id of the current root.
+    /// The base version of each current root, by the current root's id.
     formers: HashMap<&'a str, &'a Former>,
-    /// The makers that the change adds and nothing uses.
+    /// The objects that create a Secret that is new in this revision and that nothing uses.
     new_makers: HashMap<Near<'a>, Vec<&'a Maker>>,
 }
 
 impl<'a> Changes<'a> {
-    /// Adds what only the comparison shows, and sets apart what is not new.
+    /// Adds the findings that only a comparison can reveal, and moves those that the base revision already had to `older`.
     pub(super) fn apply(&self, root: &'a Root, evaluation: &mut Evaluated<'a>) {
         let none = Former::default();
         let former = self.formers.get(root.id.as_str()).copied().unwrap_or(&none);
@@ -195,12 +203,12 @@ impl<'a> Changes<'a> {
             .collect();
     }
 
-    /// The error for a Secret whose maker the root has lost.
+    /// Reports a Secret that is still used although the change removed the object that created it.
     fn removed(&self, root: &Root, former: &Former, row: &Row<'_>) -> Option<Finding> {
         let secret = root.unhashed(row.secret);
         let (maker, holder) = former.made.get(&secret)?;
         if root.estate.is_presumed(row.secret) && !former.presumed.contains(&secret) {
-            // The change has replaced the maker by a Job or an operator.
+            // Not an error: after the change, a Job or an operator probably creates the Secret instead.
             return None;
         }
         let remedy = "restore the maker or remove the reference; if something else makes the Secret now, declare it with \
@@ -211,7 +219,8 @@ impl<'a> Changes<'a> {
             return Some(finding);
         }
         if !self.baseline.roots.contains_key(&root.id) {
-            // It may be no moved root but a base whose last overlay was deleted.
+            // Only warn, because this root is new. It may be a kustomize base that became a root when its last overlay was
+            // deleted.
             finding.severity = Severity::Warning;
         } else if self.current.get(holder.as_str()).is_some_and(|holder| holder.has_skipped(Skipped::Step)) {
             lower(&mut finding);
@@ -219,7 +228,8 @@ impl<'a> Changes<'a> {
         Some(finding)
     }
 
-    /// The warning for a change that adds both a reference without a maker and a maker without a user.
+    /// Warns about a likely typo: the change adds a reference to a Secret that nothing creates, and also a Secret that
+    /// nothing uses.
     fn mismatched(&self, root: &'a Root, row: &Row<'a>) -> Option<Finding> {
         let SecretName { namespace, name } = row.secret;
         if self.baseline.unmade.contains(row.secret) || root.estate.is_presumed(row.secret) {
