@@ -7,7 +7,7 @@ use std::fmt::{self, Write as _};
 
 /// The key of a list item is truncated to this many bytes, because every finding about the item copies it. No valid key is
 /// this long.
-const KEY: usize = 1024;
+const MAX_KEY_BYTES: usize = 1024;
 
 /// One step of a [`FieldPath`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -66,7 +66,7 @@ impl FieldPath {
     /// the same if the list is reordered.
     #[must_use]
     pub fn keyed_item(&self, index: usize, key: &str) -> Self {
-        let key = key.get(..key.floor_char_boundary(KEY)).unwrap_or(key).to_owned();
+        let key = key.get(..key.floor_char_boundary(MAX_KEY_BYTES)).unwrap_or(key).to_owned();
         self.with(Segment::Item { index, key: Some(key) })
     }
 

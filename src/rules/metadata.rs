@@ -49,7 +49,7 @@ pub fn check(kind: Kind, object: &Value) -> Findings {
                 findings.push(unknown(&path, field));
             }
         }
-        None | Some(Value::Null) => findings.push(nameless(&path)),
+        None | Some(Value::Null) => findings.push(missing_name(&path)),
         Some(other) => findings.push(wrong_type(path, other, "object")),
     }
     findings
@@ -60,15 +60,15 @@ fn name(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findings
     let path_of_name = path.child("name");
     match metadata.get("name") {
         Some(Value::String(name)) if !name.is_empty() => {
-            refuse_all(&path_of_name, name, dns_subdomain(name), findings);
+            report_invalid(&path_of_name, name, dns_subdomain(name), findings);
         }
         None | Some(Value::Null | Value::String(_)) if generated => {}
-        None | Some(Value::Null | Value::String(_)) => findings.push(nameless(path)),
+        None | Some(Value::Null | Value::String(_)) => findings.push(missing_name(path)),
         Some(other) => findings.push(wrong_type(path_of_name, other, "string")),
     }
 }
 
-fn nameless(path: &FieldPath) -> Finding {
+fn missing_name(path: &FieldPath) -> Finding {
     Finding::required(RuleId::ObjectName, path.child("name"), "name or generateName is required")
 }
 
@@ -78,7 +78,7 @@ fn namespace(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Fin
         None | Some(Value::Null) => {}
         Some(Value::String(namespace)) if namespace.is_empty() => {}
         Some(Value::String(namespace)) => {
-            refuse_all(&path, namespace, dns_label(namespace), findings);
+            report_invalid(&path, namespace, dns_label(namespace), findings);
         }
         Some(other) => findings.push(wrong_type(path, other, "string")),
     }
@@ -88,8 +88,8 @@ fn labels(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findin
     let path = path.child("labels");
     for (key, value) in texts(metadata.get("labels"), &path, findings) {
         let path = path.unsaid_entry(key);
-        refuse_all(&path, key, qualified_name(key), findings);
-        refuse_all(&path, value, label_value(value), findings);
+        report_invalid(&path, key, qualified_name(key), findings);
+        report_invalid(&path, value, label_value(value), findings);
     }
 }
 
@@ -98,7 +98,7 @@ fn annotations(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut F
     let mut bytes = 0;
     for (key, value) in texts(metadata.get("annotations"), &path, findings) {
         let path = path.unsaid_entry(key);
-        refuse_all(&path, key, qualified_name(&key.to_lowercase()), findings);
+        report_invalid(&path, key, qualified_name(&key.to_lowercase()), findings);
         bytes += key.len() + value.len();
     }
     if bytes as u64 > MAX_ANNOTATION_BYTES {
@@ -127,7 +127,7 @@ fn texts<'a>(value: Option<&'a Value>, path: &FieldPath, findings: &mut Findings
     texts
 }
 
-fn refuse_all(path: &FieldPath, text: &str, messages: Vec<String>, findings: &mut Findings) {
+fn report_invalid(path: &FieldPath, text: &str, messages: Vec<String>, findings: &mut Findings) {
     for message in messages {
         findings.push(Finding::invalid(RuleId::ObjectName, path.clone(), Shown::text(text), message));
     }

@@ -90,13 +90,13 @@ fn listed_containers_get_references_before_their_own_variables() {
 }
 
 #[test]
-fn a_variable_of_the_container_stays() {
+fn an_existing_variable_is_not_overwritten() {
     let pod = with(pod("a"), "/spec/containers/1/env/0/name", json!("URL"));
     assert_eq!(injected(&pod, &[payments()]).unwrap(), "app:POOL=db/POOL? app:URL");
 }
 
 #[test]
-fn only_the_label_true_injects_and_only_false_is_silent() {
+fn label_values_other_than_true_and_false_are_rejected() {
     let labelled = |value| with(pod("a"), "/metadata/labels/secrets.codepop.tech~1inject", value);
     for off in [json!(null), json!("false")] {
         assert_eq!(injected(&labelled(off), &[payments()]).unwrap(), "app:OWN");
@@ -125,7 +125,7 @@ fn a_missing_annotation_is_refused_with_the_contracts_that_list_the_workload() {
 }
 
 #[test]
-fn all_errors_come_at_once() {
+fn all_errors_are_reported_together() {
     let disabled = with(payments(), "/spec/injection/mode", json!("Disabled"));
     let invalid = with(payments(), "/spec/requiredKeys/0/envName", json!("9"));
     let containers = contract(json!([{"name": "A"}]), &[("Deployment", "api", &["ap", "migrate"])]);
@@ -144,7 +144,7 @@ fn all_errors_come_at_once() {
 }
 
 #[test]
-fn two_contracts_may_give_one_name_only_to_different_containers() {
+fn two_contracts_cannot_inject_the_same_variable_into_one_container() {
     let second = |container| {
         let mut second = contract(json!([{"name": "URL"}]), &[("Deployment", "api", &[container])]);
         second["spec"]["workloadRefs"][0]["includeInitContainers"] = json!(true);
@@ -216,7 +216,7 @@ fn a_contract_without_keys_is_invalid() {
 
 /// The restart logic must see injected variables in a workload's facts, or it would miss containers that use the Secret.
 #[test]
-fn the_facts_of_a_contract_get_its_variables() {
+fn workload_facts_include_injected_variables() {
     let (contract, mut facts) = (payments(), ContractFacts::of_secret(Lookup::NotInInput));
     let deployment = json!({"kind": "Deployment", "spec": {"template": pod("any")}});
     facts.workloads.push(Lookup::Found(WorkloadFacts::of_object(&deployment)));

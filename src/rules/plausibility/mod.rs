@@ -156,7 +156,7 @@ fn is_placeholder(text: &str) -> bool {
         || inside("$(", ")").is_some_and(|name| is_name(name, "_"))
         || inside("{{", "}}").is_some_and(|path| is_name(path.trim().trim_start_matches('.'), "_."))
         || inside("<", ">").is_some_and(is_prompt)
-        || is_request_to_change(text)
+        || is_change_me(text)
 }
 
 fn is_name(text: &str, punctuation: &str) -> bool {
@@ -173,7 +173,7 @@ fn is_prompt(words: &str) -> bool {
 }
 
 /// Whether the text is a placeholder like `changeme`, `CHANGE_ME_IN_PRODUCTION` or `replace-me`. `changement` is not.
-fn is_request_to_change(text: &str) -> bool {
+fn is_change_me(text: &str) -> bool {
     fn after<'a>(text: &'a str, word: &str) -> Option<&'a str> {
         let (first, rest) = text.split_at_checked(word.len())?;
         first.eq_ignore_ascii_case(word).then_some(rest)

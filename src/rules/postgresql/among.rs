@@ -115,7 +115,7 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
     };
     let is_other_tenant = |&other: &&Value| !is_same(object, other) && !is_own(stored::uid(other));
     let (_, instance) = claim.instance;
-    for ((field, name), key, living, leaving) in [
+    for ((field, name), key, in_use_detail, terminating_detail) in [
         (claim.database, Key::Database as MakeKey, texts::DATABASE_IS_TAKEN, texts::DATABASE_IS_STILL_HELD),
         (claim.login_role, Key::LoginRole, texts::ROLE_IS_TAKEN, texts::ROLE_IS_STILL_HELD),
     ] {
@@ -123,7 +123,8 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
         let key = key(instance.to_owned(), name.to_owned());
         let databases = world.having(Kind::PostgreSQLDatabase, &key).filter(is_other_database);
         let holders: Vec<_> = databases.chain(unbound_tenants(&key, world).filter(is_other_tenant)).collect();
-        let Some(mut finding) = duplicate(claim.duplicate, field, name, living, holders.iter().copied())
+        let Some(mut finding) =
+            duplicate(claim.duplicate, field, name, in_use_detail, holders.iter().copied())
         else {
             continue;
         };
@@ -133,7 +134,7 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
             finding = finding.as_warning();
             finding.detail = texts::KEPT_FROM_FORMER_TENANT;
         } else if finding.severity == Severity::Warning {
-            finding.detail = leaving;
+            finding.detail = terminating_detail;
         }
         findings.push(finding);
     }

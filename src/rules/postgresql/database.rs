@@ -48,7 +48,7 @@ pub fn shape(object: &Value, installation: &Installation) -> Findings {
         identifier::check(RuleId::DatabaseReservedName, purpose, name, field, &mut findings);
     }
     credential(object, &database, &mut findings);
-    credential_place(&database, installation, &mut findings);
+    credential_location(&database, installation, &mut findings);
     settings(&database, &mut findings);
     tenant(&database, &mut findings);
     findings
@@ -84,7 +84,11 @@ fn credential(object: &Value, database: &EffectiveDatabase<'_>, findings: &mut F
 }
 
 /// Validates the credential's mount and path: no URL metacharacters, no path traversal, and an allowed location.
-fn credential_place(database: &EffectiveDatabase<'_>, installation: &Installation, findings: &mut Findings) {
+fn credential_location(
+    database: &EffectiveDatabase<'_>,
+    installation: &Installation,
+    findings: &mut Findings,
+) {
     let Some(credential) = database.credential else { return };
     let rule = RuleId::DatabaseCredentialPath;
     let mut refuse = |field, text: &str, detail: &str| findings.push(invalid(rule, field, text, detail));

@@ -11,7 +11,7 @@ use crate::rules::text::counted;
 use crate::rules::world::{Key, World};
 
 /// The maximum number of Database names listed in an error message.
-const SHOWN: usize = 3;
+const MAX_NAMES_SHOWN: usize = 3;
 
 /// The field selector that lists the Tenants bound to a Database.
 const RECORD: &str = "status.databaseRef.uid";
@@ -80,8 +80,9 @@ fn instance(object: &Value, world: &dyn World) -> Option<Refusal> {
     }
     let mut references = Vec::new();
     if !databases.is_empty() {
-        let shown: Vec<String> = databases.iter().take(SHOWN).map(|name| format!("{name:?}")).collect();
-        let more = if databases.len() > SHOWN { ", …" } else { "" };
+        let shown: Vec<String> =
+            databases.iter().take(MAX_NAMES_SHOWN).map(|name| format!("{name:?}")).collect();
+        let more = if databases.len() > MAX_NAMES_SHOWN { ", …" } else { "" };
         references.push(format!(
             "{} ({}{more})",
             counted(databases.len(), "PostgreSQLDatabase"),

@@ -183,7 +183,7 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
         raw::text(raw::object(stored::release(old), "tenantRef"), "uid").is_some_and(|record| record == uid);
     let text = if stored::is_deleting(old) {
         Message::new("cannot be removed while the database is being deleted", "")
-    } else if !released && !is_misplaced(old, uid, world) {
+    } else if !released && !bypassed_admission(old, uid, world) {
         Message::new(
             "cannot be removed before the release of the database is on record",
             "delete the tenant first and wait for phase Released",
@@ -193,7 +193,7 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     } else if !only_tenant_ref_differs(object, old) {
         "must be removed alone: make the other changes in an edit of their own".into()
     } else {
-        return released.then(|| kept_access(old)).flatten();
+        return released.then(|| old_password_warning(old)).flatten();
     };
     Some(refused_binding(text))
 }
@@ -201,7 +201,7 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
 /// Warns that the former Tenant's password still works after `spec.tenantRef` is removed. There is no warning if the
 /// Database has a second login role, because the controller then revokes the password. Nor is there one if a `hand-back`
 /// annotation keeps the password on purpose.
-fn kept_access(old: &Value) -> Option<Finding> {
+fn old_password_warning(old: &Value) -> Option<Finding> {
     let has = |field| raw::field(stored::status(old), field).is_some();
     let remedy = if raw::field(stored::spec(old), "credentialRef").is_some() {
         "change it on the server and where spec.credentialRef points before another tenant binds"
@@ -224,7 +224,7 @@ fn kept_access(old: &Value) -> Option<Finding> {
 /// Whether `spec.tenantRef` was set to `uid` by bypassing admission. Two things must hold: the Tenant with this UID does not
 /// name the Database in its status, and the status of the Database or of another Tenant records a different binding.
 /// Removing such a reference is safe, because that status still identifies the real owner.
-fn is_misplaced(old: &Value, uid: &str, world: &dyn World) -> bool {
+fn bypassed_admission(old: &Value, uid: &str, world: &dyn World) -> bool {
     let own = stored::uid(old);
     let has_it = |tenant: &Value| !own.is_empty() && stored::recorded_uid(tenant, "databaseRef") == own;
     if stored::tenant_of(uid, world).is_some_and(has_it) {

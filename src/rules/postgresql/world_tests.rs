@@ -147,7 +147,7 @@ fn updates_ignore_duplicates_of_immutable_names() {
 }
 
 #[test]
-fn an_instance_does_not_connect_to_the_database_of_a_claim() {
+fn endpoint_database_must_not_be_used_by_a_tenant_or_database() {
     let others = [dynamic("orders"), database("legacy", "old", "old")];
     for (name, expected) in [("postgres", 0), ("free", 0), ("orders", 1), ("old", 1)] {
         let lines = found(INSTANCE, &instance(name), None, &others);
@@ -231,7 +231,7 @@ fn a_database_that_cannot_be_bound_has_one_warning_whatever_the_reason() {
 }
 
 #[test]
-fn the_target_is_frozen_once_binding_has_begun() {
+fn provision_and_secret_name_are_immutable_once_binding_has_begun() {
     let objects = [instance("postgres")];
     let edits = [
         (json!({"provision": {"database": "orders"}}), "spec.provision"),
@@ -259,7 +259,7 @@ fn the_target_is_frozen_once_binding_has_begun() {
 }
 
 #[test]
-fn installed_extensions_stay_and_the_refusal_says_which() {
+fn removing_an_installed_extension_is_rejected_by_name() {
     let old = with(
         dynamic("a"),
         json!({"spec": {"extensions": ["pg_trgm", "hstore", "new"]},
@@ -343,16 +343,16 @@ fn objects_in_use_cannot_be_deleted() {
 
 /// A `World` that has no objects and counts the lookups.
 #[derive(Default)]
-struct Asked(Cell<usize>);
+struct CountingWorld(Cell<usize>);
 
-impl World for Asked {
+impl World for CountingWorld {
     fn find(&self, _: Kind, _: &str, _: &str) -> Option<&Value> {
-        self.0.update(|asked| asked + 1);
+        self.0.update(|count| count + 1);
         None
     }
 
     fn having<'a>(&'a self, _: Kind, _: &Key) -> Box<dyn Iterator<Item = &'a Value> + 'a> {
-        self.0.update(|asked| asked + 1);
+        self.0.update(|count| count + 1);
         Box::new(std::iter::empty())
     }
 
@@ -365,7 +365,7 @@ impl World for Asked {
 fn a_long_name_causes_a_bounded_number_of_lookups() {
     let name = format!("{}-postgresql", "-".repeat(10_000));
     let object = with(existing("a", "b"), json!({"spec": {"secretName": name}}));
-    let world = Asked::default();
+    let world = CountingWorld::default();
     let _ = beside(TENANT, &object, None, &world);
     assert!(world.0.get() < 300, "{}", world.0.get());
 }

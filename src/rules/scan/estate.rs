@@ -246,12 +246,12 @@ impl Estate {
             let secrets = found.into_iter().flatten().copied().chain(found.is_none().then_some(&it.secret));
             used.extend(secrets.filter(|secret| self.counts(it, secret)));
         }
-        let is_open = |secret: &&SecretName| {
+        let needs_read = |secret: &&SecretName| {
             self.settings.is_cluster
                 || self.promised_keys(secret).is_none()
                 || self.have_failed(&self.own_makers(secret))
         };
-        used.into_iter().filter(is_open).cloned().collect()
+        used.into_iter().filter(needs_read).cloned().collect()
     }
 
     pub(super) fn add_user(

@@ -13,7 +13,7 @@ use crate::rules::suggestion::nearest;
 use crate::rules::text::first_of;
 
 /// The maximum number of keys or objects listed in one message.
-const NAMED: usize = 6;
+const MAX_LISTED: usize = 6;
 
 impl Estate {
     /// Evaluates the Secrets in `rows` and returns all findings, sorted by the object that they are about.
@@ -92,7 +92,7 @@ impl Estate {
             [_] if row.is_made_elsewhere => "--made-elsewhere declares".to_owned(),
             [_] if row.makers.iter().all(|maker| maker.object.kind == "Secret") => "it has".to_owned(),
             [maker] => format!("{maker} makes"),
-            _ => format!("{} make", first_of(makers.iter().cloned(), NAMED)),
+            _ => format!("{} make", first_of(makers.iter().cloned(), MAX_LISTED)),
         };
         let present =
             if keys.is_empty() { "no keys".to_owned() } else { format!("only {}", quoted(keys.iter())) };
@@ -193,5 +193,5 @@ fn taken_keys(keys: &BTreeSet<&str>) -> String {
 }
 
 fn quoted(keys: impl ExactSizeIterator<Item = impl AsRef<str>>) -> String {
-    first_of(keys.map(|key| quote_bounded(key.as_ref())), NAMED)
+    first_of(keys.map(|key| quote_bounded(key.as_ref())), MAX_LISTED)
 }

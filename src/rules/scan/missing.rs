@@ -82,8 +82,8 @@ impl Estate {
         let needed = needed(row, user);
         let effect = consequence(user, reference, false);
         // Only warn if a custom resource is ready without the Secret. Its operator may look elsewhere, or may not need it.
-        let is_content = reference.way == Way::Field && user.is_running;
-        let severity = if is_content { Severity::Warning } else { reference.severity() };
+        let is_ready_without_it = reference.way == Way::Field && user.is_running;
+        let severity = if is_ready_without_it { Severity::Warning } else { reference.severity() };
         let (reason, severity, summary) = if row.presence == Presence::Absent && row.presumed.is_none() {
             (ScanReason::SecretNotMade, severity, format!("the cluster does not have {needed}{effect}"))
         } else if self.settings.is_complete {

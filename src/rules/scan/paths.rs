@@ -15,7 +15,7 @@ use crate::rules::suggestion::nearest;
 use crate::rules::text::first_of;
 
 /// The maximum number of files listed in one message.
-const NAMED: usize = 6;
+const MAX_LISTED: usize = 6;
 
 /// A file that a container expects in the mount of a Secret.
 #[derive(Debug)]
@@ -123,7 +123,7 @@ impl Estate {
             if files.contains(file) {
                 return None;
             }
-            let present = first_of(files.iter().map(|name| quote_bounded(name)), NAMED);
+            let present = first_of(files.iter().map(|name| quote_bounded(name)), MAX_LISTED);
             let present =
                 if files.is_empty() { "is empty".to_owned() } else { format!("has only {present}") };
             let summary = format!(

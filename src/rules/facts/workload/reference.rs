@@ -10,13 +10,13 @@ pub struct Reference {
 }
 
 /// Limit on the references parsed from one string. Far above real use; it bounds the cost of long strings.
-const MOST: usize = 32;
+const MAX_REFERENCES: usize = 32;
 
 /// The `$(NAME)` references in a string. `$$` is a dollar sign, and an unclosed `$(` is literal text.
 pub fn references(text: &str) -> Vec<Reference> {
     let mut found = Vec::new();
     let mut rest = text;
-    while found.len() < MOST
+    while found.len() < MAX_REFERENCES
         && let Some((_, after)) = rest.split_once('$')
     {
         rest = after.strip_prefix('$').unwrap_or(after);

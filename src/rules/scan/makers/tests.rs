@@ -125,7 +125,7 @@ fn copies_appear_in_other_namespaces() {
 }
 
 #[test]
-fn only_merging_makers_add_their_keys_up_and_the_last_definition_counts() {
+fn keys_combine_only_when_merged_and_the_last_definition_wins() {
     let secret = object("v1", "Secret", json!({"data": {"a": ""}}));
     let listed = external(json!({"data": [{"secretKey": "b"}]}));
     let open = external(json!({"dataFrom": [{}]}));
@@ -141,7 +141,7 @@ fn only_merging_makers_add_their_keys_up_and_the_last_definition_counts() {
 }
 
 #[test]
-fn a_star_stands_for_any_text() {
+fn a_star_matches_any_text() {
     for (pattern, name, expected) in [
         ("web", "web", true),
         ("web", "web-1", false),

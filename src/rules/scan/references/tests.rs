@@ -65,7 +65,7 @@ fn fields_that_may_hold_something_else_are_weak() {
 }
 
 #[test]
-fn lookalikes_are_no_references() {
+fn similar_fields_are_not_references() {
     let reference = json!({"secretRef": {"name": "a"}});
     assert_all(&[
         (json!({"secretStoreRef": {"name": "a"}}), ""),
@@ -120,7 +120,7 @@ fn helm_values_belong_to_the_release() {
 }
 
 #[test]
-fn the_walk_ends_at_any_depth() {
+fn deep_nesting_does_not_overflow_the_stack() {
     let mut spec = json!({"secretRef": {"name": "deep"}});
     for level in 0..100_000 {
         spec = if level % 2 == 0 { Value::Array(vec![spec]) } else { Value::from_iter([("a", spec)]) };

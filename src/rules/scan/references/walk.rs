@@ -175,9 +175,9 @@ impl<'a> Walk<'a> {
             let is_list_of_secrets = field.name == "secrets";
             // Treat two cases as uncertain. With `create` or `data`, a chart may create the Secret itself. And a deeply
             // nested `secrets` list often names entries of an external store.
-            let is_doubtful = ["create", "data"].iter().any(|field| map.contains_key(*field))
+            let is_uncertain = ["create", "data"].iter().any(|field| map.contains_key(*field))
                 || (is_list_of_secrets && self.depth() > 2);
-            let meaning = if is_doubtful { Meaning::Weak } else { meaning };
+            let meaning = if is_uncertain { Meaning::Weak } else { meaning };
             let mut keys = if meaning == Meaning::Sure || shape == Shape::Selector {
                 keys::of_map(map)
             } else {
@@ -189,7 +189,7 @@ impl<'a> Walk<'a> {
             // A Secret in a ServiceAccount's top-level `secrets` list need not exist, so that reference may have no effect.
             let may_be_idle = scope.may_be_idle || (is_list_of_secrets && self.depth() == 1);
             let (scope, at) = (Scope { may_be_idle, ..scope }, pointer(&self.path));
-            let secret = SecretName::new(namespace_in(map, scope), &fill_in(name, scope));
+            let secret = SecretName::new(namespace_in(map, scope), &expand_release_name(name, scope));
             let paths = (format!("{at}/name"), at.as_str());
             self.push(field, secret, (meaning, scope), map, paths, keys);
         }
@@ -202,7 +202,10 @@ impl<'a> Walk<'a> {
             return;
         }
         if field.name == "secretproviderclass" {
-            return self.found.mounted_classes.push(SecretName::new(scope.namespace, &fill_in(name, scope)));
+            return self
+                .found
+                .mounted_classes
+                .push(SecretName::new(scope.namespace, &expand_release_name(name, scope)));
         }
         let Some((meaning, _)) = field.rule(|shape| shape == Shape::Text) else { return };
         let is_volsync = self.reference.group() == "volsync.backube";
@@ -220,16 +223,16 @@ impl<'a> Walk<'a> {
         }
         // The reference is uncertain next to `create: true`, and in `spec.secretName`, which some kinds read and others
         // write.
-        let is_doubtful = siblings.get("create") == Some(&Value::Bool(true))
+        let is_uncertain = siblings.get("create") == Some(&Value::Bool(true))
             || (field.is_any(&["spec>secretname"]) && self.depth() == 2);
-        let meaning = if is_doubtful { Meaning::Weak } else { meaning };
+        let meaning = if is_uncertain { Meaning::Weak } else { meaning };
         let (keys, parent) = match self.path.split_last() {
             Some((Step::Field(_), parent)) => {
                 (keys::beside(field, siblings, meaning == Meaning::Sure), pointer(parent))
             }
             _ => (Vec::new(), String::new()),
         };
-        let secret = SecretName::new(namespace, &fill_in(name, scope));
+        let secret = SecretName::new(namespace, &expand_release_name(name, scope));
         self.push(field, secret, (meaning, scope), siblings, (pointer(&self.path), &parent), keys);
     }
 
@@ -265,7 +268,7 @@ impl<'a> Walk<'a> {
     }
 
     fn add_output(&mut self, maker: Maker, namespace: &str, scope: Scope<'_>) {
-        let secret = fill_in(&maker.secret, scope);
+        let secret = expand_release_name(&maker.secret, scope);
         if dns_subdomain(&secret).is_empty() {
             let maker = Maker { secret, is_byproduct: true, ..maker };
             self.found.outputs.push(maker.in_namespace(namespace));
@@ -291,7 +294,7 @@ impl<'a> Walk<'a> {
     /// applied, so its references may have no effect.
     fn embedded_object(&mut self, value: &'a Value, map: &'a Fields, scope: Scope<'_>) {
         let mut inner = ObjectRef::new(value, scope.namespace, self.reference.id);
-        inner.name = fill_in(&inner.name, scope);
+        inner.name = expand_release_name(&inner.name, scope);
         let namespace = match word(map.get("metadata"), "namespace") {
             _ if grammar::reads_any_namespace(inner.group(), &inner.kind) => SecretName::ANY_NAMESPACE,
             Some(namespace) => valid_namespace(namespace, scope),
@@ -348,7 +351,7 @@ fn valid_namespace<'a>(written: &'a str, scope: Scope<'a>) -> &'a str {
 }
 
 /// Replaces `{{ .Release.Name }}`, which many charts expand in their values.
-fn fill_in(name: &str, scope: Scope<'_>) -> String {
+fn expand_release_name(name: &str, scope: Scope<'_>) -> String {
     let filled = || {
         let (before, rest) = name.split_once("{{")?;
         let (action, after) = rest.split_once("}}")?;

@@ -16,14 +16,14 @@ use crate::rules::scan::{Finding, ObjectRef, Presence, Row, ScanReason, SecretNa
 #[derive(Debug, Default)]
 pub struct Baseline {
     /// The results for each root (such as an overlay), by its id.
-    roots: BTreeMap<String, Former>,
+    roots: BTreeMap<String, BaseRoot>,
     /// The Secrets that were required somewhere in the base revision, but that nothing created.
     unmade: HashSet<SecretName>,
 }
 
 /// The scan results for one root (such as an overlay) in the base revision.
 #[derive(Debug, Default)]
-struct Former {
+struct BaseRoot {
     holdings: Holdings,
     used: HashSet<SecretName>,
     /// The Secrets that were created in this root or for it, each with the creating object and the id of that object's root.
@@ -76,7 +76,7 @@ impl Baseline {
         let mut baseline = Self::default();
         for (root, foreign) in roots.all.iter().zip(&roots.foreign) {
             let Evaluated { rows, findings, .. } = roots.evaluate_root(root, foreign);
-            let mut former = Former { holdings: root.holdings.clone(), ..Former::default() };
+            let mut former = BaseRoot { holdings: root.holdings.clone(), ..BaseRoot::default() };
             for maker in root.estate.makers.iter().filter(|maker| maker.reach == Reach::Namespace) {
                 former.made.insert(root.unhashed(&maker.target()), (maker.object.clone(), root.id.clone()));
             }
@@ -161,7 +161,7 @@ pub(super) struct Changes<'a> {
     /// The roots (such as overlays) of the current revision, by id.
     current: HashMap<&'a str, &'a Root>,
     /// The base version of each current root, by the current root's id.
-    formers: HashMap<&'a str, &'a Former>,
+    formers: HashMap<&'a str, &'a BaseRoot>,
     /// The objects that create a Secret that is new in this revision and that nothing uses.
     new_makers: HashMap<Near<'a>, Vec<&'a Maker>>,
 }
@@ -169,7 +169,7 @@ pub(super) struct Changes<'a> {
 impl<'a> Changes<'a> {
     /// Adds the findings that only a comparison can reveal, and moves those that the base revision already had to `older`.
     pub(super) fn apply(&self, root: &'a Root, evaluation: &mut Evaluated<'a>) {
-        let none = Former::default();
+        let none = BaseRoot::default();
         let former = self.formers.get(root.id.as_str()).copied().unwrap_or(&none);
         let Evaluated { rows, findings, older, unchanged } = evaluation;
         for row in rows.iter().filter(|row| lacks_maker(row)) {
@@ -204,7 +204,7 @@ impl<'a> Changes<'a> {
     }
 
     /// Reports a Secret that is still used although the change removed the object that created it.
-    fn removed(&self, root: &Root, former: &Former, row: &Row<'_>) -> Option<Finding> {
+    fn removed(&self, root: &Root, former: &BaseRoot, row: &Row<'_>) -> Option<Finding> {
         let secret = root.unhashed(row.secret);
         let (maker, holder) = former.made.get(&secret)?;
         if root.estate.is_presumed(row.secret) && !former.presumed.contains(&secret) {
