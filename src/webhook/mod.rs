@@ -1,7 +1,8 @@
-//! The adapter to admission. No rule lives here.
+//! The admission webhook: an HTTPS server that answers the API server's `AdmissionReview` requests ("reviews"). The
+//! validation logic itself is in the `rules` module.
 //!
-//! A request goes from the `server` to the `handler`. `review` parses it, `admit` or `inject` evaluates it,
-//! and `answer` builds the response.
+//! A request goes from the `server` to the `handler`. `review` parses it, `admit` validates the object or `inject` patches a
+//! Pod, and `answer` builds the response.
 
 mod admit;
 mod answer;

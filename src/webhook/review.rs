@@ -1,6 +1,7 @@
-//! Reads an `AdmissionReview` request: only the fields that a decision needs.
+//! Parses an `AdmissionReview` request, keeping only the fields that the webhook uses.
 //!
-//! The types are our own and not a client library's, so that a field that no decision needs cannot fail a review.
+//! This module defines its own types instead of using `kube`'s, so that an unexpected value in an unused field cannot make
+//! parsing fail.
 
 use std::fmt;
 
@@ -11,17 +12,17 @@ use serde_json::{Map, Value};
 use crate::api::{Kind, raw};
 use crate::format::name::MAX_NAME_BYTES;
 
-/// What the user asks of the API server.
+/// The operation of the API request that is being admitted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Operation {
-    /// A new object.
+    /// The request creates an object.
     Create,
-    /// A change of an object.
+    /// The request updates or patches an existing object.
     Update,
-    /// A deletion; the object is in `oldObject`.
+    /// The request deletes an object, which is sent in `oldObject`.
     Delete,
-    /// Anything else, such as `CONNECT`. Never refused.
+    /// Any other operation, such as `CONNECT`. The webhook always allows these.
     #[default]
     #[serde(other)]
     Other,
@@ -39,34 +40,34 @@ impl Operation {
     }
 }
 
-/// An admission request.
+/// The `request` field of an `AdmissionReview`.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Review {
-    /// The uid that the answer must carry.
+    /// The request's unique ID, which the response must echo.
     pub uid: String,
-    /// The operation.
+    /// Whether the object is being created, updated or deleted.
     #[serde(default, deserialize_with = "or_default")]
     pub operation: Operation,
     /// The API group and kind of the object.
     #[serde(default, deserialize_with = "or_default")]
     pub kind: GroupKind,
-    /// The subresource; empty for the object itself.
+    /// The requested subresource, such as `status`. Empty if the request is for the object itself.
     #[serde(default, deserialize_with = "or_default")]
     pub sub_resource: String,
-    /// The namespace; empty for a cluster-scoped object.
+    /// The object's namespace. Empty for a cluster-scoped object.
     #[serde(default, deserialize_with = "or_default")]
     pub namespace: String,
-    /// The name; empty on CREATE with `generateName`.
+    /// The object's name. May be empty for a CREATE request that uses `generateName`.
     #[serde(default, deserialize_with = "or_default")]
     pub name: String,
-    /// Whether nothing will be stored.
+    /// Whether the request is a dry run, which the API server does not persist.
     #[serde(default, deserialize_with = "or_default")]
     pub dry_run: bool,
-    /// The new object.
+    /// The object as it would be stored, without `managedFields`. `None` for a deletion.
     #[serde(default, deserialize_with = "object")]
     pub object: Option<Value>,
-    /// The stored object.
+    /// The object as it is currently stored, without `managedFields`. `None` for a creation.
     #[serde(default, deserialize_with = "object")]
     pub old_object: Option<Value>,
 }
@@ -75,9 +76,9 @@ pub struct Review {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct GroupKind {
-    /// The API group.
+    /// The API group. Empty for the core group.
     pub group: String,
-    /// The kind.
+    /// The kind, such as `SecretContract`.
     pub kind: String,
 }
 
@@ -89,22 +90,23 @@ struct Envelope {
     request: Review,
 }
 
-/// The body is not an admission request. The parser's own message could quote the object, so it is left out.
+/// The error for a request body that is not a valid `AdmissionReview`. It omits the JSON parser's message, which could quote
+/// values from the object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the body is not an admission.k8s.io/v1 AdmissionReview with a request")]
 pub struct Unreadable;
 
 impl Review {
-    /// Reads the body of a request.
+    /// Parses the JSON body of an HTTP request from the API server.
     pub fn read(body: &[u8]) -> Result<Self, Unreadable> {
-        // One check of the whole body is much cheaper than the parser's check of each string.
+        // Validating the whole body as UTF-8 once is much faster than letting the JSON parser validate each string.
         let body = str::from_utf8(body).map_err(|_| Unreadable)?;
         let envelope: Envelope = serde_json::from_str(body).map_err(|_| Unreadable)?;
         let is_review = envelope.api_version == "admission.k8s.io/v1" && envelope.kind == "AdmissionReview";
         if is_review && !envelope.request.uid.is_empty() { Ok(envelope.request) } else { Err(Unreadable) }
     }
 
-    /// The kind of the object, if it is one of ours.
+    /// The object's kind if it is one of Covenant's custom resources, otherwise `None`.
     pub fn our_kind(&self) -> Option<Kind> {
         Kind::find(&self.kind.group, &self.kind.kind)
     }
@@ -123,7 +125,7 @@ impl Review {
     }
 }
 
-/// `null` is the same as an omitted field.
+/// Deserializes `null` as the default value, as if the field were omitted.
 fn or_default<'de, D: Deserializer<'de>, T: Default + Deserialize<'de>>(
     deserializer: D,
 ) -> Result<T, D::Error> {
@@ -135,7 +137,8 @@ fn object<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D
     Ok((!object.is_null()).then_some(object))
 }
 
-/// Reads an object without `metadata.managedFields`. No rule needs that field, and it is half of a typical object.
+/// A deserializer that skips an object's `metadata.managedFields`, which validation never uses and which makes up half of a
+/// typical object. The variant says which level of the object is being read.
 #[derive(Clone, Copy)]
 enum Part {
     Object,

@@ -18,7 +18,7 @@ use crate::process::exit::StartError;
 use crate::process::health::Checks;
 use crate::process::{health, listener, signals, telemetry};
 
-/// Runs the webhook until the first signal to stop, then drains; a second signal stops at once.
+/// Runs the webhook. The first termination signal starts a graceful shutdown, and a second one stops it immediately.
 pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     telemetry::start(arguments.shared.log_level, arguments.shared.log_format);
     let mut registry = Registry::default();
@@ -53,7 +53,7 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
             .with_health(&liveness, &readiness)
             .router(),
     };
-    // These end with the process.
+    // These background tasks are never joined: they run until the process exits.
     tokio::spawn(client::warn_if_unreachable(client.clone()));
     tokio::spawn(
         certificates.run(Trust::new(client, metrics), readiness.register("certificate", "not checked yet")),
@@ -66,7 +66,8 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let stop = signals.stop.clone();
     tokio::spawn(async move {
         stop.cancelled().await;
-        // A Service without other endpoints falls back on terminating Pods, but only on those that are still ready.
+        // Stay ready during the drain delay. If the Service has no other endpoints, it routes to terminating Pods, but only
+        // to those that are still ready.
         tokio::time::sleep(arguments.drain_delay).await;
         serving.fail("the process is stopping");
     });

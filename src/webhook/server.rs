@@ -1,4 +1,4 @@
-//! Serves HTTP/1.1 over TLS, with a limit on connections and on the time that each may be idle.
+//! The webhook's server: HTTP/1.1 over TLS, with a connection limit and an idle timeout.
 
 use std::convert::Infallible;
 use std::io;
@@ -29,35 +29,35 @@ use super::metrics::{Counted, Metrics};
 /// The delay after a failed accept, such as when file descriptors run out.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// How long an idle connection stays open during shutdown. A request may be in transit, and the API server
-/// does not retry one sent on a closing connection.
+/// How long an idle connection stays open during shutdown. Closing it immediately could drop a request that is already in
+/// transit, and the API server would not retry that request.
 const IDLE_GRACE: Duration = Duration::from_secs(1);
 
-/// Enough for a typical review in one read; TLS by itself reads 4 KiB at a time.
+/// The size of the socket's read buffer, which fits a typical request. Without it, TLS reads only 4 KiB at a time.
 const READ_BUFFER: usize = 8 * 1024;
 
-/// How often the runtime is woken. While one worker evaluates a review, the others may be parked with none
-/// polling timers or sockets, so a hung review would stall them all.
+/// How often a helper thread wakes the Tokio runtime. While one worker is busy with a request, all others may be parked, and
+/// then no worker polls timers or sockets. Without the wake-up, one hung request would stall the whole server.
 const PULSE: Duration = Duration::from_millis(100);
 
-/// What all connections have in common.
+/// The webhook's HTTPS server. Its fields are shared by all connections.
 pub struct Server {
-    /// Answers the requests.
+    /// Routes each HTTP request to its handler.
     pub router: Router,
-    /// The TLS configuration in use.
+    /// The current TLS configuration, which is swapped when the certificate changes.
     pub tls: Tls,
-    /// How many connections are open at once; one more is closed.
+    /// The maximum number of open connections. Connections beyond the limit are closed immediately.
     pub connections: usize,
-    /// Time limits.
+    /// The timeouts for TLS handshakes, idle connections and shutdown.
     pub timeouts: Timeouts,
     /// The webhook's metrics.
     pub metrics: Metrics,
 }
 
 impl Server {
-    /// Serves until `stop`, then drains. During the drain delay it still answers, but closes each connection
-    /// afterwards so that callers move to other endpoints. Then it stops accepting, and waits for in-flight
-    /// requests.
+    /// Serves until `stop` is cancelled, then shuts down gracefully. During the drain delay, the server still handles
+    /// requests, but closes each connection after its response so that clients move to other replicas. After the delay, it
+    /// stops accepting connections and waits for in-flight requests.
     pub async fn run(self, listener: TcpListener, stop: CancellationToken) {
         let server = Arc::new(self);
         let slots = Arc::new(Semaphore::new(server.connections));
@@ -108,7 +108,7 @@ impl Server {
     async fn serve(&self, stream: TcpStream, stop: &CancellationToken, closing: &CancellationToken) {
         let _open = Counted::new(&self.metrics.connections);
         let _ = stream.set_nodelay(true);
-        // There is no certificate yet.
+        // Drop the connection if no serving certificate has been loaded yet.
         let Some(tls) = self.tls.load_full() else { return };
         let handshake = TlsAcceptor::from(tls).accept(BufReader::with_capacity(READ_BUFFER, stream));
         let handshake = timeout(self.timeouts.handshake, handshake).await;
@@ -145,7 +145,8 @@ impl Server {
     }
 }
 
-/// How a failed handshake is counted. `client-refused`: the client has no certificate that `--client-ca-file` accepts.
+/// The metric label for a failed TLS handshake. `client-refused` means that the client did not present a certificate trusted
+/// by `--client-ca-file`.
 fn failure_label(error: &io::Error) -> &'static str {
     match error.get_ref().and_then(|inner| inner.downcast_ref()) {
         Some(rustls::Error::NoCertificatesPresented | rustls::Error::InvalidCertificate(_)) => {

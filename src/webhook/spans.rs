@@ -1,7 +1,7 @@
-//! Spans of reviews for an OpenTelemetry collector, by OTLP over HTTP in JSON; off unless `--otlp-endpoint` is given.
+//! Exports tracing spans to an OpenTelemetry collector, using OTLP/HTTP with JSON. Disabled unless `--otlp-endpoint` is set.
 //!
-//! A review has a span when its caller's trace is sampled. A review never waits for the collector: spans wait in a queue of
-//! limited length, and those that it cannot hold are dropped and counted.
+//! An admission request gets a span if the caller's trace is sampled. Requests never wait for the collector: spans go into a
+//! bounded queue, and are dropped and counted when the queue is full.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
@@ -25,19 +25,19 @@ use crate::process::clock;
 const QUEUE: usize = 2048;
 /// The interval between batches, and the first retry delay.
 const PAUSE: Duration = Duration::from_secs(1);
-/// How often a batch is sent to a collector that is busy.
+/// The maximum number of attempts to send a batch while the collector responds with a retryable status.
 const ATTEMPTS: u32 = 5;
-/// How long a collector may take to answer.
+/// The timeout for one request to the collector.
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// The largest answer that is read, in bytes.
+/// The size limit for the collector's response body.
 const RESPONSE_BYTES: usize = 64 * 1024;
 
 /// The caller's W3C Trace Context, from the `traceparent` header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TraceContext {
-    /// The trace, 32 hexadecimal digits.
+    /// The ID of the trace, as 32 hexadecimal digits.
     pub trace_id: String,
-    /// The caller's span, 16 hexadecimal digits.
+    /// The ID of the caller's span, as 16 hexadecimal digits.
     pub span_id: String,
     is_sampled: bool,
 }
@@ -59,7 +59,7 @@ impl TraceContext {
     }
 }
 
-/// Reads the base address of a collector, such as `http://localhost:4318`.
+/// Parses a collector's base URL, such as `http://localhost:4318`, and appends `/v1/traces`.
 pub fn endpoint(text: &str) -> Result<Uri, String> {
     let rule = || "must be http://HOST:PORT, such as http://localhost:4318 (no TLS)".to_owned();
     let base: Uri = text.parse().map_err(|_| rule())?;
@@ -70,7 +70,7 @@ pub fn endpoint(text: &str) -> Result<Uri, String> {
     format!("{}/v1/traces", text.trim_end_matches('/')).parse().map_err(|_| rule())
 }
 
-/// The queue of spans to be sent.
+/// A handle for queueing spans, which a background task sends to the collector.
 #[derive(Clone, Debug)]
 pub struct Spans {
     queue: Sender<Value>,
@@ -79,14 +79,14 @@ pub struct Spans {
 }
 
 impl Spans {
-    /// Starts to send spans to `endpoint`, until the queue is dropped.
+    /// Starts the background task that sends spans to `endpoint`. The task ends after the last handle is dropped.
     pub fn start(endpoint: Uri, metrics: Metrics) -> Self {
         let (queue, waiting) = channel(QUEUE);
         tokio::spawn(export(endpoint, waiting, metrics.clone()));
         Self { queue, metrics, random: RandomState::new() }
     }
 
-    /// Queues the span of a review that just ended, if its trace is sampled. Never blocks.
+    /// Queues a span for an admission request that just finished, if the caller's trace is sampled. Never blocks.
     pub fn send(&self, parent: TraceContext, taken: Duration, attributes: [(&str, &str); 3]) {
         if !parent.is_sampled {
             return;
@@ -141,7 +141,7 @@ async fn export(endpoint: Uri, mut waiting: Receiver<Value>, metrics: Metrics) {
     }
 }
 
-/// Sends a batch, with retries while the collector is busy. Returns how many spans it rejected.
+/// Sends a batch of spans, and retries while the collector is busy. Returns the number of spans that the collector rejected.
 async fn send(
     client: &Client<HttpConnector, Full<Bytes>>,
     endpoint: &Uri,
@@ -234,7 +234,7 @@ mod tests {
         }
     }
 
-    /// A collector that is busy first, and then rejects one span.
+    /// The fake collector responds with 503 first. On the retry, it accepts the batch but rejects one span.
     #[tokio::test]
     async fn spans_are_sent_again_to_a_busy_collector_and_rejected_ones_are_counted() {
         let received = Arc::new(Mutex::new(Vec::<Value>::new()));

@@ -1,4 +1,5 @@
-//! The metric `covenant_certificate_trust`: whether the registered `caBundle`s trust the certificate in use.
+//! Maintains the metric `covenant_certificate_trust`, which reports whether the `caBundle`s in the
+//! ValidatingWebhookConfiguration trust the webhook's current serving certificate.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -15,26 +16,26 @@ use crate::rules::facts::Lookup;
 
 const STATES: [&str; 4] = ["trusted", "untrusted", "unregistered", "unknown"];
 
-/// Compares the certificate in use with the registered configuration.
+/// Checks the serving certificate against the `caBundle`s in the ValidatingWebhookConfiguration.
 pub(super) struct Trust {
     client: Client,
     metrics: Metrics,
-    /// The result of the previous check of a certificate.
+    /// The result of the previous check. Checks that ran without a certificate are not stored.
     seen: Option<State>,
-    /// What was last logged.
+    /// The state that was logged last, kept to avoid logging it again.
     logged: Option<State>,
 }
 
-/// One of [`STATES`], with the reason unless it is "trusted".
+/// One of [`STATES`], and an explanation. The explanation is empty for "trusted".
 type State = (&'static str, String);
 
 impl Trust {
-    /// `client` needs `get` only on Covenant's own webhook configuration.
+    /// The only permission that `client` needs is `get` on Covenant's ValidatingWebhookConfiguration.
     pub(super) const fn new(client: Client, metrics: Metrics) -> Self {
         Self { client, metrics, seen: None, logged: None }
     }
 
-    /// Updates the metric, and logs changes.
+    /// Checks whether API servers trust the certificate in `pair`, updates the metric, and logs the result if it changed.
     pub(super) async fn check(&mut self, pair: Option<&ServingPair>, service_name: &str) {
         let registered =
             objects::read(&self.client, WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION).await;
@@ -56,8 +57,8 @@ impl Trust {
             let labels = [("state", state)];
             self.metrics.certificate_trust.get_or_create(&labels).set(i64::from(state == found.0));
         }
-        // During installation, `caBundle` arrives just after the certificate, so warn only if a state is seen
-        // twice.
+        // Warn only if two checks in a row find the same problem. During installation, `caBundle` is set shortly after the
+        // certificate is issued, so a single bad result is normal.
         let lasts = pair.is_some() && self.seen.replace(found.clone()).as_ref() == Some(&found);
         if (lasts || found.0 == "trusted") && self.logged.as_ref() != Some(&found) {
             let (state, reason) = &found;
@@ -71,7 +72,7 @@ impl Trust {
     }
 }
 
-/// Whether every entry of ours in `configuration` trusts `pair` at the instant `now`.
+/// Checks that the `caBundle` of each of Covenant's webhooks in `configuration` trusts the certificate in `pair`.
 fn trust(configuration: &Value, pair: &ServingPair, service_name: &str, now: Timestamp) -> State {
     let mut entries = 0;
     for entry in raw::items(Some(configuration), "webhooks").map(|item| item.value) {
@@ -83,7 +84,8 @@ fn trust(configuration: &Value, pair: &ServingPair, service_name: &str, now: Tim
         let config = raw::object(Some(entry), "clientConfig");
         let bundle = STANDARD.decode(raw::text(config, "caBundle").unwrap_or_default()).unwrap_or_default();
         let cas = Certificate::all_in(&bundle);
-        // Without a bundle, API servers trust a URL by their system's roots.
+        // If a webhook has a `url` and no `caBundle`, the API server uses its system's root CAs. Assume that those trust the
+        // certificate.
         let is_by_url = cas.is_empty() && raw::text(config, "url").is_some();
         if !is_by_url && !cas.iter().any(|each| each.vouches_for(pair.chain(), service_name, now)) {
             return ("untrusted", format!("caBundle of {name:?} does not trust the certificate in use"));

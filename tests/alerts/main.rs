@@ -1,4 +1,5 @@
-//! The shipped alerts and the dashboard. `promtool test rules` shows that each alert fires when it should, and only then.
+//! Tests of the Prometheus alerts and the dashboard that ship with Covenant. `promtool test rules` checks that each alert
+//! fires when it should, and only then.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
 #[path = "../support/registered_metrics.rs"]
@@ -31,7 +32,7 @@ fn cases_cover_exactly_the_shipped_alerts() {
     assert_eq!(cases, shipped);
 }
 
-/// All of our source in one text.
+/// The contents of all files under `src`, concatenated.
 fn source() -> String {
     let mut all = String::new();
     let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src")];
@@ -48,7 +49,7 @@ fn source() -> String {
     all
 }
 
-/// Fails if a query names a metric, a label or a label's value that the source does not have.
+/// Asserts that every metric, label and label value in these PromQL queries exists in Covenant's source code.
 fn assert_queries_exist<'a>(queries: impl IntoIterator<Item = &'a str>) {
     let source = source();
     let metrics: Vec<_> =
@@ -101,7 +102,7 @@ fn dashboard_queries_existing_metrics() {
     assert_queries_exist(queries);
 }
 
-/// The text under a heading of the runbooks, found by the anchor that GitHub gives it.
+/// Returns the text of the runbook section whose heading has this GitHub anchor.
 fn runbook(pages: &str, anchor: &str) -> Option<String> {
     let of = |section: &str| {
         section.lines().next().unwrap_or_default().to_lowercase().replace(',', "").replace(' ', "-")
@@ -127,7 +128,7 @@ fn every_alert_is_explained() {
     }
 }
 
-/// The form for the Prometheus Operator, made from the plain rules.
+/// Wraps the plain Prometheus rule file in a PrometheusRule object for the Prometheus Operator.
 fn prometheus_rule() -> String {
     let head = "# Made from alerts.rules.yml by a test (COVENANT_UPDATE=1); change that file.\n\
                 apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata:\n  name: covenant\n  \
@@ -138,7 +139,7 @@ fn prometheus_rule() -> String {
     format!("{head}  groups:\n{}\n", lines.collect::<Vec<_>>().join("\n"))
 }
 
-/// With `COVENANT_UPDATE=1` the file is written instead of compared.
+/// With `COVENANT_UPDATE=1`, this test regenerates `prometheus-rule.yaml`.
 #[test]
 fn prometheus_rule_matches_the_rule_file() {
     let (path, expected) = (folder().join("prometheus-rule.yaml"), prometheus_rule());

@@ -1,5 +1,5 @@
-//! How a real API server calls a webhook and handles its responses. Covenant's server relies on these facts,
-//! so each is checked against the version under test.
+//! Tests how a real API server calls a webhook and handles its responses. Covenant's webhook relies on this behaviour, so it
+//! is checked on each Kubernetes version under test.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::probe::{Probe, Reply};
 use crate::support::{Finished as _, control_plane, eventually, kubectl, kubectl_with_input, namespace};
 
-/// Where the webhook configuration sends the API server.
+/// How the webhook configuration addresses the test webhook.
 enum Target {
     /// A `url` with this host.
     Url(&'static str),
@@ -17,7 +17,7 @@ enum Target {
     Service,
 }
 
-/// A probe webhook that receives only the ConfigMaps of one namespace.
+/// A scripted test webhook, registered for ConfigMap creations in its own namespace.
 struct Asked {
     probe: Probe,
     namespace: String,
@@ -65,7 +65,7 @@ impl Asked {
         kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object.to_string())
     }
 
-    /// The calls that the probe received for the object `name`.
+    /// The admission requests that the test webhook received for the ConfigMap `name`.
     fn calls(&self, name: &str) -> Vec<crate::probe::Call> {
         self.probe.calls().into_iter().filter(|call| call.review["request"]["name"] == *name).collect()
     }
@@ -217,7 +217,7 @@ fn create_only_webhook_is_not_called_on_delete() {
     let asked = Asked::new("facts-scope", Target::Service, |_, _| Reply::allow());
     let namespace = asked.namespace.clone();
     kubectl(&["create", "-n", &namespace, "configmap", "real"]).success();
-    // By name: kube-controller-manager creates a ConfigMap in every new namespace.
+    // Count only the calls for this name, because kube-controller-manager also creates a ConfigMap in every new namespace.
     assert_eq!(asked.calls("real").len(), 1);
     kubectl(&["delete", "-n", &namespace, "configmap", "real"]).success();
     assert_eq!(asked.calls("real").len(), 1);

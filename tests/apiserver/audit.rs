@@ -1,4 +1,4 @@
-//! The reader of the audit log, on which other tests rely.
+//! Tests of the audit log parser that other tests use.
 
 use crate::support::audit::{AuditEvent, START, events};
 

@@ -1,4 +1,5 @@
-//! Another client makes the controller's write first, or admission mutates the write.
+//! Binding when another client creates the Database before the controller does, or when a mutating webhook changes the
+//! controller's writes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use super::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
 use crate::fault::{Fault, point};
 use crate::support::eventually;
 
-/// Name and spec of the Database that the controller would create for `shop`.
+/// The name and spec of the Database that the controller would create for the Tenant `shop`.
 fn made_for_shop(lab: &Lab) -> (String, Value) {
     let shop = uid(&lab.get(TENANT, "shop"));
     let mut spec = Lab::database_spec("shop");
@@ -112,7 +113,7 @@ fn a_database_is_not_bound_if_admission_strips_the_binding() {
     let rule = lab.rig.on(2, Fault::Change(change), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     eventually("it was changed", || (lab.rig.hits(rule) > 0).then_some(()));
-    // Binding completes once admission stops stripping tenantRef, and not before.
+    // The injected mutation strips `tenantRef` from the first two writes. Binding must complete only after that.
     let shop = lab.until_bound("shop");
     lab.check();
     assert!(ready(&shop).is_some());

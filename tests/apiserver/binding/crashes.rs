@@ -1,4 +1,4 @@
-//! The process ends, or a response is lost, at any write of a binding.
+//! Binding a Tenant to a Database must survive a controller crash or a lost response at any of its writes.
 
 use std::sync::Arc;
 
@@ -10,14 +10,14 @@ use super::lab::{DATABASE, GROUP, INSTANCE, Lab, TENANT, message, ready, uid};
 use crate::fault::{Fault, point};
 use crate::support::eventually;
 
-/// Which Database the Tenant asks for.
+/// Whether the Tenant requests a new Database or an existing one.
 #[derive(Clone, Copy)]
 enum Asks {
     New,
     Existing,
 }
 
-/// A running lab with everything except the Tenant `shop`.
+/// Starts a test environment and its controllers. For `Asks::Existing`, also creates the Available Database `orders`.
 fn lab(id: &str, asks: Asks) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
     if matches!(asks, Asks::Existing) {
@@ -35,8 +35,8 @@ fn ask(lab: &Lab, asks: Asks) {
     };
 }
 
-/// Injects a fault at one write and restarts the controllers if it killed them. The Tenant must still bind,
-/// with no duplicate objects.
+/// Injects a fault at the write named `at`, and restarts the controllers if the fault killed them. Asserts that the Tenant
+/// still gets bound and that no object is duplicated.
 fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) -> Fault) {
     let lab = lab(id, asks);
     let fault = fault(&lab);
@@ -49,7 +49,7 @@ fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) ->
         lab.start();
     }
     let tenant = lab.until_bound("shop");
-    // RecordBinding can follow CompleteBinding if a cache had not synced yet.
+    // The Database's status can become Bound later than the Tenant's if a cache had not synced yet, so wait for it too.
     let database = tenant["status"]["databaseRef"]["name"].as_str().unwrap();
     lab.until(DATABASE, database, "Bound", |database| database["status"]["phase"] == "Bound");
     lab.check();
@@ -63,7 +63,7 @@ fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) ->
     assert_eq!(lab.steps().len(), before, "a restart writes nothing: {:?}", lab.steps());
 }
 
-/// One test for each crash point, all of the same form.
+/// Generates one test for each line. A line gives the kind of Tenant, the write to intercept, and the fault to inject.
 macro_rules! survives {
     ($($name:ident: $asks:ident, $at:literal, $fault:expr;)+) => {
         $(#[test]
@@ -133,7 +133,8 @@ fn the_tenant_is_labelled_before_the_completion() {
     lab.check();
 }
 
-/// Force-deletes the Tenant just before CompleteBinding, and waits until the Database is Released.
+/// Force-deletes the Tenant just before the controller marks it Bound, and recreates it if `again` is set. Waits until the
+/// Database is Released, and returns the first Tenant's UID.
 fn vanishes_before_the_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
     let lab = lab(id, Asks::Existing);
     let vanish = just_before(&lab, move |lab| {
@@ -256,8 +257,8 @@ fn a_restart_over_many_bound_pairs_writes_nothing() {
     for at in ["AddTenantFinalizer", "BeginBinding", "BindDatabase", "RecordBinding", "CompleteBinding"] {
         assert_eq!(writes(at), 50, "{at}");
     }
-    // Count claims, not writes: on a busy machine both the Tenant's and the Database's reconcile may try to
-    // claim.
+    // Count the claim Leases, not the requests to create them. On a busy machine, both the Tenant's and the Database's
+    // reconcile may try to create the same Lease.
     assert_eq!(lab.claims().len(), 100);
     lab.restart();
     lab.check();
@@ -291,7 +292,7 @@ fn the_tenant_is_deleted_before_the_finalizer() {
         lab.patch(TENANT, "shop", &hold).unwrap();
         lab.delete(TENANT, "shop");
     });
-    // The API server then answers 422 to a new finalizer.
+    // The Tenant will be terminating when the write arrives, so the API server rejects the new finalizer with 422.
     lab.rig.on(1, go, |write| point(write) == "AddTenantFinalizer");
     ask(&lab, Asks::New);
     lab.until(TENANT, "shop", "deleting", |tenant| !tenant["metadata"]["deletionTimestamp"].is_null());
@@ -305,7 +306,7 @@ fn the_tenant_is_deleted_before_the_finalizer() {
 #[test]
 fn two_tenants_race_for_one_name() {
     let lab = lab("name-race", Asks::New);
-    // Both Tenants see the name as free before either claims it.
+    // Delay the creation of the claim Leases, so that both Tenants see the database name as free.
     lab.rig.on(2, Fault::Delay(std::time::Duration::from_millis(1500)), |write| {
         point(write) == "claim-database"
     });
@@ -354,7 +355,7 @@ fn a_claim_whose_holder_is_gone_is_taken_over() {
     let lab = lab("stale-lease", Asks::New);
     ask(&lab, Asks::New);
     lab.until_bound("shop");
-    // Remove the owner references so that the garbage collector leaves the claims behind.
+    // Remove the claim Leases' owner references, so that they are not garbage-collected when their Database is deleted.
     for claim in lab.claims() {
         let name = claim["metadata"]["name"].as_str().unwrap();
         let orphan = json!({"metadata": {"ownerReferences": null}});

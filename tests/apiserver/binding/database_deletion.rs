@@ -1,4 +1,4 @@
-//! A Database or an Instance is deleted, or lost.
+//! Tests of deleting a Database or an Instance, including forced deletion that bypasses the finalizer.
 
 use std::sync::Arc;
 
@@ -97,8 +97,8 @@ fn cached_state_is_confirmed_by_a_live_read() {
     lab.rig.hold("postgresqltenants");
     lab.delete(DATABASE, "orders");
     lab.until_reason(DATABASE, "orders", "DeletionBlocked");
-    // A reconcile of the Tenant that is still running would see the deletion in a live read and remove the
-    // finalizer.
+    // Wait until the controllers are idle. A Tenant reconcile that is still running would read the deletion directly from
+    // the API server, and remove the finalizer too early for this test.
     lab.quiet();
     lab.delete(TENANT, "shop");
     std::thread::sleep(std::time::Duration::from_secs(2));
@@ -212,7 +212,7 @@ fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
     let lab = Arc::new(Lab::running("pending-tenant"));
     lab.tenant("shop");
     lab.until_bound("shop");
-    // Both want the role that shop has.
+    // Both new Tenants request the login role that `shop` already has, so they stay unbound.
     let spec = |name: &str| json!({"provision": {"instanceRef": {"name": "main"}, "database": name, "loginRole": "shop"}});
     for name in ["waits", "goes"] {
         lab.create(TENANT, name, &spec(name));

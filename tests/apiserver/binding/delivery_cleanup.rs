@@ -1,5 +1,5 @@
-//! Delivered objects are deleted with their Tenant, whatever the state of the External Secrets Operator. A
-//! lab's controllers deliver nothing, so the tests create those objects.
+//! Deleting a Tenant deletes the ExternalSecrets that were created for it, even if the External Secrets Operator is broken.
+//! The fake backend of these tests creates no ExternalSecrets, so the tests create them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,7 +36,7 @@ impl Lab {
     }
 }
 
-/// A bound Tenant `shop` with an orphaned ExternalSecret.
+/// Sets up a bound Tenant `shop` and an ExternalSecret labelled for it. Also returns the Tenant's UID.
 fn delivered(id: &str) -> (Arc<Lab>, String) {
     let lab = Arc::new(Lab::running(id));
     lab.has_external_secrets();
@@ -46,7 +46,7 @@ fn delivered(id: &str) -> (Arc<Lab>, String) {
     (lab, tenant)
 }
 
-/// The labels of objects delivered to a Tenant.
+/// The labels that the controller puts on the objects it creates for the Tenant with this UID.
 fn of(uid: &str) -> Value {
     json!({names::MANAGED_BY_LABEL: names::MANAGED_BY, names::TENANT_UID_LABEL: uid})
 }
@@ -56,7 +56,7 @@ fn delivered_objects_are_deleted_before_the_tenant() {
     let (lab, tenant) = delivered("cleanup");
     lab.external_secret("of-another", &of("0000"));
     lab.external_secret("of-a-person", &json!({names::TENANT_UID_LABEL: tenant}));
-    // Reads fail, as they do when the operator's conversion webhook is down.
+    // Make reads of ExternalSecrets fail, as they do when the External Secrets Operator's conversion webhook is down.
     let reads = |read: &Write| read.resource().first() == Some(&"externalsecrets");
     let rule = lab.rig.on_reads(usize::MAX, Fault::Answer(500), reads);
     lab.delete(TENANT, "shop");
@@ -102,7 +102,8 @@ fn killed_after_the_removal() {
     lab.check();
 }
 
-/// Registers the External Secrets Operator's webhook for deletions, unreachable and failing closed.
+/// Registers an unreachable, fail-closed webhook for ExternalSecret deletions, as if the External Secrets Operator were
+/// down.
 fn its_admission_is_away(lab: &Lab) {
     let away = json!({
         "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",

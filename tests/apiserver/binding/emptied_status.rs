@@ -1,5 +1,5 @@
-//! Deletion after a status was emptied or forged. A Database stays while its Tenant exists, and is deleted
-//! only if the Tenant shows that the binding never completed.
+//! Tests of deletion after the status of a Tenant or Database was cleared or forged. A Database must be kept while its
+//! Tenant exists. A cleared or forged status must not make the controller delete a Database that was in use.
 
 use std::sync::Arc;
 
@@ -8,15 +8,15 @@ use serde_json::{Value, json};
 use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_bound_shop, with_orders};
 use crate::support::eventually;
 
-/// Binds `shop` to a new Database, then stops the controllers.
+/// Binds the Tenant `shop` to a new Database, then kills the controllers. Also returns the Database's name.
 fn bound_to_a_new_one(id: &str) -> (Arc<Lab>, String) {
     let (lab, name) = with_bound_shop(id);
     lab.kill();
     (lab, name)
 }
 
-/// Deletes the Database while its Tenant exists. The Tenant's databaseRef is restored, and the Database stays
-/// until the Tenant is deleted.
+/// Deletes the Database while its Tenant exists. Asserts that the controller restores the Tenant's `status.databaseRef`, and
+/// blocks the deletion until the Tenant is deleted too.
 fn stays_until_its_tenant_goes(lab: &Lab, name: &str) {
     let before = uid(&lab.get(DATABASE, name));
     lab.delete(DATABASE, name);
@@ -100,7 +100,7 @@ fn a_forged_record_of_release_deletes_nothing() {
     );
 }
 
-/// Only the Database still records the binding, and there is no Instance to check it against.
+/// The Tenant's status is cleared and the Instance is deleted, so only the Database shows that the two were bound.
 #[test]
 #[ignore = "slow"]
 fn database_is_retained_without_tenant_status_and_instance() {
@@ -122,7 +122,7 @@ fn database_is_retained_without_tenant_status_and_instance() {
     assert_eq!(lab.all(DATABASE).len(), 1);
 }
 
-/// Reassigns the claim on the database name of `shop` to another Database. Returns the Lease's name.
+/// Edits the Lease that reserves the database name of `shop`, so that another Database holds it. Returns the Lease's name.
 fn claim_is_taken(lab: &Lab) -> String {
     lab.database("other");
     let other = uid(&lab.get(DATABASE, "other"));
@@ -141,7 +141,7 @@ fn claim_is_taken(lab: &Lab) -> String {
     lease
 }
 
-/// Deletes the stolen claim, and checks that `shop` recovers with its original Database.
+/// Deletes the edited Lease, and asserts that the Tenant `shop` recovers and is still bound to its original Database.
 fn claim_comes_back(lab: &Lab, lease: &str, name: &str, before: &str) {
     lab.delete_lease(lease);
     let shop = lab.until_bound("shop");
@@ -170,7 +170,7 @@ fn database_survives_emptied_status_and_stolen_claim() {
     claim_comes_back(&lab, &lease, &name, &before);
 }
 
-/// The Tenant stays bound.
+/// Another Database holds the Lease on the database name. The Tenant and its Database report Conflict, but stay bound.
 #[test]
 #[ignore = "slow"]
 fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
@@ -183,7 +183,8 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     assert_eq!(shop["status"]["databaseRef"], json!({"name": name, "uid": before}));
     let told = message(&shop);
     assert!(told.contains("stays bound") && told.contains(&name) && !told.contains("other\""), "{told}");
-    // `other` uses different names and never took the claim, so neither Database has to be deleted.
+    // The Database `other` holds the Lease only because of the edit, and uses different names. So the messages must advise
+    // deleting the Lease, not a Database.
     let told = message(&lab.until_reason(DATABASE, &name, "Conflict"));
     assert!(told.contains(&lease) && told.contains("its holder is PostgreSQLDatabase \"other\""), "{told}");
     assert!(told.contains("delete that Lease") && !told.contains("delete the PostgreSQLDatabase"), "{told}");
@@ -193,7 +194,7 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     lab.until_reason(DATABASE, "other", "ServerNotObserved");
 }
 
-/// The controller checks for a bound Database even if the Tenant's phase is Pending.
+/// A Database's deletion is blocked while its Tenant exists, even if the Tenant's status was forged to say Pending.
 #[test]
 #[ignore = "slow"]
 fn database_deleted_while_its_tenants_status_says_pending() {
@@ -216,7 +217,7 @@ fn database_deleted_while_its_tenants_status_says_pending() {
     lab.until_gone(DATABASE, &name);
 }
 
-/// Neither side records the binding any more.
+/// The Database is force-deleted and the Tenant's `status.databaseRef` is cleared. Only the phase still says Bound.
 #[test]
 #[ignore = "slow"]
 fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
@@ -232,15 +233,15 @@ fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
     lab.restart();
     lab.quiet();
     assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
-    // Follow the remedy in the message.
+    // Do what the status message advises: delete the Tenant and create a new one.
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.tenant("shop");
     lab.until_bound("shop");
 }
 
-/// A known limit: wiping the whole status leaves only our finalizer, which looks like a crash after
-/// AddTenantFinalizer.
+/// A known limitation: a Tenant whose Database is gone and whose whole status was wiped gets a new Database. The controller
+/// cannot distinguish it from a new Tenant that has only received its finalizer.
 #[test]
 #[ignore = "slow"]
 fn tenant_with_wiped_status_is_treated_as_new() {
@@ -309,7 +310,8 @@ fn database_is_retained_when_its_tenants_status_was_forged() {
     lab.quiet();
 }
 
-/// A hand-edited Lease names no Database. The message reports that, and its remedy works.
+/// A claim Lease is edited by hand so that it no longer names its Database. The Database's status reports this and advises
+/// deleting the Lease, which fixes it.
 #[test]
 #[ignore = "slow"]
 fn claim_without_database_name_blocks_until_deleted() {

@@ -1,5 +1,5 @@
-//! A Tenant's record is forged, or it is given a second Database. Both sides report it at once, and both recover when it
-//! is fixed.
+//! A Tenant's `status.databaseRef` is forged, or a second Database names the same Tenant. The Tenant and its Database must
+//! both report Conflict immediately, and recover when the cause is fixed.
 
 use serde_json::{Value, json};
 
@@ -30,7 +30,7 @@ fn wrong_database_ref_is_a_conflict_on_both_sides() {
         is_well(&lab, &name);
     }
     lab.quiet();
-    // Follow the remedy in both messages.
+    // Cause the conflict again. This time, resolve it by deleting the Tenant, as both status messages advise.
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": {"name": "other", "uid": other}}));
     lab.until_reason(DATABASE, &name, "Conflict");
     lab.delete(TENANT, "shop");

@@ -1,6 +1,6 @@
-//! The protocol when nothing goes wrong: the order and number of writes, and no writes when idle.
+//! Binding without any faults: checks the order and number of the controller's writes, and that it writes nothing when idle.
 //!
-//! `COVENANT_TEST_IDLE_SECONDS` sets the idle time (600 for a nightly run).
+//! `COVENANT_TEST_IDLE_SECONDS` sets how long the idle test waits (600 for a nightly run).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ fn a_new_database_is_bound_in_the_order_of_the_protocol() {
     let steps = lab.steps();
     let mut order: Vec<_> =
         steps.iter().filter(|step| *step != "database-status" && !step.starts_with("instance")).collect();
-    // Once both claims are held, the Tenant and the Database are reconciled in either order.
+    // Sort the last writes: after both claim Leases exist, the Tenant and the Database may be reconciled in either order.
     order[5..].sort();
     assert_eq!(
         order,
@@ -61,7 +61,7 @@ fn nothing_is_written_while_nothing_changes() {
     for number in 0..20 {
         lab.until_bound(&format!("shop{number}"));
     }
-    // A waiting Tenant and a retained Database must not cause writes either.
+    // Add an unbound Tenant and a Released Database, which must not cause writes either.
     lab.claimant("nobody", "nothing");
     lab.until_reason(TENANT, "nobody", "NotAvailable");
     lab.delete(TENANT, "shop0");

@@ -1,4 +1,5 @@
-//! Records every stored version of every Tenant and Database, in order.
+//! Watches Tenants and Databases and records every version that the API server stores, so that tests can check invariants
+//! over the whole history.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -27,11 +28,11 @@ pub struct Version {
     pub is_gone: bool,
 }
 
-/// Versions by resourceVersion, which is one counter for all of etcd. A deletion that only a relist detected
-/// sorts after the object's last version.
+/// Object versions ordered by resourceVersion, which is a single counter for all of etcd. The `bool` is true for a deletion
+/// that was detected by a relist, so that it sorts after the object's last version.
 type Versions = BTreeMap<(u64, bool), Version>;
 
-/// Records versions until it is stopped.
+/// Records every version of all Tenants and Databases until [`History::stop`] is called.
 pub struct History {
     versions: Arc<Mutex<Versions>>,
     forges: AtomicBool,
@@ -51,7 +52,7 @@ fn uid(object: &Value) -> String {
 struct Follower {
     kind: &'static str,
     versions: Arc<Mutex<Versions>>,
-    /// The UIDs seen so far in the current list.
+    /// The UIDs of the objects that the ongoing list or relist has returned so far.
     listed: HashSet<String>,
 }
 
@@ -64,7 +65,7 @@ impl Follower {
         uid
     }
 
-    /// Records a deletion for each known object that is missing from the list.
+    /// Called when a list completes. Records a deletion for each known object that the list did not return.
     fn end_of_list(&mut self) {
         let mut versions = self.versions.lock().unwrap();
         let gone = last(&versions)
@@ -78,7 +79,7 @@ impl Follower {
     }
 }
 
-/// The latest version of each object that has not been deleted.
+/// Maps the UID of each object that still exists to the key of its latest version.
 fn last(versions: &Versions) -> HashMap<String, (u64, bool)> {
     let mut last = HashMap::new();
     for (at, version) in versions {
@@ -92,7 +93,7 @@ fn last(versions: &Versions) -> HashMap<String, (u64, bool)> {
 }
 
 impl History {
-    /// Starts recording.
+    /// Starts watching Tenants and Databases, and waits for the initial list of each.
     pub fn follow(runtime: &Runtime, client: Client) -> Self {
         let versions = Arc::new(Mutex::new(Versions::new()));
         let (complete, lists) = mpsc::channel();
@@ -116,7 +117,7 @@ impl History {
                         }
                         Ok(Event::InitDone) => {
                             follower.end_of_list();
-                            // Only the first list is waited for.
+                            // Ignore a send error: the receiver is dropped after the initial lists.
                             let _ = complete.send(());
                         }
                         Err(_) => {}
@@ -135,18 +136,20 @@ impl History {
         self.tasks.iter().for_each(JoinHandle::abort);
     }
 
-    /// Notes that the test forges or empties binding records from now on.
+    /// Declares that the test will forge or clear binding fields such as `status.databaseRef`. The invariants on that field
+    /// then apply only to the controllers' writes.
     pub fn forges(&self) {
         self.forges.store(true, Ordering::Relaxed);
     }
 
-    /// Notes that the test has written a status itself.
+    /// Declares that the test has written a status, which disables the check that only the controllers do so.
     pub fn writes_status(&self) {
         self.writes_status.store(true, Ordering::Relaxed);
     }
 
-    /// Checks the invariants against the controllers' writes and, if known, the verified Databases. Without
-    /// `requests`, only the invariants that apply to all writers are checked.
+    /// Asserts that the recorded history satisfies the invariants. `requests` are the controllers' writes; if it is empty,
+    /// only the invariants for all writers are checked. `verified` lists the Databases that the fake server reported as
+    /// verified, if known.
     #[track_caller]
     pub fn check(&self, requests: &[Write], verified: Option<&HashSet<Verified>>) {
         let forges = self.forges.load(Ordering::Relaxed);
@@ -163,7 +166,7 @@ impl History {
         self.versions.lock().unwrap().values().cloned().collect()
     }
 
-    /// Whether the history has caught up with `living`, the objects that exist now.
+    /// Whether the history is up to date, that is, its latest versions match `living`, the objects that exist now.
     pub fn ends_with(&self, living: &[Value]) -> bool {
         let living: HashMap<_, _> =
             living.iter().map(|object| (uid(object), (number(object), false))).collect();

@@ -1,4 +1,4 @@
-//! Tests of the invariant checker: histories that keep the invariants, and for each invariant one that breaks it.
+//! Tests of the invariant checker itself. It must accept valid object histories, and detect a violation of each invariant.
 
 use std::collections::{HashMap, HashSet};
 
@@ -10,7 +10,7 @@ use super::invariants::{Verified, broken, finalizers, is_deleting, outside, own,
 use super::lab::{DATABASE, TENANT};
 use crate::fault::Write;
 
-/// A merge patch.
+/// Applies `changes` to `object` as a JSON merge patch.
 fn merge(object: &mut Value, changes: &Value) {
     let Value::Object(changes) = changes else { return *object = changes.clone() };
     if !object.is_object() {
@@ -36,7 +36,8 @@ struct Story {
 }
 
 impl Story {
-    /// Adds a version with these changes. `own` marks it as written by the controllers.
+    /// Appends a new version of an object, with `changes` merged in. If `own` is set, the version counts as a controller
+    /// write.
     fn then(mut self, kind: &'static str, uid: &str, changes: Value, own: bool) -> Self {
         let mut object = self.last.get(uid).cloned().unwrap_or_default();
         let path = format!("/apis/{}/v1alpha1/{}s/{uid}", super::lab::GROUP, kind.to_lowercase());
@@ -69,7 +70,7 @@ impl Story {
         self.then(TENANT, "t", changes, own)
     }
 
-    /// A Tenant, and a Database that is Available in its first generation.
+    /// Starts a history with an unbound Tenant and a verified, Available Database.
     fn begin() -> Self {
         let mut story = Self::default();
         story.verified.insert(("d".into(), 1, "i".into()));
@@ -113,7 +114,7 @@ impl Story {
         self.database(json!({"status": {"phase": "Available"}}), true)
     }
 
-    /// The test itself writes records.
+    /// Tells the checker that the test forges `status.databaseRef`, so that only the controllers' changes to it are checked.
     fn forging(mut self) -> Self {
         self.forges = true;
         self
@@ -213,14 +214,14 @@ fn a_database_is_dropped_only_with_policy_delete() {
 #[test]
 fn release_is_required_even_if_database_records_are_lost() {
     let taken_off = json!({"spec": {"tenantRef": null}});
-    // RecordBinding was never done.
+    // The Database's status never recorded the binding, and then its `spec.tenantRef` is removed.
     let lost = || Story::begin().binds("t").completes().database(taken_off.clone(), false).goes();
     lost().ends().breaks(&["verified and free"]);
     let left = json!({"status": {"phase": "Bound", "tenantRef": reference("t")}});
     lost().database(left.clone(), true).ends().breaks(&[]);
     lost().database(left.clone(), true).ends().available().breaks(&["verified and free"]);
-    // The status was emptied while the Tenant existed. Once the Tenant is gone, the controller cannot detect
-    // that.
+    // Clearing the Database's status while the Tenant exists does not excuse a missing release. Clearing it after the Tenant
+    // is deleted does, because the controller then has no trace of the binding.
     let emptied = json!({"status": {"phase": null, "tenantRef": null}});
     let empty = |story: Story| story.database(emptied.clone(), false);
     empty(Story::begin().binds("t").records().completes())
@@ -229,6 +230,6 @@ fn release_is_required_even_if_database_records_are_lost() {
         .ends()
         .breaks(&["verified and free"]);
     empty(lost().database(left, true).ends()).available().breaks(&[]);
-    // Nor can it if the Tenant was force-deleted.
+    // A missing release is also excused if the Tenant, which held the last trace of the binding, was force-deleted.
     lost().tenant(json!({"metadata": {"finalizers": null}}), false).available().breaks(&[]);
 }

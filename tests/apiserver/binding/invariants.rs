@@ -1,19 +1,20 @@
-//! The invariants of the binding protocol, checked on all stored versions in their order. Objects are compared by UID.
+//! Checks the invariants of Tenant-to-Database binding by replaying all stored versions of these objects in order. Objects
+//! are compared by UID.
 //!
-//! | Name | What holds |
+//! | Name | Invariant |
 //! |---|---|
-//! | whole reference | A Database's `tenantRef` changes only between absent and complete. |
-//! | one tenant | No two Tenants record the same Database. |
-//! | fixed record | A Tenant's `databaseRef` does not change once it is set. |
-//! | mutual binding | A binding is completed only if the Database has named the Tenant. |
-//! | authorized deletion | Nothing is deleted unless the reclaim policy allows it. |
-//! | really gone | Only an object that is gone is treated as gone. |
-//! | verified and free | A Database is Available only if this process has verified it and its last binding was released. |
+//! | whole reference | A Database's `spec.tenantRef` is either absent or complete, and is never edited in place. |
+//! | one tenant | No two Tenants have the same `status.databaseRef`. |
+//! | fixed record | A Tenant's `status.databaseRef` does not change once it is set. |
+//! | mutual binding | A Tenant gets a `databaseRef` only if that Database has named the Tenant in `spec.tenantRef`. |
+//! | authorized deletion | A Database is deleted only if its reclaim policy allows it, or if it was never used. |
+//! | really gone | An object is treated as deleted only if it really was deleted. |
+//! | verified and free | A Database is Available only if it was verified and its last binding was released. |
 //! | one status writer | Only the controllers write a status. |
-//! | own objects | The controllers write only Covenant's objects, claims and Events. |
+//! | own objects | The controllers write only Covenant's objects, claim Leases and Events. |
 //!
-//! The first applies to all writers, and so do the next two until a test forges or empties records. The
-//! others apply to the controllers' writes. [`Lab::check`] also waits until the writes have stopped.
+//! The first invariant applies to all writers. So do the next two, unless the test forges or clears `databaseRef`. The
+//! others apply only to the controllers' writes. Tests run these checks through [`Lab::check`].
 //!
 //! [`Lab::check`]: super::lab::Lab::check
 
@@ -26,11 +27,12 @@ use super::history::Version;
 use super::lab::{DATABASE, TENANT};
 use crate::fault::{Write, point};
 
-/// A Database's UID, its generation and the UID of the Instance that it was verified on.
+/// Identifies one successful verification of a Database: the Database's UID, its generation, and the Instance's UID.
 pub type Verified = (String, i64, String);
 
-/// Lists the violations, each prefixed with its invariant. `requests` are the controllers' writes, `verified`
-/// the verified Databases if known, and `forges` is set if the test has written binding records.
+/// Returns the invariant violations in `versions`, each prefixed with the invariant's name. `requests` are the controllers'
+/// writes. `verified` lists the Databases that the fake server reported as verified, if known. Set `forges` if the test has
+/// written `status.databaseRef` itself.
 pub fn broken(
     versions: &[Version],
     requests: &[Write],
@@ -44,7 +46,8 @@ pub fn broken(
     checker.broken
 }
 
-/// The controllers may only write Covenant's objects, claims and Events, and delete delivered objects.
+/// Returns a violation for each write that the controllers should never make. They may write Covenant's objects, their
+/// Leases and Events, and delete ExternalSecrets.
 pub fn outside(requests: &[Write]) -> Vec<String> {
     let is_ours = |request: &&Write| match request.resource().as_slice() {
         ["postgresqltenants" | "postgresqldatabases" | "postgresqlinstances" | "events", ..] => true,
@@ -55,7 +58,8 @@ pub fn outside(requests: &[Write]) -> Vec<String> {
     strange.map(|request| format!("own objects: {request} is outside")).collect()
 }
 
-/// Lists status writers other than the controller. Only meaningful if the test wrote no status.
+/// Returns a violation for each field manager other than the controller that wrote a status. Use it only if the test wrote
+/// no status itself.
 pub fn written_by_others(versions: &[Version]) -> Vec<String> {
     let is_strange =
         |entry: &&Value| entry["subresource"] == "status" && entry["manager"] != names::CONTROLLER;
@@ -66,7 +70,7 @@ pub fn written_by_others(versions: &[Version]) -> Vec<String> {
     managers.map(|manager| format!("one status writer: the status was written by {manager} too")).collect()
 }
 
-/// How many of the versions the controllers have written.
+/// Counts the object versions that were written by the controllers.
 pub fn own(versions: &[Version], requests: &[Write]) -> usize {
     let mut checker = Checker::new(requests);
     versions.iter().filter(|version| checker.version(version)).count()
@@ -74,18 +78,18 @@ pub fn own(versions: &[Version], requests: &[Write]) -> usize {
 
 struct Checker<'a> {
     verified: Option<&'a HashSet<Verified>>,
-    /// Whether records were written by others.
+    /// Whether the test forges `status.databaseRef`. If so, only the controllers' changes to that field are checked.
     forges: bool,
-    /// The controllers' writes, by the UID and resourceVersion that they were based on.
+    /// The controllers' updates and deletions, keyed by the UID and resourceVersion in the request.
     writes: HashMap<(&'a str, &'a str), Vec<&'a Write>>,
-    /// The names of the Databases that the controllers have made.
+    /// The names of the Databases that the controllers have created.
     made: HashSet<&'a str>,
-    /// What exists now, by UID.
+    /// The objects that exist at this point of the replay, by UID.
     now: HashMap<String, Value>,
     /// Every pair of Database UID and `spec.tenantRef.uid` seen so far.
     carried: HashSet<(String, String)>,
-    /// Bindings that still need a release, as Database UID to Tenant UID, while the controller can know of
-    /// them.
+    /// Completed bindings that the controller still has to release, as a map from Database UID to Tenant UID. An entry is
+    /// also removed when the test destroys the last trace of that binding.
     owed: HashMap<String, String>,
     broken: Vec<String>,
 }
@@ -143,7 +147,7 @@ impl<'a> Checker<'a> {
         self.broken.push(what.into());
     }
 
-    /// Checks the next version. Returns whether the controllers wrote it.
+    /// Replays the next object version and checks it. Returns whether the controllers wrote that version.
     fn version(&mut self, version: &Version) -> bool {
         let uid = uid(&version.object).to_owned();
         let before = self.now.get(&uid).cloned();
@@ -164,7 +168,8 @@ impl<'a> Checker<'a> {
         is_own
     }
 
-    /// Whether a controller write was based on the previous version and matches the stored result.
+    /// Whether the controllers wrote `version`: one of their requests is based on the previous version, and its content
+    /// matches.
     fn is_own(&self, before: Option<&Value>, version: &Version) -> bool {
         let after = &version.object;
         let Some(before) = before else {
@@ -197,7 +202,8 @@ impl<'a> Checker<'a> {
         if !is_own {
             let owed = self.owed.get(uid).is_some_and(|tenant| !self.now.contains_key(tenant));
             if owed && before["status"] != after["status"] {
-                // The Tenant is gone and the status was overwritten, so the controller cannot know.
+                // The Tenant is deleted and the test has overwritten the Database's status. The controller has no trace of
+                // the binding now, so do not expect a release.
                 self.owed.remove(uid);
             }
             return;
@@ -233,7 +239,8 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Checks that no Tenant holds the Database, and that `status` matches a verification.
+    /// Checks a Database that the controller treats as Available. No Tenant may still be bound to it, and it must have been
+    /// verified for the generation and Instance in `status`.
     fn free(&mut self, uid: &str, before: &Value, status: &Value) {
         let mut why = Vec::new();
         if !on_record(before).is_empty() || !before["status"]["release"].is_null() {
@@ -262,15 +269,16 @@ impl<'a> Checker<'a> {
             .map(|(uid, _)| uid)
     }
 
-    /// Whether the Tenant in `spec.tenantRef` exists, is not terminating, and records this Database.
+    /// Whether the Tenant in the Database's `spec.tenantRef` exists, is not terminating, and points back in
+    /// `status.databaseRef`.
     fn is_in_use(&self, uid: &str, database: &Value) -> bool {
         self.now
             .get(text(database, "/spec/tenantRef/uid"))
             .is_some_and(|tenant| !is_deleting(tenant) && text(tenant, "/status/databaseRef/uid") == uid)
     }
 
-    /// Deletion is allowed if the release recorded policy Delete, or the Database was created for a Tenant
-    /// and never used.
+    /// Checks that the controller was allowed to delete this Database. Either `status.release.policy` is Delete, or the
+    /// Database was created for a Tenant and never used.
     fn deleted(&mut self, uid: &str, before: &Value) {
         let status = &before["status"];
         let never_used = text(before, "/metadata/name").starts_with("tenant-")
@@ -284,7 +292,8 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Checks a finalizer removal: it must not skip a required drop or free a Database in use.
+    /// Checks the removal of a Database's finalizer. The Database must not be in use, and must not have a PostgreSQL
+    /// database that still needs to be dropped.
     fn let_go(&mut self, uid: &str, before: &Value) {
         let captured = &before["status"]["release"]["policy"];
         let policy = if captured.is_null() { &before["spec"]["reclaimPolicy"] } else { captured };
@@ -328,7 +337,7 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Checks that databaseRef never changes once set, and that no other Tenant has the same one.
+    /// Checks that a Tenant's `status.databaseRef` never changes once set, and that no other Tenant has the same value.
     fn record(&mut self, uid: &str, was: &Value, is: &Value) {
         if !was.is_null() && was != is {
             self.wrong(format!("fixed record: databaseRef went from {was} to {is}"));
@@ -343,7 +352,7 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// CompleteBinding.
+    /// Checks the write that completes a binding by setting the Tenant's `status.databaseRef`.
     fn completed(&mut self, uid: &str, before: &Value, database: &str) {
         if is_deleting(before) {
             self.wrong(format!("mutual binding: {uid} is bound while it is being deleted"));
@@ -359,8 +368,8 @@ impl<'a> Checker<'a> {
         self.owed.insert(database.to_owned(), uid.to_owned());
     }
 
-    /// RemoveTenantFinalizer: the Tenant's Database must have recorded the release, or at least its former
-    /// Tenant.
+    /// Checks the controller's removal of a Tenant's finalizer. By then, the Tenant's Database must have recorded the
+    /// release, or at least name its former Tenant in `status.tenantRef`.
     fn released(&mut self, uid: &str) {
         let mut unsaid = Vec::new();
         for (database, _) in self.owed.iter().filter(|(_, tenant)| *tenant == uid) {
@@ -374,7 +383,8 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Our finalizer was removed by force, so a binding that only the Tenant recorded is lost.
+    /// Handles a Tenant whose finalizer was removed by force. If its Database has no trace of the binding, the controller
+    /// cannot release it, so stop expecting a release.
     fn forced(&mut self, uid: &str) {
         let now = &self.now;
         let says = |database: &Value| {

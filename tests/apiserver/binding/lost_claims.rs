@@ -1,5 +1,6 @@
-//! Claim Leases that are lost while the controller is down: a cluster is restored without them, the controller moves to
-//! another namespace, or an administrator deletes them. They go back to their Databases.
+//! Claim Leases reserve a Database's database and role names. If they are lost while the controller is down, the same
+//! Database must get them back. That happens when a cluster is restored without them, when the controller moves to another
+//! namespace, or when an administrator deletes them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,14 +11,14 @@ use super::lab::{DATABASE, Lab, TENANT, uid, with_orders, with_shop};
 use crate::fault::{Fault, point};
 use crate::support::eventually;
 
-/// Deletes every claim.
 fn delete_claims(lab: &Lab) {
     for claim in lab.claims() {
         lab.delete_lease(claim["metadata"]["name"].as_str().unwrap());
     }
 }
 
-/// `shop` is bound to the Database of this name, and `store` waits for the same names on the server.
+/// Sets up a bound Tenant `shop`, and a Tenant `store` that is in Conflict because it requests the same database and role
+/// names. Also returns the name of `shop`'s Database.
 fn with_rival(id: &str) -> (Arc<Lab>, String) {
     let (lab, name) = with_shop(id);
     let names = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"});
@@ -26,7 +27,8 @@ fn with_rival(id: &str) -> (Arc<Lab>, String) {
     (lab, name)
 }
 
-/// Deletes every claim while the controller is down, then delays one Database's attempts to claim again.
+/// Deletes all claim Leases while the controller is down, and restarts it. Delays the requests that recreate the Leases of
+/// the Database `held_up`, to give a competitor the chance to take them.
 fn lose_claims(lab: &Lab, held_up: &str) {
     lab.quiet();
     lab.kill();
@@ -84,7 +86,7 @@ fn a_tenant_created_before_the_claims_are_back_is_bound_in_the_end() {
     lab.check();
 }
 
-/// With `--cascade=orphan`, a Database's claims outlive it without an owner.
+/// Deleting a Database with `--cascade=orphan` leaves its claim Leases behind. They must not block a waiting Tenant.
 #[test]
 #[ignore = "slow"]
 fn orphaned_claims_go_to_the_waiting_database() {

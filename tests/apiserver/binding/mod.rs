@@ -1,8 +1,9 @@
-//! The binding protocol on a real API server: every crash point and race that needs no database server.
+//! Tests of binding Tenants to Databases on a real API server. They cover the crashes and races that need no PostgreSQL
+//! server.
 //!
-//! The controllers run inside the test process, behind the fault rig and with the token of the shipped service account; to
-//! kill one is to drop its runtime in the middle of whatever it does. Each test has a control plane for itself while it runs,
-//! because Databases and Instances have no namespace.
+//! The controllers run inside the test process with their production service account, behind a proxy that injects faults. A
+//! test simulates a crash by dropping their Tokio runtime. Each test has exclusive use of a control plane, because Databases
+//! and Instances are cluster-scoped.
 
 mod concurrent_writers;
 mod crashes;

@@ -1,4 +1,4 @@
-//! A namespace is deleted with its Tenants.
+//! Tests of deleting a namespace that contains Tenants.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,8 +30,8 @@ fn a_namespace_is_deleted_with_all_its_tenants() {
     lab.check();
 }
 
-/// How many Events the controllers have tried to create in a namespace. A terminating namespace rejects and
-/// deletes Events, so count the requests.
+/// How many Events the controllers have tried to create in a namespace. This counts requests instead of stored Events,
+/// because a terminating namespace rejects new Events and deletes existing ones.
 fn events_sent(lab: &Lab, namespace: &str) -> usize {
     let path = format!("/namespaces/{namespace}/events");
     lab.rig.writes().iter().filter(|write| write.contains(&path)).count()
@@ -70,7 +70,7 @@ fn a_namespace_is_deleted_while_the_webhook_is_down() {
     let away = lab.admission_away(Narrowing::None);
     lab.delete_namespace("doomed-no-webhook");
     let tried = |at: &str| lab.steps().iter().filter(|step| *step == at).count();
-    // If every write went to the webhook, deletion would never finish.
+    // Without `matchConditions`, even the finalizer removal goes to the unreachable webhook, so the deletion is stuck.
     eventually("RemoveTenantFinalizer is refused again and again", || {
         (tried("RemoveTenantFinalizer") > 2).then_some(())
     });
@@ -102,7 +102,8 @@ fn a_namespace_is_gone_before_its_tenants() {
         read.target.ends_with("/namespaces/doomed-first")
     });
     lab.rig.release("postgresqltenants");
-    // A namespace is terminating for some seconds before the namespace controller deletes its contents.
+    // The namespace controller waits a few seconds before it empties a terminating namespace. During that time, Covenant
+    // must notice that the namespace is terminating and not bind the new Tenant.
     eventually("it is asked whether the namespace goes", || (lab.rig.hits(asked) > 0).then_some(()));
     let new = lab.get(TENANT, "doomed-first/new");
     assert!(new["metadata"]["deletionTimestamp"].is_null(), "it does not go yet");

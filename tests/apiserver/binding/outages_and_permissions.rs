@@ -1,4 +1,4 @@
-//! Admission outages, several replicas, and writers that are careless or lack a permission.
+//! Tests of binding with admission outages, several active replicas, forged statuses, and users who lack a permission.
 
 use std::sync::Arc;
 

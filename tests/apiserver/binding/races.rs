@@ -1,4 +1,4 @@
-//! Two Tenants want one Database.
+//! Races during binding: Tenants compete for one Database, or an object changes just before the controller's write.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +10,8 @@ use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orde
 use crate::fault::{Fault, point};
 use crate::support::eventually;
 
-/// Waits until the Tenants' sorted Ready reasons equal `expected`. Returns them in the Tenants' order.
+/// Waits until the reasons of the Tenants' Ready conditions, when sorted, equal `expected`. Returns the reasons in the order
+/// of `tenants`.
 fn until_reasons(lab: &Lab, tenants: &[&str], expected: &[&str]) -> Vec<String> {
     eventually(&format!("{tenants:?} are {expected:?}"), || {
         let found: Option<Vec<String>> =
@@ -22,8 +23,8 @@ fn until_reasons(lab: &Lab, tenants: &[&str], expected: &[&str]) -> Vec<String> 
     })
 }
 
-/// Two Tenants in different namespaces both see `orders` as free before either writes. Returns the winner and
-/// the loser.
+/// Makes two Tenants in different namespaces race for the Database `orders`, by delaying the writes until both have seen it
+/// as unbound. Returns the winner and the loser.
 fn race(lab: &Arc<Lab>, first: &str, second: &str) -> (String, String) {
     lab.rig.on(2, Fault::Delay(Duration::from_millis(1200)), |write| point(write) == "BindDatabase");
     let other = format!("{}-b", lab.namespace);

@@ -1,4 +1,4 @@
-//! Permanent denials by the API server are reported in the status, and are not retried in a tight loop.
+//! When the API server keeps denying a write, the controller must report that in the status and not retry in a tight loop.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::lab::{DATABASE, Lab, TENANT, message, with_orders, with_shop};
 use crate::fault::{Fault, point};
 use crate::support::eventually;
 
-/// The writes during 20 seconds, after the first retries are over.
+/// Waits 10 seconds for the first quick retries to end, then returns the controllers' writes of the next 20 seconds.
 fn late_steps(lab: &Lab) -> Vec<String> {
     std::thread::sleep(Duration::from_secs(10));
     let before = lab.steps().len();
@@ -49,7 +49,7 @@ fn denied_claim_is_reported_on_the_database() {
     lab.check();
 }
 
-/// Some webhooks let every dry run pass.
+/// Simulates a third-party webhook that allows the dry run but denies the real write.
 #[test]
 #[ignore = "slow"]
 fn denial_that_dry_run_misses_causes_no_retry_storm() {
@@ -75,7 +75,8 @@ fn uid_with_special_characters_does_not_block_release() {
     lab.check();
 }
 
-/// The claim on the old name is left over, and looks the same as a claim on a recreated Instance.
+/// Renaming a Database's `spec.database` leaves the claim Lease for the old name behind. The controller cannot distinguish
+/// it from a Lease for a recreated Instance, so it reports InstanceIdentityChanged.
 #[test]
 #[ignore = "slow"]
 fn corrected_database_reports_its_leftover_lease() {

@@ -1,4 +1,5 @@
-//! Released Databases: reopened, restored from a backup, or with another identity under a known name.
+//! Tests of Released Databases, whose Tenant was deleted: reopening them for a new Tenant, restoring them from a backup, and
+//! recreating related objects under the same name.
 
 use std::sync::Arc;
 
@@ -7,7 +8,8 @@ use serde_json::{Value, json};
 use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
 use crate::support::eventually;
 
-/// Makes `orders` Released. Also returns the UID of its former Tenant.
+/// Binds the Database `orders` to a Tenant and deletes that Tenant, so that the Database is Released. Also returns the
+/// Tenant's UID.
 fn released(id: &str) -> (Arc<Lab>, String) {
     let lab = with_orders(id);
     lab.claimant("shop", "orders");
@@ -70,7 +72,7 @@ fn the_reopen_patch_tests_the_tenants_uid() {
 #[test]
 #[ignore = "slow"]
 fn a_live_tenant_keeps_its_database_whatever_was_edited() {
-    // The webhook would refuse this, but does not run here.
+    // The webhook would reject reopening a Database that is still bound, but these tests run without the webhook.
     let lab = with_orders("reopen-in-use");
     lab.claimant("shop", "orders");
     let shop = lab.until_bound("shop");
@@ -181,13 +183,14 @@ fn another_instance_of_that_name_is_not_trusted() {
     lab.until_reason(DATABASE, "orders", "InstanceIdentityChanged");
     lab.until_reason(TENANT, "shop", "InstanceIdentityChanged");
     lab.check();
-    // The names stay taken on the new Instance, so a Tenant that asks for them waits.
+    // The old Database still reserves its database and role names on the recreated Instance, so a new Tenant cannot get
+    // them.
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders"}});
     lab.create(TENANT, "store", &spec);
     lab.until_reason(TENANT, "store", "Conflict");
     lab.check();
-    // Follow the remedy in the message.
+    // Confirm the new Instance with the annotation that the Database's status message suggests.
     let text = message(&lab.get(DATABASE, "orders"));
     let (_, annotation) = text.rsplit_once(' ').unwrap();
     let (key, value) = annotation.split_once('=').unwrap();

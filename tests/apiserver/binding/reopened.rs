@@ -1,4 +1,5 @@
-//! A Database is reopened too early, twice at once, while it is being deleted, or before its release is recorded.
+//! Reopening a Database means removing its `spec.tenantRef`, so that another Tenant can bind it. These tests do that too
+//! early, concurrently, or while the Database is being deleted.
 
 use std::sync::Arc;
 
@@ -9,17 +10,17 @@ use crate::support::eventually;
 
 const HOLD: &str = "example.com/hold";
 
-/// Binds `orders` to `shop`. Also returns the Tenant's UID.
+/// Binds the Database `orders` to the Tenant `shop`. Also returns the Tenant's UID.
 fn bound(id: &str) -> (Arc<Lab>, String) {
     let lab = with_orders(id);
     lab.claimant("shop", "orders");
     let first = uid(&lab.until_bound("shop"));
-    // Wait until the Database has recorded the binding too.
+    // Wait until the Database's status shows the binding too.
     lab.until_reason(DATABASE, "orders", "Bound");
     (lab, first)
 }
 
-/// Makes `orders` Released by deleting `shop`. Also returns the Tenant's UID.
+/// Like `bound`, but then deletes the Tenant, so that the Database is Released.
 fn released(id: &str) -> (Arc<Lab>, String) {
     let (lab, first) = bound(id);
     lab.delete(TENANT, "shop");
@@ -28,7 +29,7 @@ fn released(id: &str) -> (Arc<Lab>, String) {
     (lab, first)
 }
 
-/// A tenantRef for `shop`.
+/// A `tenantRef` value that points to the Tenant `shop`.
 fn shop(lab: &Lab, uid: &str) -> Value {
     json!({"namespace": lab.namespace, "name": "shop", "uid": uid})
 }
@@ -55,7 +56,8 @@ fn a_terminating_tenant_keeps_its_database() {
     lab.until(DATABASE, "orders", "Releasing", |database| database["status"]["phase"] == "Releasing");
     let text = denied(lab.reopen("orders", &first));
     assert!(text.contains("covenant-database-reopen") && text.contains("being released"), "{text}");
-    // Admission is fooled by a wrong phase, so the controller has to check again.
+    // The admission policy trusts the phase, so forging Released lets the reopening through. The controller must still
+    // notice that the Tenant exists.
     lab.kill();
     lab.patch_status(DATABASE, "orders", &json!({"phase": "Released"}));
     lab.reopen("orders", &first).unwrap();
@@ -66,7 +68,7 @@ fn a_terminating_tenant_keeps_its_database() {
     lab.until_reason(TENANT, "store", "NotAvailable");
     assert!(database["status"]["lastRelease"].is_null(), "it was not re-opened");
     lab.check();
-    // With tenantRef restored as the message says, the Database is Released once the Tenant is gone.
+    // Restore `tenantRef`, as the status message advises. The Database then becomes Released when the Tenant is deleted.
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": shop(&lab, &first)}})).unwrap();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.until_gone(TENANT, "shop");
@@ -112,7 +114,7 @@ fn one_of_many_concurrent_reopens_succeeds() {
         })
         .collect();
     assert_eq!(codes.len(), 7, "one of them opens it: {results:?}");
-    // The others fail the patch's UID test (422) or hit a conflict (409).
+    // The other seven requests fail the JSON patch's `test` of the UID (422), or get a conflict (409).
     assert!(codes.iter().all(|code| [409, 422].contains(code)), "{codes:?}");
     lab.until_reason(DATABASE, "orders", "Available");
     lab.check();
@@ -156,8 +158,8 @@ fn many_released_databases_are_not_polled() {
 #[ignore = "slow"]
 fn a_database_is_not_reopened_before_its_release_is_recorded() {
     let (lab, first) = bound("reopen-early");
-    // The Tenant is force-deleted while the controller is down. The webhook, which would refuse the
-    // reopening, does not run.
+    // Force-delete the Tenant and reopen its Database while the controller is down. The webhook would reject the reopening,
+    // but these tests run without it.
     lab.kill();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(TENANT, "shop");
@@ -170,7 +172,7 @@ fn a_database_is_not_reopened_before_its_release_is_recorded() {
     lab.until_reason(TENANT, "store", "NotAvailable");
     lab.check();
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null(), "nobody gets it");
-    // The remedy: restore tenantRef, and the Database is released properly.
+    // To recover, restore `tenantRef`. The controller then releases the Database normally.
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": shop(&lab, &first)}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["release"]["tenantRef"]["uid"], first);

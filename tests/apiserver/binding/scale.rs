@@ -1,8 +1,8 @@
-//! The cost of a binding when many Tenants are created at once.
+//! Measures how many API requests each binding needs when many Tenants are created at once.
 //!
-//! `COVENANT_TEST_TENANTS` sets the number (1,000 for a nightly run). The time is printed but not asserted,
-//! because machine load, the rig and the checker distort it. `cargo bar medium binding` measures the shipped
-//! processes.
+//! `COVENANT_TEST_TENANTS` sets the number of Tenants (1,000 for a nightly run). The elapsed time is printed but not
+//! asserted, because machine load, the test proxy and the invariant checker distort it. To time the real binaries, run
+//! `cargo bar medium binding`.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,9 +13,8 @@ use crate::support::eventually;
 
 /// How many clients create Tenants concurrently.
 const USERS: usize = 16;
-/// The read budget of one binding, excluding watches. Normally there are five: the Tenant, its Database's
-/// name, then the Database with its Tenant, and a share of the Instance and namespace reads. A lagging watch
-/// repeats some.
+/// The maximum number of reads per binding, excluding watches. A binding normally needs about five, for the Tenant, the
+/// Database, the Instance and the namespace. Some are repeated when a watch lags.
 const READS: usize = 10;
 
 fn count() -> usize {
@@ -31,7 +30,7 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
     lab.quiet();
     let reads = lab.rig.reads();
     let begun = Instant::now();
-    // Create them concurrently, so that creation does not dominate the time.
+    // Create the Tenants concurrently, so that creating them does not dominate the measured time.
     std::thread::scope(|scope| {
         for user in 0..USERS {
             let lab = &lab;
@@ -59,7 +58,7 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
         *writes.entry(step).or_default() += 1;
     }
     println!("{reads} reads; writes: {writes:?}");
-    // Claims are Leases; like Events, they do not count towards the budget.
+    // The limit of six writes does not include claim Leases or Events.
     let objects: usize =
         writes.iter().filter(|(step, _)| !step.starts_with("claim-")).map(|(_, count)| count).sum();
     assert!(objects <= 6 * count, "{objects} writes for {count} Tenants: {writes:?}");
@@ -67,7 +66,7 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
     for step in ["AddTenantFinalizer", "BindDatabase", "RecordBinding", "CompleteBinding"] {
         assert_eq!(writes[step], count, "{step}");
     }
-    // On a busy machine some Tenants report that they are waiting, and that status write looks like
-    // BeginBinding to the rig.
+    // There may be more BeginBinding writes than Tenants. On a busy machine, some Tenants get an extra status update while
+    // they wait, and the test proxy counts it as BeginBinding.
     assert!(writes["BeginBinding"] >= count, "{writes:?}");
 }

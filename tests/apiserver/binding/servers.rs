@@ -1,5 +1,5 @@
-//! Scenarios with fake servers: a different server at the same address, a server that never responds, and a
-//! server that returns hostile text.
+//! Tests with misbehaving fake PostgreSQL servers: a different server appears at the same address, a server never responds,
+//! or a server returns text with control characters.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -16,18 +16,18 @@ use super::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers, message, ready, u
 use crate::fault::{Fault, point};
 use crate::support::running::Running;
 
-/// What was found at the endpoint of an Instance.
+/// How the fake PostgreSQL server of an Instance behaves.
 #[derive(Clone, Debug)]
 enum Found {
-    /// No answer, now or ever.
+    /// The server never responds.
     Silence,
-    /// An unusable server, with its error message.
+    /// Connecting to the server fails with this error message.
     Fault(String),
-    /// A server with this system identifier and version, seen in this generation of the Instance with this UID.
+    /// The server works, and has this system identifier and version. `generation` and `uid` are those of its Instance.
     Server { identifier: String, version: String, generation: i64, uid: String },
 }
 
-/// What was found, by the Instance's name.
+/// The behaviour of each fake server, by Instance name.
 #[derive(Default)]
 struct Servers(Mutex<HashMap<String, Found>>);
 
@@ -72,9 +72,9 @@ impl FakeServers for Servers {
     }
 }
 
-/// A lab whose controllers inspect `Servers`.
+/// A test environment whose controllers use [`Servers`] instead of the default fake.
 struct World {
-    // Declared first, so that it is dropped before the lab.
+    // Declared before `lab`, so that the controllers stop before `lab` cleans up on drop.
     controllers: Controllers,
     lab: Arc<Lab>,
 }
@@ -109,13 +109,13 @@ impl World {
         Self { controllers, lab }
     }
 
-    /// An Instance at whose endpoint a server with this identifier was seen.
+    /// Creates an Instance, and gives it a working fake server with this system identifier.
     fn instance(&self, name: &str, identifier: &str) {
         self.lab.instance(name);
         self.seen(name, identifier);
     }
 
-    /// A server with this identifier is seen at the endpoint as it is now.
+    /// Puts a working fake server with this system identifier at the Instance's current endpoint.
     fn seen(&self, name: &str, identifier: &str) {
         let instance = self.lab.get(INSTANCE, name);
         let (identifier, version) = (identifier.to_owned(), "17.2".to_owned());
@@ -133,14 +133,15 @@ impl World {
     }
 }
 
-/// A Database that an administrator has made.
+/// Creates an unbound Database on `instance`, as an administrator would.
 fn database(lab: &Lab, instance: &str, name: &str) {
     let mut spec = Lab::database_spec(name);
     spec["instanceRef"]["name"] = json!(instance);
     lab.create(DATABASE, name, &spec);
 }
 
-/// `main` with a bound Database `orders` and a free one `spare`, both verified; and the Tenant `shop` bound to its own.
+/// Sets up the Instance `main` with three Databases: `orders` is bound to the Tenant `clerk`, `spare` is Available, and the
+/// third was created for the Tenant `shop`.
 fn with_a_server(id: &str) -> World {
     let world = World::new(id);
     world.instance("main", "7001");
@@ -159,7 +160,7 @@ fn with_a_server(id: &str) -> World {
     world
 }
 
-/// The binding fields of each Tenant and Database, without phases and conditions.
+/// A snapshot of the fields that define each Tenant's and Database's binding. It omits phases and conditions.
 fn bindings(lab: &Lab) -> Vec<Value> {
     let mut all: Vec<Value> = lab
         .all(DATABASE)
@@ -180,8 +181,8 @@ fn bindings(lab: &Lab) -> Vec<Value> {
     all
 }
 
-/// After the server was replaced, every object on the Instance reports it, bindings stay, and no new binding
-/// starts.
+/// Asserts the expected state after the Instance's server was replaced. Every object on the Instance reports
+/// InstanceIdentityChanged, existing bindings are unchanged, and new Tenants are not bound.
 #[track_caller]
 fn nothing_is_trusted(world: &World, before: &[Value]) {
     let lab = &world.lab;
@@ -219,13 +220,13 @@ fn another_server_at_the_endpoint_is_not_trusted() {
     assert_eq!(bindings(lab), before, "an edit moves nothing");
     world.seen("main", "7002");
     nothing_is_trusted(&world, &before);
-    // A restart does not clear the error before the server has been inspected again.
+    // Restarting the controllers must not clear the error while the server does not respond.
     world.controllers.servers.set("main", Found::Silence);
     world.restart();
     lab.check();
     lab.until_reason(INSTANCE, "main", "InstanceIdentityChanged");
     lab.until_reason(DATABASE, "spare", "InstanceIdentityChanged");
-    // The endpoint is put back, and the server that was known is there.
+    // Restore the original address, where the original server still runs. All objects must recover.
     lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"hostaddr": "192.0.2.10"}}})).unwrap();
     world.seen("main", "7001");
     lab.until_reason(INSTANCE, "main", "Ready");
@@ -271,7 +272,7 @@ fn silent_instance_blocks_only_its_own_databases() {
     const COUNT: usize = 30;
     let world = World::new("silent-server");
     let lab = &world.lab;
-    // A server that takes connections and says nothing.
+    // A listener that allows TCP connections but never responds.
     let hole = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
     hole.set_nonblocking(true).unwrap();
     let address = hole.local_addr().unwrap();
@@ -285,7 +286,8 @@ fn silent_instance_blocks_only_its_own_databases() {
         database(lab, "far", &format!("far{number}"));
         lab.claimant(&format!("far{number}"), &format!("far{number}"));
     }
-    // More Tenants are waiting than there are workers, yet these must not be blocked.
+    // More Tenants are now waiting for the silent server than the controller has workers. Tenants on the healthy Instance
+    // must still get bound.
     for number in 0..5 {
         let name = format!("near{number}");
         database(lab, "main", &name);
@@ -302,7 +304,8 @@ fn silent_instance_blocks_only_its_own_databases() {
         lab.until_reason(TENANT, &name, "NotAvailable");
     }
     lab.check();
-    // A new Database binds without its server; only provisioning waits.
+    // A Tenant that requests a new Database is bound even if the server does not respond. Only provisioning needs the
+    // server.
     lab.create(TENANT, "new", &json!({"provision": {"instanceRef": {"name": "far"}}}));
     lab.until_bound("new");
     lab.check();
@@ -313,7 +316,7 @@ fn silent_instance_blocks_only_its_own_databases() {
     lab.check();
 }
 
-/// Line breaks, terminal codes, a NUL, a bell, a line that looks like another object's, and far too much of it.
+/// An overlong message full of control characters, to check that the controller sanitizes and truncates text from a server.
 fn hostile() -> String {
     format!("no\r\nkind: Secret\u{1b}[31mred\u{1b}[0m\u{7}\0 \u{9b}2J end{}", "€".repeat(5000))
 }
@@ -353,7 +356,7 @@ fn server_messages_are_sanitized_and_truncated() {
     let identifier = instance["status"]["systemIdentifier"].as_str().unwrap();
     assert!(identifier.starts_with("7031mrmrf11") && identifier.len() == 64, "{identifier:?}");
     lab.until_reason(DATABASE, "orders", "Available");
-    // So are messages from admission.
+    // Denial messages from admission are sanitized too.
     lab.rig.on(usize::MAX, Fault::Say(403, hostile()), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
@@ -366,7 +369,7 @@ fn server_messages_are_sanitized_and_truncated() {
     for event in lab.events().into_iter().chain(lab.events_in("default")) {
         is_plain(event["note"].as_str().unwrap_or_default());
     }
-    // None of it is written twice.
+    // The sanitized text is stable, so a restarted controller has nothing to rewrite.
     lab.rig.clear();
     let before = lab.rig.writes().len();
     world.restart();

@@ -1,4 +1,4 @@
-//! A Tenant is deleted, at any moment of a binding and in any manner.
+//! Tests of deleting a Tenant at each stage of its binding, both normally and by force.
 
 use std::sync::Arc;
 
@@ -11,8 +11,8 @@ use super::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
 use crate::fault::{Fault, point};
 use crate::support::eventually;
 
-/// Kills the controllers at one write while `shop` binds to a new Database, deletes the Tenant, and restarts
-/// them.
+/// Kills the controllers at the write named `at` while they bind the Tenant `shop` to a new Database. Then deletes the
+/// Tenant and restarts the controllers.
 fn deleted_after(id: &str, at: &'static str, after: bool) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
     lab.rig.on(1, lab.kill_at(after), move |write| point(write) == at);
@@ -132,7 +132,8 @@ fn policy_delete_deletes_the_database() {
     lab.check();
 }
 
-/// The controllers are killed right after a write of the release.
+/// Deletes a Tenant whose Database has the reclaim policy Delete, and kills the controllers right after the write named
+/// `at`. Asserts that they finish deleting both objects after a restart.
 fn released_over_a_kill(id: &str, at: &'static str) {
     let lab = with_orders(id);
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
@@ -241,7 +242,7 @@ fn release_records_the_latest_policy() {
 #[test]
 #[ignore = "slow"]
 fn a_server_that_is_down_does_not_block_deletion() {
-    // The Instance's address is unreachable in all these tests; here the Database is unverified as well.
+    // No real PostgreSQL server runs in these tests. To simulate an outage, the fake server stops verifying the Database.
     let lab = with_orders("server-down");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");

@@ -1,4 +1,4 @@
-//! `spec.tenantRef` is removed from a bound Database, or moved to another Tenant, without admission.
+//! A bound Database's `spec.tenantRef` is removed, or pointed at another Tenant, while no webhook is running to reject that.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -10,7 +10,7 @@ use super::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
 use crate::fault::{Fault, point};
 use crate::support::eventually;
 
-/// `shop` is bound to `orders`, on both records.
+/// Binds the Tenant `shop` to the Database `orders`, and waits until both have the phase Bound.
 fn bound(id: &str) -> Arc<Lab> {
     let lab = with_orders(id);
     lab.claimant("shop", "orders");
@@ -19,7 +19,7 @@ fn bound(id: &str) -> Arc<Lab> {
     lab
 }
 
-/// `shop` is bound to `orders`, whose status has not recorded the binding.
+/// Binds the Tenant `shop` to the Database `orders`, but blocks the write that records the binding in the Database's status.
 fn bound_before_the_record(id: &str) -> Arc<Lab> {
     let lab = with_orders(id);
     lab.rig.on(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordBinding");
@@ -40,7 +40,7 @@ fn identity(lab: &Lab, tenant: &Value) -> Value {
     json!({"namespace": lab.namespace, "name": tenant["metadata"]["name"], "uid": uid(tenant)})
 }
 
-/// Deletes `shop`, and checks that another Tenant cannot bind the Database.
+/// Deletes the Tenant `shop`, and asserts that another Tenant cannot bind its Database.
 fn its_tenant_goes(lab: &Lab) {
     let shop = lab.get(TENANT, "shop");
     lab.delete(TENANT, "shop");
@@ -55,7 +55,8 @@ fn its_tenant_goes(lab: &Lab) {
     assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict");
 }
 
-/// Follows the remedy in the message until the next Tenant is bound.
+/// Recovers as the status message advises: restores `spec.tenantRef`, waits for Released, and reopens the Database. Asserts
+/// that the waiting Tenant `thief` then gets it.
 fn is_put_back(lab: &Lab) {
     let record = lab.get(DATABASE, "orders")["status"]["tenantRef"].clone();
     carry(lab, &record);
@@ -81,7 +82,8 @@ fn removed_past_the_webhook() {
     lab.check();
 }
 
-/// Delays CompleteBinding until another Tenant has the Database, for at most four seconds.
+/// Removes `spec.tenantRef` just before the controller marks the Tenant `shop` as Bound. Holds that write back for up to
+/// four seconds, while a second Tenant tries to take the Database.
 fn taken_off_while_the_completion_is_under_way(id: &str, is_emptied: bool) {
     let lab = with_orders(id);
     let taken_off = just_before(&lab, move |lab| {
@@ -159,7 +161,8 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
     carry(&lab, &Value::Null);
     lab.patch_status(DATABASE, "orders", &Value::Null);
     lab.delete(TENANT, "shop");
-    // The last record of the binding must survive a crash at any point.
+    // Only the Tenant's status still shows the binding. The controller must copy it to the Database's status before it
+    // removes the Tenant's finalizer, so that a crash cannot lose it.
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RecordBinding");
     lab.start();
     eventually("it is killed", || (!lab.is_running()).then_some(()));
@@ -180,7 +183,8 @@ fn cannot_be_moved_to_another_tenant() {
     lab.check();
 }
 
-/// An administrator can move tenantRef in two writes. Both Tenants then report a Conflict.
+/// Moves `spec.tenantRef` to the Tenant `thief` by removing it and setting it again. Asserts that both Tenants report
+/// Conflict.
 fn given_to_another(lab: &Lab) {
     let thief = lab.claimant("thief", "orders");
     lab.until_reason(TENANT, "thief", "Conflict");
@@ -199,7 +203,8 @@ fn given_to_another(lab: &Lab) {
     assert!(lab.get(TENANT, "thief")["status"]["databaseRef"].is_null(), "it is not served");
 }
 
-/// The remedy if `shop` should keep the Database: remove `spec.tenantRef`, then restore it.
+/// Resolves the conflict in favour of the original Tenant `shop`: removes the wrong `spec.tenantRef`, then restores the
+/// original.
 fn is_put_back_to_shop(lab: &Lab) {
     let shop = lab.get(TENANT, "shop");
     let thief = lab.get(TENANT, "thief");
@@ -215,7 +220,7 @@ fn is_put_back_to_shop(lab: &Lab) {
     assert!(lab.get(TENANT, "thief")["status"]["databaseRef"].is_null());
 }
 
-/// The remedy if the other Tenant should get the Database: delete `shop` first.
+/// Resolves the conflict in favour of the new Tenant `thief`: deletes `shop`, then releases and reopens the Database.
 fn shop_goes_first(lab: &Lab) {
     let (shop, thief) = (lab.get(TENANT, "shop"), lab.get(TENANT, "thief"));
     lab.delete(TENANT, "shop");

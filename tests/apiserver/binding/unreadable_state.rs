@@ -1,4 +1,5 @@
-//! An object that cannot be read, was emptied, or breaks a later rule grants nothing and blocks nothing for ever.
+//! Tests with failing reads, cleared statuses, and stored objects that violate a newer validation rule. None of these may
+//! give a Tenant a Database that it should not have, or block it permanently.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,13 +11,13 @@ use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orde
 use crate::fault::{Fault, Write};
 use crate::support::eventually;
 
-/// Errors that do not reveal whether an object exists.
+/// Ways for a read to fail that do not tell the controller whether the object exists.
 fn no_answers() -> [Fault; 5] {
     [Fault::Answer(403), Fault::Answer(429), Fault::Answer(500), Fault::Answer(503), Fault::FailBefore]
 }
 
-/// Fails the matching reads with each error in turn while `act` triggers a reconcile, and checks that nothing
-/// is written. Then triggers one more reconcile with working reads.
+/// For each kind of read error, makes the matching reads fail, calls `act` to trigger a reconcile, and asserts that the
+/// controllers write nothing. Finally calls `act` once more with working reads.
 #[track_caller]
 fn while_reads_fail(
     lab: &Lab,
@@ -30,7 +31,7 @@ fn while_reads_fail(
         let rule = lab.rig.on_reads(usize::MAX, fault, matches);
         act(number);
         eventually("it is read in vain", || (lab.rig.hits(rule) > 0).then_some(()));
-        // Long enough for whatever would follow from it.
+        // Give the controllers time to act wrongly on the failed read.
         std::thread::sleep(Duration::from_millis(700));
         assert_eq!(lab.steps(), steps, "nothing follows from a read that failed");
         lab.rig.clear();
@@ -49,7 +50,8 @@ fn a_tenant_that_cannot_be_read_is_not_gone() {
     lab.until_bound("shop");
     lab.check();
     let shops = |read: &Write| read.resource() == ["postgresqltenants", "shop"];
-    // The Tenant is deleted while the controller is down. The release must wait for a successful read.
+    // Delete the Tenant while the controller is down. The controller must not release the Database until a read confirms
+    // that the Tenant is gone.
     lab.kill();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(TENANT, "shop");
@@ -66,7 +68,8 @@ fn a_database_that_cannot_be_read_is_not_lost() {
     lab.until_bound("shop");
     lab.quiet();
     let its_database = |read: &Write| read.resource() == ["postgresqldatabases", "orders"];
-    // The Database is deleted while the controller is down. DatabaseLost must wait for a successful read.
+    // Delete the Database while the controller is down. The controller must not report DatabaseLost until a read confirms
+    // that the Database is gone.
     lab.kill();
     lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, "orders");
@@ -126,7 +129,7 @@ fn a_claim_that_cannot_be_read_is_not_free() {
     assert_eq!(lab.claims(), holders, "nobody has lost one");
 }
 
-/// Empties the status of some objects while the controller is down.
+/// Kills the controllers, clears the status of these objects, and starts the controllers again.
 fn emptied(lab: &Lab, objects: &[(&str, &str)]) {
     lab.pardon();
     lab.kill();
@@ -182,7 +185,8 @@ fn a_free_database_that_was_emptied_is_verified_again() {
 #[ignore = "slow"]
 fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     let lab = Arc::new(Lab::running("later-rule"));
-    // Long enough that a longer Instance name makes the delivered object's name too long.
+    // The Secret's name is built from the Instance's and the Tenant's names. This Tenant name is valid with the Instance
+    // `main`, but too long with a longer Instance name.
     let long = "s".repeat(200);
     let asks = |instance: &str| json!({"provision": {"instanceRef": {"name": instance}, "database": "shop", "loginRole": "shop"}});
     lab.create(TENANT, &long, &asks("main"));
@@ -191,7 +195,7 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     let rules = lab.without_rules_of_tenants();
     let edit = json!({"spec": asks(&"m".repeat(60))});
     lab.patch(TENANT, &long, &edit).unwrap();
-    // The default database name, "1", is not a valid identifier.
+    // The database name defaults to the Tenant's name, and "1" is not a valid PostgreSQL identifier.
     let unfit = json!({"metadata": {"finalizers": [names::TENANT_FINALIZER]}});
     lab.create(TENANT, "1", &json!({"provision": {"instanceRef": {"name": "main"}}}));
     lab.patch(TENANT, "1", &unfit).unwrap();
@@ -202,7 +206,8 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
         assert_eq!(told["status"]["observedGeneration"], told["metadata"]["generation"]);
     }
     lab.check();
-    // With the rules restored, such an object cannot be created, but stored ones can still be updated.
+    // With the CRD's validation rules restored, an invalid Tenant cannot be created, but the stored ones can still be
+    // updated.
     assert!(lab.would_create(TENANT, &format!("{long}s"), &asks(&"m".repeat(60))).is_err());
     lab.restart();
     lab.patch_status(TENANT, &long, &json!({"conditions": null}));

@@ -1,4 +1,4 @@
-//! Clock skew, and another version of the controller before or after this one.
+//! Tests of clock skew, and of upgrading or rolling back the controller.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use sha2::{Digest as _, Sha256};
 use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid, with_orders};
 use crate::support::eventually;
 
-/// The version of each of our objects and claims, by kind and name.
+/// The resourceVersion of every Tenant, Database, Instance and claim Lease, keyed by namespace, name and UID.
 fn versions(lab: &Lab) -> BTreeMap<String, Value> {
     let ours = [TENANT, DATABASE, INSTANCE].into_iter().flat_map(|kind| lab.all(kind));
     ours.chain(lab.claims())
@@ -21,7 +21,7 @@ fn versions(lab: &Lab) -> BTreeMap<String, Value> {
         .collect()
 }
 
-/// Every condition of an object gets this time.
+/// Sets `lastTransitionTime` of all the object's conditions to `time`.
 fn dated(lab: &Lab, kind: &str, name: &str, time: &str) {
     let mut conditions = lab.get(kind, name)["status"]["conditions"].clone();
     for condition in conditions.as_array_mut().unwrap() {
@@ -55,7 +55,7 @@ fn clock_skew_changes_nothing() {
         lab.restart();
         lab.check();
         assert_eq!(versions(&lab), before, "nothing is put right, again or for ever");
-        // Nothing waits for such a timestamp either.
+        // The skewed timestamps must not delay later binding or deletion either.
         lab.reopen("orders", &first).unwrap();
         lab.until_bound("waits");
         lab.delete(TENANT, "bound");
@@ -65,14 +65,16 @@ fn clock_skew_changes_nothing() {
     }
 }
 
-/// An independent implementation of claim names.
+/// Computes the name of a claim Lease without using the production code, so that a change to the naming scheme fails the
+/// test.
 fn claim_name(what: &str, instance: &str, name: &str) -> String {
     let digest = Sha256::digest(format!("v1\0{what}\0{instance}\0{name}"));
     let hex: String = digest.iter().take(20).fold(String::new(), |hex, byte| hex + &format!("{byte:02x}"));
     format!("covenant-claim-{hex}")
 }
 
-/// The names are spelled out, because each version must find what the previous one stored.
+/// The expected finalizers, labels and Lease names are hard-coded here. They must never change, because an upgraded
+/// controller has to recognize what the previous version stored.
 #[test]
 fn stored_names_are_stable_across_versions() {
     let lab = Arc::new(Lab::running("stable-names"));
@@ -107,7 +109,8 @@ fn stored_names_are_stable_across_versions() {
     assert_eq!(database["status"]["tenantRef"]["uid"], uid(&tenant));
 }
 
-/// A newer version added a finalizer and a condition and was rolled back. Two replicas overlap for a while.
+/// Simulates a rollback from a newer controller version that added its own finalizer and condition. As in a rolling update,
+/// two replicas run side by side for a while.
 #[test]
 #[ignore = "slow"]
 fn rollback_preserves_state_of_a_newer_version() {
@@ -145,7 +148,7 @@ fn rollback_preserves_state_of_a_newer_version() {
         lab.check();
         assert_eq!(versions(&lab), before, "nothing goes back and forth");
     }
-    // This version's writes preserve the newer version's additions.
+    // When this controller updates the objects, it must keep the newer version's finalizer and condition.
     lab.delete(TENANT, "shop0");
     lab.until(TENANT, "shop0", "held by the other alone", |tenant| {
         tenant["metadata"]["finalizers"] == json!([theirs])

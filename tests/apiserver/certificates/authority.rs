@@ -1,4 +1,4 @@
-//! A fresh installation with a self-managed CA, using only the shipped processes and manifests.
+//! Tests of installing Covenant with a self-managed CA, using the real binaries and manifests.
 
 use std::time::Duration;
 
@@ -37,7 +37,7 @@ fn fresh_install_gets_a_certificate_and_fails_closed() {
     lab.shown(&bundle).unwrap();
     assert_eq!(lab.value(LEAF, "ca.crt"), bundle);
 
-    // Nothing changes, nothing is written.
+    // Wait a while, then check that the idle controller made no writes beyond the initial setup.
     std::thread::sleep(Duration::from_secs(3));
     let after = lab.writes();
     let wrote = |what: &str| after.get(what).unwrap_or(&0) - before.get(what).unwrap_or(&0);
@@ -47,7 +47,7 @@ fn fresh_install_gets_a_certificate_and_fails_closed() {
     let log = lab.log("controller");
     assert!(!log.contains("PRIVATE KEY") && !log.contains("UFJJVkFURSBLRV"), "a key is told");
 
-    // A restart finds all of it and changes nothing.
+    // A restarted controller must reuse the existing CA, certificate and configuration without writing to them.
     lab.kill("controller");
     lab.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     eventually("the canary has come back again", || {
@@ -84,7 +84,7 @@ fn missing_objects_are_logged_and_picked_up_when_created() {
     lab.until_strict();
 }
 
-/// The commands of docs/certificates.md, "Change the variant".
+/// Runs the commands from the section "Change the variant" of `docs/certificates.md`.
 #[test]
 #[ignore = "slow"]
 fn an_installation_with_files_becomes_self_managed() {

@@ -1,4 +1,4 @@
-//! `--client-ca-file`: who may connect.
+//! Tests that `--client-ca-file` restricts which clients can connect to the webhook.
 
 use crate::support::certificates::clients;
 

@@ -1,4 +1,5 @@
-//! The controller recovers from a crash before or after any write, and two controllers can run at once.
+//! The certificate controller must recover from a crash before or after any write, and must tolerate a second running
+//! instance.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, PoisonError};
@@ -13,12 +14,13 @@ use crate::fault::{Fault, Rig, Write};
 use crate::support::eventually;
 use crate::support::running::Running;
 
-/// Whether a write is persisted, unlike the canary.
+/// Whether a write changes a Secret or the webhook configuration. This excludes the request that only probes the webhook.
 fn is_kept(write: &Write) -> bool {
     matches!(write.resource().as_slice(), ["secrets" | "validatingwebhookconfigurations", _])
 }
 
-/// Kills the controller before each write, and again after the retry has been stored.
+/// Kills the controller twice for each write: first before the write is sent, then after its retry is stored. Returns a
+/// counter of the kills.
 fn kill_at_every_write(rig: &Rig, place: &Place) -> Arc<AtomicUsize> {
     let kill: Arc<dyn Fn() + Send + Sync> = {
         let place = place.clone();
@@ -29,14 +31,15 @@ fn kill_at_every_write(rig: &Rig, place: &Place) -> Arc<AtomicUsize> {
     rig.on(usize::MAX, Fault::KillBefore(kill.clone()), move |write| {
         is_kept(write) && first.fetch_add(1, Ordering::Relaxed).is_multiple_of(2)
     });
-    // Only evaluated if the first rule did not match.
+    // This rule catches the retry: the proxy evaluates it only for writes that the first rule did not match.
     rig.on(usize::MAX, Fault::KillAfter(kill), move |write| {
         is_kept(write) && second.load(Ordering::Relaxed).is_multiple_of(2)
     });
     count
 }
 
-/// Stops the running controller when the test ends, because the rig's callbacks may outlive the test.
+/// A guard that stops the controller when the test ends. The proxy's callbacks also own the controller, and may outlive the
+/// test.
 struct End(Place);
 
 impl Drop for End {
@@ -45,10 +48,11 @@ impl Drop for End {
     }
 }
 
-/// Restarts the controller after each kill, until `done`.
+/// Restarts the controller each time it is killed, until `done` returns true.
 fn go_on(rig: &Rig, place: &Place, lifetimes: Lifetimes, what: &str, done: impl Fn() -> bool) {
     eventually(what, || {
-        // The controller may write at once, so the lock makes a kill fault wait until it has started.
+        // Hold the lock while starting the controller. Its first write may trigger a kill, which must wait until the handle
+        // is stored.
         place.lock().unwrap().get_or_insert_with(|| authority(&rig.kubeconfig, lifetimes));
         done().then_some(())
     });
@@ -73,7 +77,7 @@ fn controller_recovers_from_a_crash_at_any_write() {
     let first = lab.value(AUTHORITY, "tls.crt");
     assert_eq!(lab.entries()[0].0, first);
 
-    // A longer configured lifetime makes the CA due for rotation.
+    // Restart the controller with a much longer CA lifetime, which makes the current CA due for rotation.
     let steady = Steady::start(&lab);
     drop(place.lock().unwrap().take());
     let lifetimes = Lifetimes { authority: seconds(36_000), ..lifetimes };
@@ -97,7 +101,7 @@ fn two_racing_controllers_create_one_ca() {
     let lab = Lab::new();
     let rig = lab.rig("certificates-race");
     let delay = Fault::Delay(Duration::from_millis(1500));
-    // Both have read the empty Secret before either has written.
+    // Delay the first two writes, so that both controllers read the empty CA Secret before either one fills it.
     let rule = rig.on(2, delay, |write| write.resource() == ["secrets", AUTHORITY]);
     lab.apply_configuration();
     lab.start_webhook(&[]);

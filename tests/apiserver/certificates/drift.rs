@@ -1,5 +1,5 @@
-//! Drift in the webhook configuration is corrected with one write and an Event. Fields that the user owns are
-//! left alone.
+//! The controller reverts each manual edit of the webhook configuration with one write, and records an Event. It leaves
+//! user-owned fields alone.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use crate::support::{Finished as _, eventually};
 
 const CONTROLLER: [&str; 2] = ["--certificates=self-managed", "--leader-elect=false"];
 
-/// The notes of the Events about the configuration.
+/// The messages of the DriftCorrected Events for the webhook configuration.
 fn told(lab: &Lab) -> BTreeSet<String> {
     let selector = "--field-selector=reason=DriftCorrected,involvedObject.name=covenant";
     let events = lab.kubectl(&["-n", "default", "get", "events", selector, "-o", "json"]).success();
@@ -22,7 +22,7 @@ fn told(lab: &Lab) -> BTreeSet<String> {
     notes.map(|event| event["message"].as_str().unwrap().to_owned()).collect()
 }
 
-/// Makes a hundred edits; each is corrected with one write.
+/// Edits the webhook configuration a hundred times, and checks that the controller reverts each edit with one write.
 #[test]
 #[ignore = "slow"]
 fn drift_is_corrected_with_one_write_and_an_event() {
@@ -48,13 +48,14 @@ fn drift_is_corrected_with_one_write_and_an_event() {
     for field in covenant::authority::FIELDS {
         assert_eq!(repaired(field) > 0.5, field != "admissionReviewVersions", "{field}");
     }
-    // Reapplying the shipped file needs one write for both bundle and policy.
+    // Reapplying the manifest resets `failurePolicy` to Ignore. The controller must repair the configuration with a single
+    // write.
     let before = writes(&lab);
     lab.apply_configuration();
     put_right(&lab, &right, "applied again");
     std::thread::sleep(Duration::from_secs(3));
     assert_eq!(writes(&lab), before + 1, "and none afterwards");
-    // After a reinstall, failurePolicy starts as Ignore and returns to Fail.
+    // After a reinstall, `failurePolicy` starts as Ignore, and the controller must set it to Fail again.
     lab.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
     lab.apply_configuration();
     lab.until_strict();
@@ -92,7 +93,7 @@ fn user_owned_fields_are_left_alone() {
     assert_eq!(found["webhooks"][0]["clientConfig"]["url"], url("validate"));
     assert_eq!(found["metadata"]["labels"]["team"], "platform");
     assert_eq!(writes(&lab), before, "nothing of it is the controller's");
-    // Fields that the controller owns are still corrected, and the URL stays.
+    // The controller still reverts edits of the fields that it owns, and keeps the user's URL when it does.
     edit(&lab, &json!([{"op": "replace", "path": "/webhooks/0/timeoutSeconds", "value": 29}]));
     eventually("the time limit is put back", || {
         (lab.configuration()["webhooks"][0]["timeoutSeconds"] == 5).then_some(())

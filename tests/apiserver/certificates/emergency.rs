@@ -1,5 +1,5 @@
-//! Runs the documented emergency recipe verbatim: an administrator removes the configuration of a dead
-//! webhook that blocks writes, and later restores it.
+//! Runs the documented emergency procedure verbatim. When a dead webhook blocks writes, an administrator deletes the webhook
+//! configuration, and restores it later.
 
 use super::harness::{Lab, emergency};
 

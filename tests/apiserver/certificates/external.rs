@@ -1,4 +1,4 @@
-//! With external certificates and caBundle, the controller still manages failurePolicy.
+//! When another tool manages the certificate and `caBundle`, the controller still manages `failurePolicy`.
 
 use serde_json::{Value, json};
 
@@ -14,7 +14,7 @@ fn external_bundle_is_kept_and_canary_sets_failure_policy() {
     lab.start_controller(&["--leader-elect=false"]);
     assert!(!lab.is_strict(), "nobody answers");
 
-    // As cert-manager's injector does.
+    // Set `caBundle` the way cert-manager's CA injector would.
     let ours = authority();
     let bundle = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, ours.cert_pem());
     let edit: Vec<Value> = (0..3)
@@ -43,7 +43,7 @@ fn external_bundle_is_kept_and_canary_sets_failure_policy() {
     assert!(fields.contains("f:failurePolicy") && !fields.contains("f:caBundle"), "{fields}");
     assert!(entries(&configuration).iter().all(|(found, _)| *found == ours.cert_pem()));
 
-    // The controller leaves a changed bundle alone too.
+    // Clear a `caBundle` and change a `failurePolicy`. The controller must revert only the policy.
     let edit = json!([{"op": "replace", "path": "/webhooks/2/clientConfig/caBundle", "value": ""},
         {"op": "replace", "path": "/webhooks/1/failurePolicy", "value": "Ignore"}]);
     let edit = edit.to_string();

@@ -1,5 +1,5 @@
-//! Twelve kinds of invalid key pair: none replaces the pair in use, each is counted and logged once, and the
-//! next valid pair is loaded.
+//! Puts twelve kinds of invalid key pair into the webhook's Secret. Each time, the webhook must keep its current pair, count
+//! and log the failure once, and load the next valid pair.
 
 use super::harness::Lab;
 use super::tls::{SERVICE_NAME, authority, der, good, leaf};

@@ -1,8 +1,8 @@
-//! The webhook's certificate on a real API server: loaded from a Secret or issued by the controller's CA,
-//! through renewals, rotations, damage and crashes.
+//! Tests of the webhook's serving certificate on a real API server: loading it from a Secret, issuing it from the
+//! controller's CA, renewal, CA rotation, corrupted Secrets and crashes.
 //!
-//! The Secrets and the configuration have fixed names, so these tests run serially, each from the shipped
-//! manifests.
+//! These tests run serially, because the Secrets and the webhook configuration have fixed names. Each test starts from the
+//! unmodified manifests.
 
 mod authority;
 mod clients;

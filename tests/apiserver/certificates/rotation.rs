@@ -1,4 +1,4 @@
-//! Leaf renewal and CA rotation under constant requests: no request fails because of the certificate.
+//! Renews the serving certificate and rotates the CA under constant admission traffic. No request may fail because of that.
 
 use std::collections::BTreeSet;
 
@@ -11,8 +11,8 @@ use super::steady::Steady;
 use crate::fault::Fault;
 use crate::support::eventually;
 
-/// Short enough to observe, long enough for a busy machine: a leaf is renewed with 10 s left, a CA with 20 s
-/// left.
+/// Certificate lifetimes that are short enough to see a rotation, but leave a busy machine time to renew. The serving
+/// certificate is renewed 10 s before it expires, and the CA 20 s before.
 fn short() -> Lifetimes {
     Lifetimes {
         authority: SignedDuration::from_secs(60),
@@ -32,7 +32,7 @@ fn ca_and_leaf_rotate_without_failed_requests() {
     lab.until_strict();
     let steady = Steady::start(&lab);
 
-    // Scheduled rotation: the second CA is published, starts signing, and finally replaces the first.
+    // Scheduled rotation: a second CA is added to `caBundle`, then starts signing, and finally the first CA is removed.
     let (mut bundles, mut leaves) = (BTreeSet::new(), BTreeSet::new());
     let first = lab.value(AUTHORITY, "tls.crt");
     eventually("another authority signs, and the first is forgotten", || {
@@ -46,7 +46,7 @@ fn ca_and_leaf_rotate_without_failed_requests() {
     assert!(leaves.len() >= 3, "{}", leaves.len());
     eventually("the bundle holds the second alone", || (lab.entries()[0].0 == second).then_some(()));
 
-    // Rotation after the CA key is lost: the leaf in use stays trusted.
+    // Delete the CA's key to force another rotation. The certificate that the webhook is serving must stay trusted.
     lab.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
     let third = eventually("a third authority signs the leaf", || {
         let signing = lab.value(AUTHORITY, "tls.crt");
@@ -57,7 +57,7 @@ fn ca_and_leaf_rotate_without_failed_requests() {
     running.stop();
 }
 
-/// The recipe in `docs/certificates.md` for a compromised CA key.
+/// Follows the procedure in `docs/certificates.md` for a compromised CA key.
 #[test]
 #[ignore = "slow"]
 fn old_ca_is_dropped_if_secrets_are_wiped_while_stopped() {
@@ -79,8 +79,8 @@ fn old_ca_is_dropped_if_secrets_are_wiped_while_stopped() {
     eventually("the webhook shows what it has signed", || lab.shown(&bundle).ok());
 }
 
-/// Secret writes fail until the leaf has expired. The webhook becomes unready but stays alive, and recovers
-/// when writes succeed again.
+/// The controller's writes to the Secret fail until the serving certificate has expired. The webhook must fail readiness but
+/// not liveness, and recover when the writes succeed again.
 #[test]
 #[ignore = "slow"]
 fn late_renewal_fails_readiness_and_recovers() {

@@ -1,4 +1,4 @@
-//! The webhook that takes its certificate from a Secret, under the shipped role.
+//! Tests of the webhook loading its certificate from a Secret, with only its production RBAC permissions.
 
 use serde_json::json;
 
@@ -23,7 +23,7 @@ fn a_webhook_waits_for_its_secret_and_is_ready_when_it_is_filled() {
     });
     let ours = authority();
     assert!(lab.shown(&ours.cert_pem()).is_err(), "there is nothing to show");
-    // Empty, as it is shipped.
+    // Create the Secret from the manifests, in which it is empty.
     lab.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     eventually("the new reason is told", || {
         lab.health("/readyz/certificate")?.1.contains("holds no PEM certificate").then_some(())

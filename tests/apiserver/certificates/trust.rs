@@ -1,4 +1,5 @@
-//! The webhook's metric says whether the registered bundle trusts the certificate in use.
+//! Tests of the metric `covenant_certificate_trust`, which reports whether `caBundle` trusts the webhook's current
+//! certificate.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -9,7 +10,7 @@ use super::tls::{authority, good};
 use crate::installation::shipped;
 use crate::support::{Finished as _, eventually};
 
-/// Gives each entry its bundle.
+/// Sets the `caBundle` of each of the three webhooks in the configuration.
 fn bundles(lab: &Lab, bundles: [&str; 3]) {
     let patch: Vec<Value> = bundles
         .iter()
@@ -24,7 +25,8 @@ fn bundles(lab: &Lab, bundles: [&str; 3]) {
         .success();
 }
 
-/// Waits until the metric says so. Readiness never depends on it.
+/// Waits until `covenant_certificate_trust` reports `state`. Also asserts that the webhook is ready, because readiness must
+/// not depend on that state.
 #[track_caller]
 fn until(lab: &Lab, state: &str) {
     eventually(state, || {
@@ -57,7 +59,7 @@ fn the_metric_follows_the_registered_bundle() {
     until_logged(&lab, "does not trust the certificate in use");
 }
 
-/// Revokes and restores a permission on the shared control plane, which is safe because these tests run
+/// This test temporarily revokes a permission on the shared control plane. That is safe because the certificate tests run
 /// serially.
 #[test]
 #[ignore = "slow"]
@@ -87,7 +89,7 @@ fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
     lab.until_ready();
     until(&lab, "unknown");
     until_logged(&lab, "the webhook's account may not get it; apply manifests/rbac");
-    // The webhook recovers by itself once it has the permission.
+    // Restore the permission. The webhook must recover without a restart.
     lab.kubectl(&["apply", "-k", &shipped("rbac")]).success();
     until(&lab, "untrusted");
 }

@@ -1,5 +1,5 @@
-//! Validation of spec.tenantRef, which applies even to a cluster administrator, and immutability of a
-//! Tenant's target.
+//! Tests that admission validates a Database's `spec.tenantRef` even for a cluster administrator, and that a Tenant cannot
+//! change its database or Secret name once binding has begun.
 
 use serde_json::{Value, json};
 
@@ -29,7 +29,7 @@ fn tenant_ref_must_name_an_existing_tenant_that_requests_it() {
         let printed = cluster.patch(&legacy, &bind(tenant, uid), &[]).failure();
         assert_eq!(printed, invalid(&legacy, &[&format!("spec.tenantRef.uid: Not found: \"{uid}\"")]));
     }
-    // The whole answer, as a program gets it.
+    // With `-v=8`, kubectl prints the raw response. Check the status code and cause type that an API client would see.
     let answer = cluster.patch(&legacy, &bind(&asks, gone), &["-v=8"]).failure();
     assert!(answer.contains("FieldValueNotFound") && answer.contains("422"), "{answer}");
     let waits = eventually("the reviews are logged", || {
@@ -82,8 +82,8 @@ fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
     assert!(reopened.stderr.contains("the former tenant may still log in"), "{}", reopened.stderr);
 }
 
-/// `spec.tenantRef` was moved to another Tenant while the webhook was down. Admission allows the remedy in
-/// the Conflict message.
+/// Simulates a `spec.tenantRef` that was moved to another Tenant while the webhook was down. The webhook must allow the
+/// edits that move it back.
 #[test]
 #[ignore = "slow"]
 fn tenant_ref_set_without_admission_can_be_restored() {
@@ -99,8 +99,8 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     cluster.patch(&legacy, &bind(&second, &second_uid), &[]).success();
     let unrecorded = remove().failure();
     assert!(unrecorded.contains("cannot be removed before the release"), "{unrecorded}");
-    // If `spec.tenantRef` and that Tenant's record agree, the binding is valid, whatever the Database's
-    // status says.
+    // The Database's `spec.tenantRef` and the `databaseRef` of `second` point to each other. So that binding is valid and
+    // cannot be removed, even though the Database's status names `first`.
     cluster.set_status(&second, &has_it);
     cluster.set_status(&legacy, &json!({"phase": "Bound", "tenantRef": tenant_ref(&first, &first_uid)}));
     refused("the removal", || {
@@ -113,7 +113,8 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     let printed = cluster.patch(&legacy, &bind(&second, &second_uid), &[]).failure();
     assert!(printed.contains(recorded_only), "{printed}");
     cluster.patch(&legacy, &bind(&first, &first_uid), &[]).success();
-    // The same if only the other Tenant's status records the binding.
+    // Repeat with an empty Database status. Removing `spec.tenantRef` is allowed only if the Tenant that records the binding
+    // is not the one in `spec.tenantRef`.
     cluster.set_status(&first, &has_it);
     cluster.set_status(&legacy, &json!({"phase": null, "tenantRef": null}));
     let printed = remove().failure();
@@ -156,12 +157,14 @@ fn targets_are_frozen_from_phase_binding_on() {
         cluster.set_status(&orders, &json!({"phase": phase}));
         for (patch, line) in &edits {
             let printed = edit(patch).failure();
-            // The CRD rejects it first, with the same text but without "Forbidden".
+            // The CRD's CEL rule rejects the edit before the webhook sees it. Its message is the same, but without
+            // "Forbidden".
             let (field, words) = line.split_once(": Forbidden: ").unwrap();
             assert!(printed.contains(field) && printed.contains(words), "{phase}: {printed}");
         }
     }
-    // The Tenant has no status, but a Database names its UID. Only the webhook can see that, not the CRD.
+    // Binding has also begun if a Database names the Tenant's UID, even though the Tenant has no status yet. The CRD's rules
+    // cannot see other objects, so the webhook must reject the edit.
     let legacy = database("legacy", "main", "old", "owner");
     cluster.create(&legacy).success();
     let asks = existing(&shop, "asks", "legacy");
@@ -173,7 +176,7 @@ fn targets_are_frozen_from_phase_binding_on() {
     cluster.kubectl(&["-n", &shop, "label", "postgresqltenant", "asks", "a=b"]).success();
 }
 
-/// The Tenant's creation has succeeded, but the webhook's watch has not delivered it yet.
+/// A Database refers to a Tenant that exists, but is not yet in the webhook's cache.
 #[test]
 #[ignore = "slow"]
 fn webhook_waits_for_an_uncached_tenant() {
@@ -192,7 +195,7 @@ fn webhook_waits_for_an_uncached_tenant() {
     assert_eq!(printed, invalid(&legacy, &[&format!("spec.tenantRef.uid: Not found: \"{uid}\"")]));
     std::thread::scope(|scope| {
         let bound = scope.spawn(|| cluster.patch(&legacy, &bind(&asks, &uid), &[]));
-        // Deliver the watch event halfway through the second that a review waits.
+        // The webhook waits up to one second for an unknown Tenant. Let the watch event through halfway into that wait.
         std::thread::sleep(std::time::Duration::from_millis(500));
         rig.release("postgresqltenants");
         bound.join().unwrap().success();

@@ -1,4 +1,5 @@
-//! The webhook's caches: it is ready only once all have synced, and they survive an API server outage.
+//! Tests that the webhook becomes ready only after all its caches have synced, and that the caches survive an API server
+//! outage.
 
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use serde_json::json;
 use super::{GROUP, cluster, database, dynamic, instance, refused};
 use crate::support::{Finished as _, eventually};
 
-/// The account may not list Tenants yet, so only that readiness check fails.
+/// The webhook's service account may not list Tenants at first, so only the readiness check for Tenants fails.
 #[test]
 #[ignore = "slow"]
 fn the_webhook_is_not_ready_before_all_lists_are_in() {
@@ -41,8 +42,8 @@ fn the_webhook_is_not_ready_before_all_lists_are_in() {
         text.contains("[+]postgresqldatabases ok") && text.contains("[+]postgresqlinstances ok"),
         "{text}"
     );
-    // If called anyway, the webhook does not warn from an incomplete cache, but still refuses conflicts that
-    // it can see.
+    // If the unready webhook is called anyway, it must not warn about missing objects, because its cache is incomplete. It
+    // still rejects conflicts with the objects that it has cached.
     cluster.wait_until_asked();
     let shop = cluster.namespace("half");
     let output = cluster.rehearse(&dynamic(&shop, "orders", "missing"));
@@ -64,7 +65,7 @@ fn the_stores_survive_a_restart_of_the_api_server() {
         cluster.create(&object).success();
     }
     refused("a name taken before", || cluster.rehearse(&dynamic(&shop, "before", "main")));
-    // A graceful shutdown waits a minute for watches, so cut it short.
+    // Give the API server only one second to stop, because its graceful shutdown would wait a minute for open watches.
     cluster.plane.processes().stop(KUBE_APISERVER, Signal::TERM, Duration::from_secs(1)).unwrap();
     assert_eq!(cluster.webhook_health("/readyz").unwrap().0, 200, "what is known stays known");
     cluster.plane.processes().start_again(KUBE_APISERVER).unwrap();

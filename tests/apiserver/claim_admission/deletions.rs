@@ -1,5 +1,5 @@
-//! The webhook refuses to delete objects in use before they are marked for deletion. Other deletions pass,
-//! and all do while the webhook is down.
+//! The webhook rejects the deletion of a Database or Instance that is in use, so that it never starts terminating. Other
+//! deletions are allowed, and so are all deletions while the webhook is down.
 
 use std::process::Command;
 
@@ -58,7 +58,8 @@ fn bound_text(database: &str) -> String {
     ))
 }
 
-/// Uses a real controller to bind the Tenant. Its status and finalizer writes never reach the webhook.
+/// Uses the real controller to bind the Tenant. Also checks that the controller's status and finalizer updates skip the
+/// webhook.
 #[test]
 fn bound_database_is_protected_until_its_tenant_is_deleted() {
     let cluster = cluster();
@@ -87,7 +88,7 @@ fn bound_database_is_protected_until_its_tenant_is_deleted() {
     let found = cluster.get(&["postgresqldatabase", &name]).unwrap();
     assert_eq!(found["metadata"]["deletionTimestamp"], Value::Null, "nothing was marked");
 
-    // A Tenant can always be deleted, here with its namespace.
+    // Deleting a Tenant is always allowed. Here it is deleted along with its namespace.
     cluster.kubectl(&["delete", "namespace", &shop, "--wait=false"]).success();
     eventually("the namespace is gone", || cluster.get(&["namespace", &shop]).is_none().then_some(()));
     let phase = eventually("the Database is released", || {
@@ -127,11 +128,11 @@ fn deletion_protection_covers_used_objects_and_fails_open() {
     cluster.create(&user).success();
     cluster.create(&dynamic(&shop, "waiting", "main")).success();
 
-    // A Tenant that only asks for a Database does not hold it.
+    // A Database can still be deleted if a Tenant requests it but is not bound to it yet.
     cluster.delete(&["postgresqldatabase", "legacy", "--dry-run=server"]).success();
     cluster.set_status(&user, &json!({"phase": "Bound", "databaseRef": {"name": "legacy", "uid": uid}}));
     let delete = |more: &[&str]| cluster.delete(&[&["postgresqldatabase", "legacy"], more].concat());
-    // spec.tenantRef is empty, so the refusal explains how to find the Tenant.
+    // The Database has no `spec.tenantRef`, so the denial includes a kubectl command that finds the bound Tenant.
     let printed = refused("the Database's deletion", || delete(&["--dry-run=server"]));
     let found = format!(
         "kubectl get postgresqltenants.database.ayatori.ddupan.top -A --field-selector status.databaseRef.uid={uid}"

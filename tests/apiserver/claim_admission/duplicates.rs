@@ -1,4 +1,4 @@
-//! Names that two claims may not share, with the exact messages.
+//! Tests that the webhook rejects Tenants and Databases that reuse a database, role or Secret name, with the exact messages.
 
 use serde_json::{Value, json};
 
@@ -22,7 +22,7 @@ fn import(name: &str, path: &str) -> Value {
     database
 }
 
-/// Every object is refused with exactly these lines.
+/// Asserts that creating each object is rejected with exactly the given error lines.
 fn all_are_refused(cluster: &Cluster, cases: &[(Value, &[&str])]) {
     for (object, lines) in cases {
         let printed = refused(&object.to_string(), || cluster.rehearse(object));
@@ -141,8 +141,8 @@ fn instance_admin_database_cannot_be_claimed() {
     cluster.patch(&instance("main"), &json!({"spec": {"endpoint": {"database": "other"}}}), &[]).success();
 }
 
-/// For each way a holder can be on its way out, the new Tenant is admitted with one short, untruncated
-/// warning per name.
+/// The requested names belong to a Database that is Releasing, Released or terminating. The new Tenant must be admitted,
+/// with one warning per name that is short enough not to be truncated.
 #[test]
 fn name_of_a_departing_holder_is_only_a_warning() {
     let cluster = cluster();
@@ -174,7 +174,7 @@ fn name_of_a_departing_holder_is_only_a_warning() {
     }
 }
 
-/// GitOps tools apply in any order, so a missing object is only a warning.
+/// GitOps tools apply objects in any order, so a reference to a missing object causes only a warning.
 #[test]
 fn missing_database_or_instance_is_only_a_warning() {
     let cluster = cluster();

@@ -1,4 +1,5 @@
-//! A restore and a hand-back, with every write going through the webhook and the admission policies.
+//! Restores a Tenant and its Database from a backup, then rebinds them with the `hand-back` annotation. The webhook and the
+//! admission policies are active throughout.
 
 use std::sync::Arc;
 
@@ -17,7 +18,8 @@ use crate::support::{Finished as _, eventually};
 const FORMER_UID: &str = "00000000-0000-4000-8000-000000000000";
 const KEPT: &str = "tenant-00000000-0000-4000-8000-000000000000";
 
-/// A server that has the database of [`KEPT`], so that any other Database finds the names taken.
+/// A fake PostgreSQL server on which the database of the restored Database [`KEPT`] already exists. Provisioning any other
+/// Database fails with Conflict.
 struct FakeRestoredServer(Verified);
 
 impl FakeServers for FakeRestoredServer {
@@ -37,7 +39,7 @@ impl FakeServers for FakeRestoredServer {
     }
 }
 
-/// Starts the controller, and returns the Tenant and the Database of a backup.
+/// Starts the controllers. Also returns a Tenant and its Database as a backup would contain them, without creating them.
 fn backup(cluster: &Cluster, namespace: &str) -> (Verifying, Value, Value) {
     let server = FakeRestoredServer(Verified(cluster.created(&instance("main"))));
     let tenant = dynamic(namespace, "shop", "main");
@@ -46,7 +48,7 @@ fn backup(cluster: &Cluster, namespace: &str) -> (Verifying, Value, Value) {
     (Verifying::on(cluster, Arc::new(server)), tenant, kept)
 }
 
-/// Sets the annotation as a user who has one of the shipped ClusterRoles.
+/// Sets the `hand-back` annotation on the restored Database, as a user who has the ClusterRole `role`.
 fn annotate_as(cluster: &Cluster, role: &str, namespace: &str) -> covenant::controlplane::Output {
     let user = format!("{namespace}-{role}");
     let binding = ["create", "clusterrolebinding", &user, "--clusterrole", role, "--user", &user];

@@ -1,7 +1,7 @@
-//! Admission of Tenants and Databases against each other, on a real API server: the webhook as a process with its caches, and
-//! everything else as shipped.
+//! Tests of the admission rules that compare Tenants and Databases ("claims") with other objects in the cluster. They use a
+//! real API server, the real webhook binary and the production manifests.
 //!
-//! Databases and Instances have no namespace, so each of these tests has an empty cluster for itself.
+//! Each test has exclusive use of an empty cluster, because Databases and Instances are cluster-scoped.
 
 mod bindings;
 mod caches;
@@ -22,7 +22,7 @@ use crate::support::{Finished as _, eventually};
 const GROUP: &str = "database.ayatori.ddupan.top";
 const PLURALS: [&str; 3] = ["postgresqltenants", "postgresqldatabases", "postgresqlinstances"];
 
-/// An installation without any claim, for one test.
+/// A cluster with Covenant installed, for one test's exclusive use.
 struct Cluster(Taken<Installation>);
 
 impl std::ops::Deref for Cluster {
@@ -32,7 +32,7 @@ impl std::ops::Deref for Cluster {
     }
 }
 
-/// Takes a cluster and empties it.
+/// Takes a cluster from the pool, and deletes all its Tenants, Databases and Instances.
 fn cluster() -> Cluster {
     static POOL: Pool<Installation> = Pool::new(2);
     let cluster = Cluster(POOL.take(Installation::new));
@@ -43,7 +43,7 @@ fn cluster() -> Cluster {
     cluster
 }
 
-/// Runs the webhook with another kubeconfig, and restores the usual webhook on drop.
+/// A guard that restarts the webhook with its usual kubeconfig when dropped.
 struct OtherWebhook(&'static Installation);
 
 impl Drop for OtherWebhook {
@@ -54,7 +54,7 @@ impl Drop for OtherWebhook {
 }
 
 impl Cluster {
-    /// Starts the webhook with another kubeconfig.
+    /// Restarts the webhook with another kubeconfig, until the returned guard is dropped.
     fn with_webhook_of(&self, kubeconfig: &Path) -> OtherWebhook {
         self.kill_webhook();
         self.start_webhook_with(kubeconfig);
@@ -75,8 +75,8 @@ impl Cluster {
         serde_json::from_str::<Value>(&text).unwrap()["items"].as_array().unwrap().clone()
     }
 
-    /// Deletes every object, removing finalizers first because no controller runs here. Retries deletions
-    /// that the webhook refuses from a stale cache.
+    /// Deletes all objects of a resource. Removes their finalizers first, because no controller is running. Retries, because
+    /// the webhook may reject a deletion while its cache is stale.
     fn empty(&self, plural: &str) {
         eventually(&format!("no {plural}"), || {
             let objects = self.list(plural);
@@ -91,7 +91,7 @@ impl Cluster {
         });
     }
 
-    /// Creates an object for real.
+    /// Runs `kubectl create` for an object.
     #[track_caller]
     fn create(&self, object: &Value) -> Output {
         self.kubectl_with_input(&["create", "-f", "-"], &object.to_string())
@@ -110,7 +110,7 @@ impl Cluster {
         self.kubectl_with_input(&arguments, &object.to_string()).success()
     }
 
-    /// Changes an object; `more` are further arguments.
+    /// Applies a JSON merge patch to an object. `more` holds extra kubectl arguments.
     fn patch(&self, object: &Value, patch: &Value, more: &[&str]) -> Output {
         let (plural, namespace, name) = address(object);
         let patch = patch.to_string();
@@ -124,7 +124,7 @@ impl Cluster {
         self.patch(object, &json!({"status": status}), &["--subresource=status"]).success();
     }
 
-    /// The reviews of one object that the webhook has logged, as `operation verdict`.
+    /// The admission requests for one object in the webhook's log, as strings such as "create allowed".
     fn reviews(&self, kind: &str, name: &str) -> Vec<String> {
         self.logged_reviews(name)
             .iter()
@@ -136,7 +136,7 @@ impl Cluster {
     }
 }
 
-/// Retries until the attempt is refused, because the webhook's caches may lag. Returns the error text.
+/// Repeats `attempt` until it fails, and returns its stderr. Early attempts may succeed while the webhook's caches lag.
 #[track_caller]
 fn refused(what: &str, mut attempt: impl FnMut() -> Output) -> String {
     eventually(&format!("{what} is refused"), || {
@@ -145,7 +145,7 @@ fn refused(what: &str, mut attempt: impl FnMut() -> Output) -> String {
     })
 }
 
-/// Plural, namespace and name.
+/// The object's resource name (the plural), namespace and name, for use as kubectl arguments.
 fn address(object: &Value) -> (String, String, String) {
     let plural = format!("{}s", object["kind"].as_str().unwrap().to_lowercase());
     let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default");
@@ -181,13 +181,13 @@ fn existing(namespace: &str, name: &str, database: &str) -> Value {
     tenant(namespace, name, &json!({"databaseRef": {"name": database}}))
 }
 
-/// The tenantRef of a Database.
+/// Builds a value for a Database's `spec.tenantRef` that points to `tenant`.
 fn tenant_ref(tenant: &Value, uid: &str) -> Value {
     let metadata = &tenant["metadata"];
     json!({"namespace": metadata["namespace"], "name": metadata["name"], "uid": uid})
 }
 
-/// What kubectl prints for an object with these errors.
+/// The message that kubectl prints when `object` is rejected with these field errors.
 fn invalid(object: &Value, lines: &[&str]) -> String {
     let (kind, name) = (object["kind"].as_str().unwrap(), object["metadata"]["name"].as_str().unwrap());
     match lines {

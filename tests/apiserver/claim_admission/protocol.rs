@@ -1,4 +1,4 @@
-//! Scenarios of the binding protocol in which the webhook and the controller act together.
+//! Binding tests that run the webhook and the controller together.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::binding::lab::fake::{FakeBackend, FakeServers};
 use crate::fault::Rig;
 use crate::support::{Finished as _, eventually};
 
-/// Reports every database as verified on the Instance with this UID.
+/// A fake PostgreSQL server that reports every Database as verified on the Instance with this UID.
 pub(super) struct Verified(pub(super) String);
 
 impl FakeServers for Verified {
@@ -33,7 +33,7 @@ impl FakeServers for Verified {
     }
 }
 
-/// In-process controllers on fake servers that verify every database. Killed on drop.
+/// Controllers that run in the test process with fake PostgreSQL servers. They are killed on drop.
 pub(super) struct Verifying(Option<Runtime>);
 
 impl Verifying {
@@ -41,7 +41,7 @@ impl Verifying {
         Self::on(cluster, Arc::new(Verified(instance_uid.to_owned())))
     }
 
-    /// Starts the controllers on these fake servers.
+    /// Starts the controllers with `observer` in place of real PostgreSQL servers.
     pub(super) fn on(cluster: &Cluster, observer: Arc<dyn FakeServers>) -> Self {
         let account = cluster.plane.kubeconfig_for_service_account("covenant-system", "covenant-controller");
         let kubeconfig = account.unwrap();
@@ -65,7 +65,7 @@ impl Drop for Verifying {
 }
 
 impl Cluster {
-    /// Waits until `holds` is true of the object.
+    /// Polls an object until `holds` returns true, and returns it. `object` holds the arguments for `kubectl get`.
     #[track_caller]
     pub(super) fn until(&self, object: &[&str], what: &str, holds: impl Fn(&Value) -> bool) -> Value {
         eventually(&format!("{object:?} {what}"), || self.get(object).filter(|found| holds(found)))
@@ -85,12 +85,12 @@ fn reopen(cluster: &Cluster, name: &str) -> covenant::controlplane::Output {
     cluster.kubectl(&["patch", "postgresqldatabase", name, "--type=merge", "-p", REOPEN])
 }
 
-/// What kubectl prints when the webhook refuses to reopen a Database.
+/// The message that kubectl prints when the webhook rejects the removal of a Database's `spec.tenantRef`.
 fn not_reopened(name: &str, text: &str) -> String {
     invalid(&database(name, "main", "", ""), &[&format!("spec.tenantRef: Forbidden: {text}")])
 }
 
-/// A Tenant with its own Database, bound by a real controller.
+/// Creates the Tenant `shop` and waits until the running controller has bound it. Returns the name of its new Database.
 fn bound(cluster: &Cluster, namespace: &str) -> String {
     cluster.create(&instance("main")).success();
     let uid = cluster.created(&dynamic(namespace, "shop", "main"));
@@ -115,7 +115,7 @@ fn a_terminating_tenant_still_keeps_its_database() {
         cluster.until(&of_database, "is Releasing", |database| database["status"]["phase"] == "Releasing");
     let printed = reopen(&cluster, &name).failure();
     assert!(printed.contains("covenant-database-reopen") && printed.contains("being released"), "{printed}");
-    // The webhook checks whether the Tenant still exists, whatever the phase says.
+    // Forge the phase Released. The webhook must still reject the removal of `tenantRef`, because the Tenant exists.
     drop(controller);
     cluster.set_status(&releasing, &json!({"phase": "Released"}));
     let text = not_reopened(&name, "cannot be removed while the tenant still exists; wait until it is gone");
@@ -153,8 +153,8 @@ fn reopening_is_refused_before_the_release_is_recorded() {
     assert_eq!(opened["status"]["lastRelease"]["tenantRef"]["uid"], name.trim_start_matches("tenant-"));
 }
 
-/// A webhook whose cache lacks the Tenant is not treated as a denial: nothing is reported before the third
-/// attempt, and the phase stays Binding.
+/// The webhook rejects the binding because the Tenant is not in its cache yet. The controller must treat that as temporary:
+/// it keeps the phase Binding, and reports an error only after the third attempt.
 #[test]
 #[ignore = "slow"]
 fn a_webhook_that_lags_behind_is_waited_for() {
@@ -192,7 +192,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     assert_eq!(database["spec"]["tenantRef"]["uid"], tenant["metadata"]["uid"]);
 }
 
-/// A user who may create Databases must not read another Database's credential through an import.
+/// A user who may create Databases must not be able to get another Database's password by importing its credential path.
 #[test]
 #[ignore = "slow"]
 fn a_credential_location_belongs_to_one_database() {
@@ -212,7 +212,7 @@ fn a_credential_location_belongs_to_one_database() {
     let thief = import("path-thief", "kv", "team/orders");
     let printed = refused("an import of another one's credential", || cluster.rehearse(&thief));
     assert_eq!(printed, invalid(&thief, &[line]));
-    // Nor through a later edit, or another spelling of the same path.
+    // The path cannot be taken by editing a Database later, or by spelling the path differently.
     cluster.create(&import("path-thief", "kv", "team/other")).success();
     let edit = json!({"spec": {"credentialRef": {"path": "team/orders"}}});
     let printed = refused("the edit", || cluster.patch(&thief, &edit, &["--dry-run=server"]));
@@ -222,11 +222,12 @@ fn a_credential_location_belongs_to_one_database() {
     {
         cluster.rehearse(&import("path-other", "kv", path)).failure();
     }
-    // The owner can still be edited, and the same path in another mount is a different location.
+    // The Database that owns the path can still be edited. The same path in another mount does not conflict.
     cluster.patch(&owner, &json!({"metadata": {"labels": {"a": "b"}}}), &[]).success();
     cluster.patch(&owner, &json!({"spec": {"reclaimPolicy": "Delete"}}), &[]).success();
     cluster.rehearse(&import("path-other", "secret", "team/orders")).success();
-    // A restored Database is admitted: its Tenant is gone, so it can only become Released.
+    // A Database restored from a backup only gets a warning for the duplicate path. Its Tenant no longer exists, so it can
+    // only become Released.
     let gone = dynamic(&shop, "gone", "main");
     let mut restored = import("path-restored", "kv", "team/orders");
     restored["spec"]["tenantRef"] = tenant_ref(&gone, "00000000-0000-4000-8000-000000000000");

@@ -1,4 +1,5 @@
-//! `covenant check --server --affected`: the input against the contracts that the cluster already has.
+//! Tests of `covenant check --server --affected`, which checks its input against the contracts that are already in the
+//! cluster.
 
 use serde_json::{Value, json};
 
@@ -16,8 +17,8 @@ fn deployment(key: &str) -> String {
     .to_string()
 }
 
-/// A namespace with a Secret, a Deployment and a satisfied contract, all named `web`, and an unrelated
-/// contract.
+/// Creates a namespace with a Secret, a Deployment and a satisfied contract, all named `web`, plus an unrelated contract.
+/// Returns the namespace's name.
 fn application() -> String {
     let namespace = namespace("affected");
     apply(&secret(&namespace, "web", &json!({"user": "shop", "password": "CANARY-stored-value"})));

@@ -32,7 +32,7 @@ fn secret(namespace: &str, data: Value) -> Value {
     json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "web", "namespace": namespace}, "stringData": data})
 }
 
-/// Type, status, reason and message of each condition that `check` can know.
+/// The type, status, reason and message of each condition, sorted. Omits PodsCurrent, which `covenant check` cannot predict.
 fn conditions(holder: &Value) -> Vec<Vec<String>> {
     let fields = ["type", "status", "reason", "message"];
     let words =
@@ -127,18 +127,18 @@ fn check_uses_stored_objects_and_existing_claims() {
     let findings = report["results"][0]["findings"].to_string();
     assert!(findings.contains("is taken on this Instance by another claim"), "{findings}");
     assert!(findings.contains("Ready cannot be told beforehand"), "{findings}");
-    // An object does not conflict with its own stored version.
+    // Checking a Tenant that is already stored must not report a name conflict with itself.
     let again =
         covenant(admin, &["check", "--server", "-o", "json", "-"], &tenant("first", "orders").to_string());
     let findings = again.json()["results"][0]["findings"].to_string();
     assert!(!findings.contains("is taken on this Instance"), "{findings}");
     assert!(findings.contains("the controller has not looked at the stored object yet"), "{findings}");
-    // The text output prints a note that applies to both objects only once.
+    // Both Tenants get the same note. The text output must print it only once.
     let both =
         [tenant("third", "third"), tenant("fourth", "fourth")].map(|tenant| tenant.to_string()).concat();
     let told = covenant(admin, &["check", "--server", "-"], &both);
     assert_eq!(told.out.matches("Ready cannot be told beforehand").count(), 1, "{}", told.out);
-    // An error that the stored version already has is allowed, as in admission.
+    // As in admission, a validation error that the stored object already has is only a warning.
     let mut old = contract(namespace);
     old["spec"]["requiredKeys"] = json!([{"name": "a", "envName": "9A"}]);
     apply(&old.to_string());
@@ -268,7 +268,7 @@ fn unreachable_cluster_is_a_one_line_error() {
         assert_eq!((run.code, run.out.as_str(), run.err.lines().count()), (2, "", 1), "{}", run.err);
         assert!(run.err.starts_with("covenant: the cluster does not answer: "), "{}", run.err);
     }
-    // The flags take precedence over KUBECONFIG.
+    // `--kubeconfig` and `--context` take precedence over the KUBECONFIG variable.
     let there = plane().kubeconfig().to_str().unwrap();
     let told = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--namespace", "default"], "");
     assert!(told.code < 2 && !told.out.is_empty(), "{}", told.err);
@@ -288,7 +288,7 @@ fn advice_fits_a_delivered_secret_and_a_deletion_without_a_controller() {
     let controller = Controller::alone(namespace);
     until(&["sctr/web", "-n", namespace], "Ready", "False", "KeysInvalid");
     controller.kill();
-    // A Tenant as the controller leaves it.
+    // Create a Ready Tenant by hand, with the finalizer and status that the controller would have set.
     let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
         "metadata": {"name": "web", "namespace": namespace, "finalizers": ["database.ayatori.ddupan.top/tenant-release"]},
         "spec": {"databaseRef": {"name": namespace}}});

@@ -1,4 +1,5 @@
-//! The Lease has timestamps from a skewed clock. The controller measures its expiry with the local clock.
+//! The leader election Lease may hold timestamps from a skewed clock. The controller must ignore them, and measure the
+//! Lease's expiry with its own clock.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -22,7 +23,8 @@ fn lease_expiry_uses_the_local_clock() {
             });
             apply(&lease.to_string());
             let begun = covenant::process::clock::now();
-            // Run as the administrator: the shipped account may only use Leases in its own namespace.
+            // Run as the cluster administrator, because the controller's service account may only use Leases in
+            // `covenant-system`.
             let arguments = ["--namespace", &namespace, "--watch-namespace", &namespace];
             let name = format!("clock-{name}");
             let controller = Controller::start_with(plane(), plane().kubeconfig(), &name, &arguments);

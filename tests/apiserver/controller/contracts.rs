@@ -1,4 +1,4 @@
-//! Contracts follow their Secrets, without unnecessary writes.
+//! Tests that a contract's status tracks changes to its Secret, without unnecessary writes.
 
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
@@ -103,7 +103,7 @@ fn replacing_an_immutable_secret_emits_an_event() {
         apply(&made.to_string());
         until(&object, "Ready", "True", "ContractSatisfied");
     };
-    // Delete the Secret, wait until it is gone, and recreate it, as a user would.
+    // Each round creates the Secret and deletes it again. `expected` counts how often an immutable Secret has been replaced.
     for (immutable, expected) in [(false, 0), (true, 0), (true, 1), (false, 2)] {
         make(immutable);
         eventually("the replaced Secret is told of", || (told() >= expected).then_some(()));
@@ -114,8 +114,8 @@ fn replacing_an_immutable_secret_emits_an_event() {
     assert_eq!(controller.stop(), Some(0));
 }
 
-/// The shortest time from a Secret change to the next status write, according to the audit log. A busy
-/// machine can delay any single write, but cannot make a polling controller look fast.
+/// The shortest time between a Secret change and the next status write, according to the audit log. The minimum is used
+/// because a busy machine can delay any single write. A controller that only polls would still be slow every time.
 fn shortest_delay(namespace: &str) -> SignedDuration {
     let time = |text: &str| text.parse::<Timestamp>().expect("a time");
     let all = audit(plane());
@@ -160,9 +160,9 @@ fn second_reconcile_and_restart_write_nothing() {
     assert_eq!(controller.stop(), Some(0));
 
     let controller = Controller::alone(namespace);
-    // The contract watch and the Secret watch each enqueue every contract.
+    // Wait for at least one reconcile per contract. There may be two, as the contract and Secret watches both enqueue it.
     eventually("every contract was looked at again", || (controller.passes() >= 10.0).then_some(()));
-    // Changes that are irrelevant to the contracts.
+    // Make changes that do not affect any contract's result. They must not cause status writes.
     let passes = controller.passes();
     kubectl(&["label", "secretcontracts", "--all", "-n", namespace, "team=a"]);
     kubectl(&["label", "secretcontracts", "--all", "-n", namespace, "team-"]);
@@ -215,7 +215,7 @@ fn invalid_contract_is_reported_and_does_not_block_others() {
         assert!(message.contains(field), "{field} is not in {message}");
     }
 
-    // A change to the Secret does not update the invalid contract; fixing its spec does.
+    // Changing the Secret must not update the invalid contract's status. Only fixing its spec does.
     let version = found["metadata"]["resourceVersion"].clone();
     apply(&secret(namespace, "web", &json!({"PASSWORD": "longer than before"})));
     let good = ["secretcontract", "good", "-n", namespace.as_str()];
@@ -256,7 +256,7 @@ fn status_writes_are_rate_limited_and_converge() {
         .collect();
     for pair in writes.windows(2) {
         let apart = pair[1].duration_since(pair[0]);
-        // The one-second interval starts at the previous response, so requests are at least that far apart.
+        // The controller waits one second after the previous write's response, so the requests are at least that far apart.
         assert!(apart >= SignedDuration::from_millis(950), "two writes {apart} apart");
     }
     assert_eq!(controller.stop(), Some(0));

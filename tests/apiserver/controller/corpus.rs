@@ -1,5 +1,5 @@
-//! Runs the corpus on a real API server, with one namespace per case and one controller. The controller
-//! watches all namespaces, so the test has its own control plane.
+//! Runs the corpus, the shared set of contract test cases, through the controller on a real API server. Each case gets its
+//! own namespace. The controller watches all namespaces, so this test needs its own control plane.
 
 use std::time::{Duration, Instant};
 
@@ -38,7 +38,7 @@ fn controller_status_matches_every_corpus_case() {
         .into_iter()
         .filter(|case| case.is_for(Place::Controller))
         .collect();
-    // An ExternalSecret becomes overdue as time passes, so check those cases before applying the others.
+    // Run the cases with an ExternalSecret first. Their results change if its last refresh gets too old during the test.
     cases.sort_by_key(|case| case.facts.external_secret.is_none());
     let (urgent, others) = cases.split_at(cases.partition_point(|case| case.facts.external_secret.is_some()));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -125,7 +125,8 @@ impl Cluster {
         Ok(created)
     }
 
-    /// Creates a case's objects, the contract last. Returns a description of any unexpected result.
+    /// Creates a test case's objects, the contract last. Returns an error message if the API server does not accept or
+    /// reject the contract as the case expects.
     async fn apply(&self, case: &Case) -> Option<String> {
         let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": case.name}});
         self.create("", &namespace).await.unwrap();
@@ -159,7 +160,7 @@ impl Cluster {
         }
     }
 
-    /// Waits until every stored case has its expected status. Returns the remaining differences.
+    /// Waits until the contract of every accepted case has its expected status. On timeout, returns the mismatches.
     async fn until_all_are_as_expected(&self, cases: &[Case]) -> Vec<String> {
         let end = Instant::now() + PATIENCE;
         let any = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract"});
@@ -208,7 +209,8 @@ fn differences(case: &Case, object: &DynamicObject) -> Option<String> {
     (!differences.is_empty()).then(|| format!("{}:\n  {}", case.name, differences.join("\n  ")))
 }
 
-/// Compares the API server's refusal with the case's expected schema errors. Returns the difference, if any.
+/// Compares the API server's validation errors with those that the case expects from the CRD schema. Returns a message if
+/// they differ.
 fn said_by_the_schema(case: &Case, status: &Status) -> Option<String> {
     let causes: Vec<(String, String)> = status
         .details
@@ -231,7 +233,7 @@ fn is_held_by_the_schema(rule: &str) -> bool {
     RuleId::ALL.iter().find(|id| of_contract(id)).is_some_and(|id| id.layers().contains(&Layer::Schema))
 }
 
-/// Adds the workload fields that the API server requires and the rules ignore.
+/// Fills in the fields that the API server requires of a workload, but that test cases omit because Covenant ignores them.
 fn complete(manifest: &Value) -> Value {
     let mut workload = manifest.clone();
     let labels = json!({"app": "corpus"});

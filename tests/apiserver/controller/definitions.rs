@@ -1,5 +1,5 @@
-//! With CRDs of another version, the controller reports the mismatch and does nothing, rather than half of
-//! its work.
+//! If the installed CRDs are from another Covenant version, the controller must report the mismatch and not reconcile those
+//! kinds.
 
 use std::path::Path;
 
@@ -27,7 +27,7 @@ fn remove(object: &mut Value, pointer: &str, name: &str) {
     object.pointer_mut(pointer).unwrap().as_object_mut().unwrap().remove(name).expect(name);
 }
 
-/// Waits until a readiness check fails with these words, and returns its full text.
+/// Waits until the readiness check `check` fails with a message that contains `words`. Returns the whole message.
 #[track_caller]
 fn until_said(controller: &Controller, check: &str, words: &str) -> String {
     eventually(&format!("{check}: {words}"), || {
@@ -67,7 +67,7 @@ fn with_crds_of_another_version_nothing_is_half_done() {
         let mut old = databases.clone();
         remove(&mut old, pointer, name);
         if name == "release" {
-            // Rules that refer to the removed field would not compile.
+            // Remove the CEL rules too, because those that refer to the removed field would not compile.
             remove(&mut old, &format!("{version}/schema/openAPIV3Schema"), "x-kubernetes-validations");
         }
         kubectl_on(
@@ -76,7 +76,7 @@ fn with_crds_of_another_version_nothing_is_half_done() {
             None,
         );
         define(plane, &old);
-        // All three database checks fail, because those kinds depend on each other.
+        // One outdated CRD fails the readiness checks of all three PostgreSQL kinds, because they depend on each other.
         for check in ["postgresqldatabases", "postgresqlinstances", "postgresqltenants"] {
             until_said(&controller, check, lacks);
         }

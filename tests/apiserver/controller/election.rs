@@ -1,4 +1,4 @@
-//! Leader election: only one replica acts.
+//! Tests of leader election between controller replicas.
 
 use serde_json::Value;
 
@@ -37,12 +37,12 @@ fn standby_replica_takes_over() {
     assert_eq!(lease["spec"]["leaseTransitions"], Value::from(1));
     assert!(holder().is_some_and(|holder| holder.starts_with("controller-second")));
 
-    // Crash: the Lease has to expire first.
+    // After a crash, the standby replica takes over only when the Lease has expired.
     let third = Controller::start("third", &arguments);
     second.kill();
     eventually("the third leads", || leads(&third).then_some(()));
 
-    // Another holder takes the Lease: the leader must exit.
+    // If another process takes over the Lease, the current leader must exit.
     let patch = r#"{"spec":{"holderIdentity":"somebody else"}}"#;
     super::kubectl(&[
         "patch",

@@ -1,7 +1,7 @@
-//! Behaviour over time and at scale: idle contracts, a restart with many contracts, a constantly changing
-//! Secret, many unrelated Secrets, and the most expensive patterns.
+//! Long-running and load tests of the contract controller. They cover idle contracts, a restart with many contracts, a
+//! constantly changing Secret, many unrelated Secrets, and very expensive patterns.
 //!
-//! `COVENANT_TEST_IDLE_SECONDS` sets the idle time (600 for a nightly run).
+//! `COVENANT_TEST_IDLE_SECONDS` sets how long the idle test waits (600 for a nightly run).
 
 use std::time::{Duration, Instant};
 
@@ -16,13 +16,13 @@ use super::contracts::{contract, secret, simple, status_writes};
 use super::{Controller, apply, condition, get, install_definitions, namespace, plane, until};
 use crate::support::{Finished as _, OwnControlPlane, eventually};
 
-/// How long contracts are left alone.
+/// How long the idle test waits while nothing changes.
 fn idle() -> Duration {
     let seconds = std::env::var("COVENANT_TEST_IDLE_SECONDS").ok().and_then(|text| text.parse().ok());
     Duration::from_secs(seconds.unwrap_or(60))
 }
 
-/// `count` contracts about one Secret, in one list.
+/// A `List` manifest of `count` contracts that all refer to the Secret `web`.
 fn many(namespace: &str, count: usize) -> String {
     let items = (0..count).map(|number| {
         serde_json::from_str::<Value>(&contract(namespace, &format!("web-{number}"), &simple("web"))).unwrap()
@@ -53,7 +53,7 @@ fn idle_contracts_are_written_only_when_their_check_is_scheduled() {
     let before = status_writes(namespace).len();
     std::thread::sleep(idle());
     let written = status_writes(namespace).len() - before;
-    // A scheduled check is due every 5 minutes, up to a tenth early.
+    // Allow one write per contract for each periodic recheck. Those run every 5 minutes, or as early as 270 s with jitter.
     let due = usize::try_from(idle().as_secs() / 270).unwrap() * 100;
     assert!(written <= due, "{written} writes in {:?}, {due} were due", idle());
     assert_eq!(controller.stop(), Some(0));
@@ -126,8 +126,8 @@ async fn constantly_changing_secret_costs_one_write_a_second() {
     .unwrap();
 }
 
-/// Applies a Secret and returns the most expensive contract spec for it: each value keeps hundreds of regex
-/// threads alive to its end, and 256 rules read one MiB in total.
+/// Creates a 1 MiB Secret with 256 keys, and returns a contract spec that is as expensive as possible to evaluate on it.
+/// Each key's pattern keeps hundreds of regex states active until the end of the value.
 fn costly(namespace: &str) -> Value {
     let keys: Vec<Value> = (0..256)
         .map(|number| json!({"name": format!("K{number}"), "pattern": format!("(?:a|aa|a?a?a?){{{}}}$|z", 100 + number)}))
@@ -167,7 +167,7 @@ fn many_expensive_contracts_do_not_block_others() {
     let namespace = &namespace("costly-many");
     let controller = Controller::alone(namespace);
     controller.ready();
-    // More contracts than workers, each as expensive as possible.
+    // Create more expensive contracts than the controller has workers.
     let costly = costly(namespace);
     for number in 0..MANY {
         apply(&contract(namespace, &format!("costly-{number}"), &costly));
@@ -222,7 +222,7 @@ async fn large_secrets_of_others_stay_out_of_memory() {
         foreign.create(&PostParams::default(), &serde_json::from_value(secret).unwrap()).await.unwrap();
     }
     tokio::task::spawn_blocking(move || {
-        // Once a contract created after all the Secrets has a status, the watches have caught up.
+        // Create one more contract after all the Secrets. When it has a status, the controller's watches have caught up.
         let mark = contract("default", "mark", &json!({"secretRef": {"name": "large-89"}}));
         plane.kubectl(&["apply", "-f", "-"], Some(&mark)).expect("kubectl runs").success();
         eventually("the mark is judged", || {

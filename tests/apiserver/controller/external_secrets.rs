@@ -1,8 +1,8 @@
-//! Contracts follow the ExternalSecret that they name.
+//! Tests that a contract's status tracks the ExternalSecret that it refers to.
 //!
-//! The External Secrets Operator does not run in these tests. A stand-in CRD has the same group, kind and
-//! versions, no conversion, and an open schema. The statuses are those that the real operator (0.16) wrote in
-//! the situations they are named after.
+//! The External Secrets Operator does not run in these tests. They install a stand-in CRD with the same group, kind and
+//! versions, but with an open schema and no conversion. The ExternalSecret statuses are modelled on those that version 0.16
+//! of the real operator writes.
 
 use std::sync::Once;
 
@@ -14,12 +14,12 @@ use serde_json::{Value, json};
 use super::{Controller, apply_folder, condition, install_definitions, namespace, plane};
 use crate::support::{Finished as _, OwnControlPlane, eventually};
 
-/// The hash after the dash in a `syncedResourceVersion`.
+/// A sample hash for an ExternalSecret's `status.syncedResourceVersion`, which has the form `GENERATION-HASH`.
 const HASH: &str = "52f204393431cefafd4088eefbad9c478a43ec02524749366a383400";
 const V1: &str = "external-secrets.io/v1";
 const V1BETA1: &str = "external-secrets.io/v1beta1";
 
-/// The stand-in CRD; `served` says whether `v1` and `v1beta1` are served.
+/// A minimal ExternalSecret CRD for tests. `served` says whether `v1` and `v1beta1` are served, in that order.
 pub(crate) fn definition(served: [bool; 2]) -> String {
     let open = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
     let version = |name: &str, served: bool, storage: bool| {
@@ -40,14 +40,14 @@ pub(crate) fn definition(served: [bool; 2]) -> String {
     .to_string()
 }
 
-/// A test's namespace in a control plane.
+/// The control plane and namespace that a test runs in.
 struct Site {
     plane: &'static ControlPlane,
     namespace: String,
 }
 
 impl Site {
-    /// A namespace of its own in the control plane that these tests share, with both versions served.
+    /// Creates a namespace in the shared control plane, where both ExternalSecret versions are served.
     fn shared(prefix: &str) -> Self {
         static DEFINITION: Once = Once::new();
         let site = Self { plane: plane(), namespace: namespace(prefix) };
@@ -81,7 +81,7 @@ impl Site {
         });
     }
 
-    /// Creates a contract that names a Secret and an ExternalSecret of its own name.
+    /// Creates a contract that refers to a Secret and an ExternalSecret. All three are named `name`.
     #[track_caller]
     fn contract(&self, name: &str, api_version: &str) {
         let contract = json!({
@@ -103,14 +103,14 @@ impl Site {
         self.kubectl(&["get", "externalsecret", name, "-o", "jsonpath={.metadata.uid}"])
     }
 
-    /// Writes a status as the operator does.
+    /// Writes an ExternalSecret's status, as the External Secrets Operator would.
     #[track_caller]
     fn report(&self, name: &str, status: &Value) {
         self.report_through("v1", name, status);
     }
 
-    /// Writes a status through an explicit version, because `kubectl` would guess one from its discovery
-    /// cache.
+    /// Writes an ExternalSecret's status through the given API version. Without one, `kubectl` would pick a version from its
+    /// discovery cache, which may be stale.
     #[track_caller]
     fn report_through(&self, version: &str, name: &str, status: &Value) {
         let kind = format!("externalsecrets.{version}.external-secrets.io");
@@ -147,7 +147,8 @@ impl Site {
     }
 }
 
-/// An operator status: Ready, the bound Secret, and the generation and time of the last sync, if any.
+/// Builds an ExternalSecret status. `ready` is the Ready condition's status and reason, `binding` is the target Secret's
+/// name, and `synced` is the generation and time of the last sync.
 fn status(ready: (&str, &str), binding: &str, synced: Option<(i64, Timestamp)>) -> Value {
     let condition = json!({
         "type": "Ready", "status": ready.0, "reason": ready.1, "message": "free text of the operator",
@@ -165,7 +166,7 @@ fn synced(name: &str) -> Value {
     status(("True", "SecretSynced"), name, Some((1, clock::now())))
 }
 
-/// The log messages of the ExternalSecret watch, in order, each with its error if it has one.
+/// Extracts the messages of the ExternalSecret watch from the controller's log, with any error appended.
 fn states(log: &str) -> Vec<String> {
     let lines = log.lines().filter(|line| line.contains("::watch") && line.contains("externalsecrets"));
     let told =
@@ -173,12 +174,12 @@ fn states(log: &str) -> Vec<String> {
     lines.flat_map(serde_json::from_str).map(|line| told(line).join(" ").trim_end().to_owned()).collect()
 }
 
-/// The CRD is installed, stops serving a version, is removed and comes back. One controller process stays
-/// ready throughout.
+/// The ExternalSecret CRD is installed, stops serving a version, is deleted, and is installed again. The controller must
+/// handle all of this without a restart.
 #[test]
 #[ignore = "slow"]
 fn external_secret_crd_can_be_installed_changed_and_removed() {
-    // This would disturb other tests, so use a separate control plane.
+    // Changing the CRD would disturb other tests, so use a separate control plane.
     let own = OwnControlPlane::start();
     let plane = own.as_static();
     install_definitions(plane);
@@ -195,7 +196,7 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     }
     assert_eq!(controller.http("/readyz/externalsecrets").0, 200);
 
-    // The contract that asks for v1 falls back to the served version.
+    // Serve only `v1beta1`. The contract that asks for `v1` must fall back to it.
     site.serve([false, true]);
     site.until("web", "False", "ExternalSecretNotFound");
     site.until("old", "False", "ExternalSecretNotFound");
@@ -209,7 +210,8 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
         assert_eq!(condition(&found, "Ready"), Some(("True".into(), "ContractSatisfied".into())));
     }
 
-    // The API server keeps a watch on a version that it no longer serves open until it times out.
+    // Stop serving `v1` again. Updates must still reach the contracts, although the API server leaves an existing `v1` watch
+    // open until it times out.
     site.serve([false, true]);
     site.report_through(
         "v1beta1",
@@ -230,8 +232,8 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     site.kubectl(&["delete", "crd", "externalsecrets.external-secrets.io"]);
     site.until("web", "Unknown", "APINotServed");
     site.until("old", "Unknown", "APINotServed");
-    // Contracts notice on their next read. The watch may check later, and would miss the removal if the CRD
-    // were back by then.
+    // Wait until the watch has logged that the CRD is gone. It may notice later than the contracts did, and would miss the
+    // deletion if the CRD were reinstalled first.
     let absent = "the API server does not serve externalsecrets";
     eventually("that it is gone is told", || {
         states(&controller.log()).last().is_some_and(|state| state.starts_with(absent)).then_some(())
@@ -240,7 +242,7 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     site.until("web", "False", "ExternalSecretNotFound");
     site.until("old", "False", "ExternalSecretNotFound");
 
-    // Each change is logged once.
+    // The watch must log each change of its state only once.
     let told = states(&controller.log());
     assert!(told.windows(2).all(|pair| pair[0] != pair[1]), "the same twice: {told:#?}");
     assert!(told[0].starts_with(absent), "{told:#?}");
@@ -252,7 +254,8 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     assert_eq!(controller.stop(), Some(0));
 }
 
-/// What the operator wrote, and what it means for a contract.
+/// Each row gives an ExternalSecret's status, whether its Secret exists, and the contract's expected ExternalSecretReady
+/// condition.
 #[test]
 #[ignore = "slow"]
 fn operator_statuses_map_to_conditions() {
@@ -325,8 +328,8 @@ fn a_contract_follows_its_external_secret() {
     site.secret("web", Some(&uid));
     site.until("web", "True", "ExternalSecretReady");
 
-    // The new generation is first unsynced, then synced but no longer refreshed. The contract is requeued for
-    // the moment it becomes stale, long before the next scheduled check.
+    // After a spec change, the ExternalSecret is stale until it syncs. Then report a sync that becomes too old in 20 s. The
+    // controller must requeue the contract for that moment, long before its periodic recheck.
     site.external_secret("web", V1, &json!({"refreshInterval": "1m"}));
     site.until("web", "Unknown", "ExternalSecretStale");
     let almost = clock::now() - SignedDuration::from_mins(6) + SignedDuration::from_secs(20);

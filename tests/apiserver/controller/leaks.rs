@@ -1,4 +1,4 @@
-//! No Secret value appears in the controller's output, for any rule and in any encoding.
+//! Tests that a Secret's values never appear in the controller's logs, statuses, Events or metrics, in any encoding.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -8,7 +8,7 @@ use super::{Controller, apply, kubectl, namespace, until};
 
 const CANARY: &str = "kanarienvogel/+7f3Q==~";
 
-/// The encodings in which the canary might leak.
+/// The strings that would reveal a leak of `value`: the value itself, several encodings, and a prefix of the test value.
 fn traces(value: &str) -> Vec<String> {
     let hex: String = value.bytes().fold(String::new(), |hex, byte| hex + &format!("{byte:02x}"));
     let url: String =
@@ -63,7 +63,7 @@ fn secret_values_appear_in_no_output() {
     apply(&contract.to_string());
     let object = ["secretcontract", "web", "-n", namespace.as_str()];
     until(&object, "Ready", "False", "SecretNotFound");
-    // `kubectl apply` also puts the values into an annotation.
+    // `kubectl apply` also copies the values into the last-applied-configuration annotation, which must not leak either.
     apply(&secret.to_string());
     let found = until(&object, "KeysValid", "False", "KeysInvalid");
     until(&object, "RotationPolicySatisfied", "False", "RotationTimeInvalid");

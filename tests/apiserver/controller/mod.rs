@@ -1,7 +1,7 @@
-//! The controller against a real API server, under the shipped roles and with the token of its own service account.
+//! Tests of the controller binary against a real API server, with its production service account and RBAC roles.
 //!
-//! These tests share a control plane without a webhook. Each test has its own namespace and, if it matters
-//! who writes, its own controller that watches only that namespace.
+//! These tests share a control plane without a webhook. Each test has its own namespace. A test that counts or attributes
+//! writes also starts its own controller, which watches only that namespace.
 
 mod affected;
 mod caller;
@@ -37,7 +37,7 @@ use crate::support::{Finished as _, eventually, start_control_plane, wait_for_de
 const CONTROLLER: &str = env!("CARGO_BIN_EXE_covenant-controller");
 const MANIFESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/manifests");
 
-/// The control plane of these tests, with CRDs and roles installed.
+/// The control plane that these tests share, with the CRDs and RBAC roles installed.
 fn plane() -> &'static ControlPlane {
     static PLANE: OnceLock<ControlPlane> = OnceLock::new();
     PLANE.get_or_init(|| {
@@ -59,7 +59,7 @@ fn install_definitions(plane: &ControlPlane) {
     wait_for_definitions(plane);
 }
 
-/// Runs `kubectl` as the administrator; it must succeed.
+/// Runs `kubectl` as the cluster administrator and returns its output. Panics if the command fails.
 #[track_caller]
 fn kubectl(arguments: &[&str]) -> String {
     plane().kubectl(arguments, None).expect("kubectl runs").success()
@@ -71,14 +71,14 @@ fn apply(objects: &str) {
     plane().kubectl(&["apply", "-f", "-"], Some(objects)).expect("kubectl runs").success();
 }
 
-/// One object as JSON.
+/// Runs `kubectl get` with these arguments, and returns the parsed JSON.
 #[track_caller]
 fn get(arguments: &[&str]) -> Value {
     let all: Vec<&str> = ["get", "-o", "json"].into_iter().chain(arguments.iter().copied()).collect();
     serde_json::from_str(&kubectl(&all)).expect("JSON")
 }
 
-/// Makes a namespace for one test.
+/// Creates a uniquely named namespace for one test, and returns its name.
 fn namespace(prefix: &str) -> String {
     static COUNT: AtomicU32 = AtomicU32::new(0);
     let name = format!("{prefix}-{}", COUNT.fetch_add(1, Ordering::Relaxed));
@@ -103,7 +103,7 @@ fn until(object: &[&str], type_: &str, status: &str, reason: &str) -> Value {
     })
 }
 
-/// A controller process, run by the supervisor of the control plane.
+/// A running `covenant-controller` process, managed by the test control plane's process supervisor.
 pub struct Controller {
     plane: &'static ControlPlane,
     name: String,
@@ -113,7 +113,7 @@ pub struct Controller {
 }
 
 impl Controller {
-    /// Starts a controller with the token of the shipped service account.
+    /// Starts a controller with its production service account.
     fn start(name: &str, arguments: &[&str]) -> Self {
         Self::start_as(plane(), "covenant-controller", name, arguments)
     }
@@ -160,19 +160,19 @@ impl Controller {
         ask(self.port, path)
     }
 
-    /// Sends a GET to the health listener.
+    /// Sends a GET request to the controller's health and metrics port. Returns the status code and body.
     #[track_caller]
     fn http(&self, path: &str) -> (u16, String) {
         self.try_http(path).expect("the health listener answers")
     }
 
-    /// The value of one line of the metrics; 0 when there is no such line.
+    /// The value of the metric series `line`, given as its name and labels. Returns 0 if the series does not exist.
     #[track_caller]
     fn metric(&self, line: &str) -> f64 {
         metric(self.port, line)
     }
 
-    /// How many contract reconciles it has run.
+    /// How many SecretContract reconciles the controller has run.
     #[track_caller]
     fn passes(&self) -> f64 {
         self.metric("covenant_reconcile_seconds_count{kind=\"SecretContract\"}")

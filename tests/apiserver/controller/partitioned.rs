@@ -1,12 +1,10 @@
-//! A leader is partitioned from the API server, fully or in part, and reconnected after another replica has
-//! taken over.
+//! The leader is fully or partly partitioned from the API server, and another replica takes over.
 //!
-//! Each of the two processes has its own proxy and service account, so the audit log shows who wrote what.
-//! Tenants are created and deleted throughout. Once the other replica holds the Lease, the partitioned one
-//! must send no more writes: neither its proxy nor the audit log may see any.
+//! Each of the two processes has its own proxy and service account, so the audit log shows which one made a write. Tenants
+//! are created and deleted throughout. After the new leader takes the Lease, neither the old leader's proxy nor the audit
+//! log may show another write from the old leader.
 //!
-//! `COVENANT_TEST_ROUNDS` sets the number of rounds (50 for a nightly run), which cycle through the kinds of
-//! partition.
+//! `COVENANT_TEST_ROUNDS` sets the number of rounds (50 for a nightly run). The rounds cycle through the kinds of partition.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -22,16 +20,16 @@ use crate::fault::{Cut, Fault, Rig, point};
 use crate::support::audit::{AuditEvent, audit};
 use crate::support::{OwnControlPlane, PATIENCE, admin_client, eventually, eventually_or, kubectl_on};
 
-/// How a leader is cut off.
+/// A kind of network partition between the leader and the API server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Way {
     /// Nothing gets through in either direction.
     BlackHole,
-    /// The renewals of the Lease hang; all else gets through.
+    /// Lease renewals hang, while all other requests succeed.
     RenewalsHang,
     /// Requests get through, but no response comes back.
     AnswersAreLost,
-    /// Lease renewals get a server error; all else gets through.
+    /// Lease renewals fail with HTTP 500, while all other requests succeed.
     RenewalsFail,
 }
 
@@ -55,7 +53,7 @@ impl Replica {
         self.controller.metric("covenant_leader") > 0.0
     }
 
-    /// Waits until this replica has seen another leader.
+    /// Waits until this replica logs that another replica holds the Lease.
     fn until_waiting(&self) {
         eventually("the other one waits", || {
             self.controller.log().contains("waiting for the Lease").then_some(())
@@ -87,7 +85,7 @@ impl Replica {
         assert_eq!(status.code(), Some(1), "{}", self.controller.log());
     }
 
-    /// Asserts that the process exited because renewal timed out, not because it saw another holder.
+    /// Asserts that the process exited because it could not renew the Lease in time, not because it saw a new Lease holder.
     #[track_caller]
     fn has_given_up(&self) {
         let log = self.controller.log();
@@ -109,7 +107,7 @@ impl Replica {
     }
 }
 
-/// When the Lease was taken by this replica.
+/// Asserts that `replica` holds the leader election Lease, and returns when it acquired it.
 #[track_caller]
 fn taken_by(replica: &Replica) -> Timestamp {
     let lease = lease(replica.controller.plane);
@@ -118,7 +116,7 @@ fn taken_by(replica: &Replica) -> Timestamp {
     lease["spec"]["acquireTime"].as_str().unwrap().parse().unwrap()
 }
 
-/// A control plane without a controller, and a recorder of its objects' history.
+/// Starts a control plane without a controller, and starts recording the history of its Tenants and Databases.
 fn prepared() -> (OwnControlPlane, tokio::runtime::Runtime, History) {
     let own = plane_without_controller();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
@@ -165,7 +163,8 @@ fn mark_for_deletion(plane: &ControlPlane, tenants: &[String]) {
     }
 }
 
-/// Waits until every Tenant has its Database and no Database is anything but bound or Released, and counts both.
+/// Waits until there are exactly `tenants` bound Tenants with their Databases, `released` further Databases in phase
+/// Released, and two claim Leases per Database.
 #[track_caller]
 fn until_settled(plane: &ControlPlane, tenants: usize, released: usize) {
     let last = std::cell::RefCell::new(String::new());
@@ -221,7 +220,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         next.until_waiting();
         let (kept, dropped) = to_go.split_at(to_go.len().min(4));
         mark_for_deletion(plane, dropped);
-        // Cut the leader off in the middle of its work, and give it more to do afterwards.
+        // Partition the leader while it is binding Tenants, then create and delete more Tenants.
         ask(plane, &named(&format!("before{round}"), 12));
         leader.cut(way);
         let cut: Timestamp = covenant::process::clock::now();
@@ -231,7 +230,8 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         }
         eventually("the other leads", || next.leads().then_some(()));
         let taken = taken_by(&next);
-        // Heal only after the process has exited, so that it cannot have seen the Lease again.
+        // End the partition only after the old leader has exited, so that it cannot have learned of the new leader from the
+        // Lease.
         leader.until_overtaken();
         leader.heal();
         tenants += 12 + 8 - to_go.len();
@@ -245,7 +245,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         history.check(&[], None);
         let meanwhile = leader.audited_after(cut).len();
         println!("round {round}, {way:?}: {meanwhile} writes after the cut, none after {taken}");
-        // The next round deletes these Tenants, so that rounds have a similar load.
+        // The next round deletes this round's Tenants, which keeps the load similar in every round.
         to_go = named(&format!("before{round}"), 12);
         to_go.extend(named(&format!("during{round}"), 8));
         leader = next;
@@ -255,9 +255,9 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
     history.stop();
 }
 
-/// The network may deliver a request after its sender has exited and the new leader has decided otherwise.
-/// That must be harmless: updates carry a resourceVersion, created objects have fixed names, and a Database
-/// created for a deleted Tenant is Released.
+/// The network may deliver the old leader's requests after it has exited and a new leader has taken over. That must be
+/// harmless. Stale updates fail on their resourceVersion, repeated creations fail on their fixed names, and a Database that
+/// is created for a deleted Tenant becomes Released.
 #[test]
 #[ignore = "slow"]
 fn delayed_requests_of_a_partitioned_leader_are_harmless() {
@@ -265,7 +265,7 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     let plane = own.as_static();
     let leader = Replica::start(plane, ACCOUNTS[0], "kept");
     eventually("the first leads", || leader.leads().then_some(()));
-    // Cut the connection at one Database creation in the middle of the batch.
+    // Start the partition at the sixth Database creation. From then on, the proxy holds requests back to deliver them later.
     let creations = AtomicUsize::new(0);
     leader.rig.on(1, leader.rig.cut_at(Cut::Kept), move |write| {
         point(write) == "BindDatabase" && creations.fetch_add(1, Ordering::Relaxed) == 5
@@ -274,7 +274,8 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     ask(plane, &names);
     eventually("the way is cut", || leader.rig.is_cut().then_some(()));
     eventually("what was let through is done", || leader.rig.is_answered().then_some(()));
-    // Tenants in phase Binding without a Database; the creation for one of them is held in the network.
+    // Find the Tenants that are in phase Binding but have no Database yet, and delete them. The proxy is still holding back
+    // the Database creation for at least one of them.
     let made = items(plane, &["postgresqldatabases"]);
     let is_made = |tenant: &Value| {
         made.iter().any(|database| text(database, "/spec/tenantRef/uid") == text(tenant, "/metadata/uid"))
@@ -286,7 +287,7 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
         .collect();
     assert!(!begun.is_empty(), "a creation is under way");
     give_back(plane, &begun);
-    // Start the next leader only now, so that it finds these Tenants deleted.
+    // Start the new leader only now, so that these Tenants are already being deleted when it first sees them.
     let next = Replica::start(plane, ACCOUNTS[1], "kept-next");
     eventually("the other leads", || next.leads().then_some(()));
     let taken = taken_by(&next);

@@ -1,4 +1,4 @@
-//! Runs the controllers inside the test process, with fake server observations.
+//! Runs the database controllers inside the test process, with fake PostgreSQL servers.
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -16,23 +16,23 @@ use crate::binding::invariants::Verified;
 use crate::support::PATIENCE;
 use crate::support::running::Running;
 
-/// Fake servers whose observations the test controls.
+/// Fake PostgreSQL servers. The test decides whether they report databases as verified.
 #[derive(Default)]
 pub struct Observer {
-    /// The UIDs of the Instances whose databases are verified, each in its present generation.
+    /// Instance UIDs. Every Database is reported as verified on the first of them, or as not observed if the list is empty.
     verified: Mutex<Vec<String>>,
-    /// Everything reported as verified so far; `None` until the first query.
+    /// Every verification that was reported to the controllers. `None` until they first ask about a Database.
     said: Mutex<Option<HashSet<Verified>>>,
 }
 
 impl Observer {
-    /// What counts as verified.
+    /// Locks the list of Instance UIDs, so that a test can change whether Databases are reported as verified.
     pub fn verified_mut(&self) -> MutexGuard<'_, Vec<String>> {
         self.verified.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Everything ever reported as verified. `None` if this observer was never queried, as when a test uses
-    /// its own fake.
+    /// Every verification that was reported to the controllers. `None` if they never asked, as when a test uses different
+    /// fake servers.
     pub fn said(&self) -> Option<HashSet<Verified>> {
         self.said_mut().clone()
     }
@@ -62,7 +62,7 @@ impl FakeServers for Observer {
     }
 }
 
-/// Starts the controllers on fake servers.
+/// Starts the controllers with fake PostgreSQL servers.
 pub fn start_fake(kubeconfig: &Path, servers: Arc<dyn FakeServers>) -> Running {
     start_with(kubeconfig, |client| FakeBackend::controller(client, servers))
 }

@@ -1,5 +1,5 @@
-//! Changes to the API itself: an unreachable webhook, or a CRD without some of its rules. A guard undoes each
-//! change on drop, because the next test reuses the control plane.
+//! Helpers that change the API server's configuration: they register an unreachable webhook, or remove validation rules from
+//! a CRD. Each returns a guard that undoes the change on drop, because the next test reuses the control plane.
 
 use std::time::Duration;
 
@@ -10,18 +10,18 @@ use super::{GROUP, INSTANCE, Lab, TENANT};
 use crate::support::{Finished as _, PATIENCE, eventually};
 
 impl Lab {
-    /// Runs `kubectl` as the administrator; a refusal fails the test.
+    /// Runs `kubectl` as the cluster administrator and returns its output. Panics if the command fails.
     #[track_caller]
     pub fn kubectl(&self, arguments: &[&str], input: Option<&str>) -> String {
         self.plane.kubectl(arguments, input).expect("kubectl runs").success()
     }
 
-    /// Whether `kubectl` as the administrator is refused.
+    /// Runs `kubectl` as the cluster administrator, and returns whether the command failed.
     pub fn is_refused(&self, arguments: &[&str]) -> bool {
         self.plane.kubectl(arguments, None).expect("kubectl runs").code != Some(0)
     }
 
-    /// Waits for `holds`, without panicking again if the test has already failed.
+    /// Waits until `holds` returns true. Panics on timeout, unless the test is already panicking.
     fn settle(&self, holds: impl Fn(&Self) -> bool) {
         let pause = Duration::from_millis(100);
         let tries = PATIENCE.as_millis() / pause.as_millis();
@@ -32,7 +32,7 @@ impl Lab {
         assert!(is_settled || std::thread::panicking(), "the API is not what it was");
     }
 
-    /// Registers the shipped webhooks, unreachable and failing closed.
+    /// Simulates a webhook outage: registers Covenant's webhooks with an unreachable URL, so that creations are rejected.
     pub fn admission_away(&self, narrowing: Narrowing) -> AdmissionAway<'_> {
         let away = AdmissionAway(self);
         away.asks(narrowing);
@@ -64,16 +64,16 @@ impl Lab {
     }
 }
 
-/// Which writes are sent to the webhooks.
+/// Selects which writes the API server sends to the webhooks.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Narrowing {
-    /// As shipped: an update that leaves `spec` alone passes without them.
+    /// Keep the `matchConditions` from the manifests, so that updates that do not change `spec` skip the webhooks.
     Shipped,
-    /// Every write.
+    /// Remove the `matchConditions`, so that every write goes to the webhooks.
     None,
 }
 
-/// Admission is unreachable until this guard is dropped.
+/// A guard that keeps the unreachable webhooks registered until it is dropped.
 pub struct AdmissionAway<'a>(&'a Lab);
 
 impl AdmissionAway<'_> {
@@ -84,8 +84,8 @@ impl AdmissionAway<'_> {
         let mut configuration: Value = serde_json::from_str(&text).unwrap();
         for webhook in configuration["webhooks"].as_array_mut().unwrap() {
             webhook["clientConfig"] = json!({"url": "https://127.0.0.1:1/validate"});
-            // Fail closed, as the controller does once the webhook responds. The DELETE webhook stays as it
-            // is.
+            // Set `failurePolicy: Fail`, as the controller does in production once the webhook is up. Skip the webhook for
+            // deletions, which is the one without `matchConditions`.
             if !webhook["matchConditions"].is_null() {
                 webhook["failurePolicy"] = "Fail".into();
             }
@@ -105,7 +105,7 @@ impl Drop for AdmissionAway<'_> {
     }
 }
 
-/// The rules are missing until this guard is dropped.
+/// A guard that restores the Tenant CRD's validation rules when it is dropped.
 pub struct RulesAway<'a>(&'a Lab);
 
 impl Drop for RulesAway<'_> {

@@ -1,4 +1,5 @@
-//! A backend without PostgreSQL, for the tests of the binding protocol: the test says what the servers answer.
+//! A fake backend for the binding tests. It never connects to PostgreSQL, and returns the results that the test has
+//! configured.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,17 +16,17 @@ use covenant::controller::database::provision::{Endpoint, ServerInfo};
 use covenant::rules::Installation;
 use kube::Client;
 
-/// How soon the controller notices that the test has changed an answer.
+/// How often the controller polls the fake servers. It is short so that changes made by a test take effect quickly.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// What the servers answer.
+/// Supplies the results that the controller would otherwise get from real PostgreSQL servers.
 pub trait FakeServers: Send + Sync + 'static {
     fn database(&self, database: &Database) -> Observation;
 
-    /// `None` while the server is silent.
+    /// The result of inspecting the Instance's server. `None` simulates a server that does not respond.
     fn instance(&self, instance: &Instance) -> Option<Result<ServerInfo, Unusable>>;
 
-    /// A text that changes whenever an answer about a database does.
+    /// An arbitrary string that must change whenever the results of `database` change.
     fn state(&self) -> String;
 }
 
@@ -49,8 +50,8 @@ fn unchanged<T>(result: T) -> Report<T> {
 impl Backend for FakeBackend {
     async fn inspect(&self, instance: &Instance) -> Report<Inspection> {
         loop {
-            // A changed state looks like a new endpoint, which makes the controller check all databases
-            // again.
+            // Use the fake's state as the host name. When the state changes, the controller sees a new endpoint and checks
+            // all Databases again.
             let endpoint = Endpoint {
                 host: self.servers.state(),
                 address: None,
@@ -78,7 +79,7 @@ impl Backend for FakeBackend {
         unchanged(Ok(Some(Delivery::NotYet)))
     }
 
-    /// This needs no server, so it is the real thing.
+    /// Deleting a Tenant's delivered objects needs no PostgreSQL server, so this calls the real implementation.
     async fn withdraw(&self, tenant: &Metadata) -> Withdrawn {
         delivery::withdraw(&self.client, &Installation::default().external_secret_api_versions, tenant).await
     }

@@ -1,7 +1,8 @@
-//! A control plane with the binding controllers, and helpers for scenarios.
+//! The environment of the binding tests. A [`Lab`] has a control plane, in-process controllers, and a proxy between the two
+//! that records requests and injects faults (the "rig").
 //!
-//! `plane` pools the control planes, `controllers` starts the controllers, `objects` reads and writes
-//! objects, `waiting` polls for conditions, and `definitions` changes CRDs and webhooks.
+//! `plane` pools the control planes, `controllers` starts the controllers, `objects` reads and writes objects, `waiting`
+//! polls for conditions, and `definitions` changes CRDs and webhooks.
 
 pub mod controllers;
 mod definitions;
@@ -35,7 +36,7 @@ pub const TENANT: &str = "PostgreSQLTenant";
 pub const DATABASE: &str = "PostgreSQLDatabase";
 pub const INSTANCE: &str = "PostgreSQLInstance";
 
-/// One test's environment.
+/// One test's environment: a control plane, a namespace, in-process controllers, and their fault-injecting proxy (`rig`).
 pub struct Lab {
     pub namespace: String,
     pub rig: Rig,
@@ -48,10 +49,10 @@ pub struct Lab {
 }
 
 impl Lab {
-    /// A lab with no controller running yet. `id` begins the name of its namespace.
+    /// Creates a test environment without starting its controllers. `id` is the prefix of its namespace's name.
     pub fn new(id: &str) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);
-        // A namespace of the same name may still be terminating.
+        // Add a counter to the name, because an earlier test's namespace with the same prefix may still be terminating.
         let namespace = format!("{}-{}", id.to_lowercase(), COUNT.fetch_add(1, Ordering::Relaxed));
         let plane = plane::take();
         let runtime =
@@ -75,7 +76,7 @@ impl Lab {
         lab
     }
 
-    /// A lab whose controllers run, with an Instance `main`.
+    /// Creates a test environment with an Instance named `main`, and starts its controllers.
     pub fn running(id: &str) -> Self {
         let lab = Self::new(id);
         lab.instance("main");
@@ -87,38 +88,39 @@ impl Lab {
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts the controllers behind the rig. They may write before they are ready, so the lock makes a kill
-    /// fault wait until there is something to kill.
+    /// Starts the controllers behind the fault-injecting proxy. They may write during startup and trigger a fault that kills
+    /// them. Holding the lock makes such a fault wait until their handle is stored.
     pub fn start(&self) {
         let mut running = self.running_lock();
         assert!(running.is_none(), "they run already");
         *running = Some(controllers::start_fake(&self.rig.kubeconfig, self.observer.clone()));
     }
 
-    /// Starts further controllers, as a second replica that does not know of the first.
+    /// Starts a second replica of the controllers. There is no leader election, so both replicas are active.
     pub fn second(&self) -> Running {
         controllers::start_fake(&self.rig.kubeconfig, self.observer.clone())
     }
 
-    /// Whether the lab's own controllers are running.
+    /// Whether the controllers started by [`Lab::start`] are still running.
     pub fn is_running(&self) -> bool {
         self.running_lock().is_some()
     }
 
-    /// Kills the controllers.
+    /// Stops the controllers abruptly, to simulate a crash.
     pub fn kill(&self) {
         if let Some(running) = self.running_lock().take() {
             running.kill();
         }
     }
 
-    /// Kills and starts them again.
+    /// Kills the controllers and starts them again.
     pub fn restart(&self) {
         self.kill();
         self.start();
     }
 
-    /// A fault that kills the controllers instead of, or after, the write.
+    /// Returns a fault that kills the controllers at a write. If `after` is set, the API server stores the write first;
+    /// otherwise it never receives it.
     pub fn kill_at(self: &Arc<Self>, after: bool) -> Fault {
         let lab = Arc::downgrade(self);
         let kill: Arc<dyn Fn() + Send + Sync> = Arc::new(move || {
@@ -129,14 +131,14 @@ impl Lab {
         if after { Fault::KillAfter(kill) } else { Fault::KillBefore(kill) }
     }
 
-    /// Every database counts as verified on the Instance `main` as it is now.
+    /// Makes the fake server report every Database as verified on the current Instance `main`.
     pub fn verified(&self) {
         let uid = uid(&self.get(INSTANCE, "main"));
         *self.observer.verified_mut() = vec![uid];
     }
 
-    /// No database counts as verified any more. Waits until this Database reports it, because the controller keeps the
-    /// former answer until its next inspection.
+    /// Makes the fake server stop reporting Databases as verified. Then waits until `database` shows this in its status,
+    /// because the controller caches the previous result until it next polls the server.
     #[track_caller]
     pub fn no_longer_verified(&self, database: &str) {
         self.observer.verified_mut().clear();
@@ -151,10 +153,11 @@ impl Lab {
         self.runtime.block_on(future)
     }
 
-    /// Waits until nothing is written any more.
+    /// Waits until the controllers are idle: no new requests for 700 ms, and none in flight.
     #[track_caller]
     pub fn quiet(&self) {
-        // On a busy machine, the reads before a write or a single answer can outlast the pause.
+        // Count reads and in-flight requests too. On a busy machine, a reconcile can go longer than the pause without a
+        // write.
         let requests = || self.rig.writes().len() + self.rig.reads();
         let mut before = requests();
         eventually("nothing is written any more", || {
@@ -164,13 +167,13 @@ impl Lab {
         });
     }
 
-    /// The writes of the controllers so far, by their names in the protocol.
+    /// The controllers' writes so far, in order, as step names such as `BindDatabase`.
     pub fn steps(&self) -> Vec<String> {
         let points = self.rig.writes().into_iter().map(|write| write.split(' ').next().unwrap().to_owned());
         points.filter(|point| point != "other").collect()
     }
 
-    /// Waits until writes stop, then checks every invariant over all stored versions and requests.
+    /// Waits until the controllers are idle, then checks all invariants against the recorded object history and requests.
     #[track_caller]
     pub fn check(&self) {
         self.quiet();
@@ -182,14 +185,14 @@ impl Lab {
         self.history.check(&requests, self.observer.said().as_ref());
     }
 
-    /// Checks the invariants so far, then allows the test to forge or empty records.
+    /// Checks the invariants, then relaxes them so that the test can forge or clear a Tenant's `status.databaseRef`.
     #[track_caller]
     pub fn pardon(&self) {
         self.check();
         self.history.forges();
     }
 
-    /// The phases that a Tenant of the lab's namespace was stored with, one after the other.
+    /// The sequence of phases that a Tenant in this test's namespace has gone through.
     pub fn phases_of(&self, tenant: &str) -> Vec<String> {
         let versions = self.history.versions();
         let of_tenant = versions.iter().map(|version| &version.object).filter(|object| {
@@ -202,7 +205,7 @@ impl Lab {
         phases
     }
 
-    /// How many of the stored versions of Tenants and Databases the controllers have written.
+    /// Counts the recorded versions of Tenants and Databases that were written by the controllers.
     pub fn own_versions(&self) -> usize {
         invariants::own(&self.history.versions(), &self.rig.requests())
     }
@@ -234,7 +237,7 @@ impl Drop for Lab {
     }
 }
 
-/// A lab with the verified, free Database `orders`.
+/// Starts a test environment with an unbound Database `orders` in phase Available.
 pub fn with_orders(id: &str) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
     lab.verified();
@@ -243,7 +246,7 @@ pub fn with_orders(id: &str) -> Arc<Lab> {
     lab
 }
 
-/// A lab in which `shop` is bound to a new Database, recorded on both sides. Also returns the Database's
+/// Starts a test environment with a Tenant `shop` and its new Database, both in phase Bound. Also returns the Database's
 /// name.
 pub fn with_shop(id: &str) -> (Arc<Lab>, String) {
     let lab = Arc::new(Lab::running(id));
@@ -254,7 +257,7 @@ pub fn with_shop(id: &str) -> (Arc<Lab>, String) {
     (lab, name)
 }
 
-/// Like [`with_shop`], for a test that goes on to forge or empty records.
+/// Like [`with_shop`], but relaxes the invariants so that the test can forge or clear the Tenant's `status.databaseRef`.
 pub fn with_bound_shop(id: &str) -> (Arc<Lab>, String) {
     let (lab, name) = with_shop(id);
     lab.pardon();

@@ -1,4 +1,5 @@
-//! What a scenario does to objects, as the administrator or as a user with one of the shipped roles.
+//! Helpers that create, read, patch and delete objects, either as the cluster administrator or as a user with one of
+//! Covenant's ClusterRoles.
 
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams};
 use kube::core::{ApiResource, GroupVersionKind};
@@ -28,13 +29,14 @@ impl Lab {
         }
     }
 
-    /// The API of one of our kinds, as the administrator. A Tenant's `name` may say its namespace: `other/shop`.
+    /// Returns an administrator's client for one of Covenant's kinds, and the bare object name. A Tenant outside the test's
+    /// namespace is named as `namespace/name`.
     fn ours<'a>(&self, kind: &str, name: &'a str) -> (Api<DynamicObject>, &'a str) {
         let (namespace, name) = name.split_once('/').unwrap_or((&self.namespace, name));
         (self.api(GROUP, "v1alpha1", kind, (kind == TENANT).then_some(namespace)), name)
     }
 
-    /// Creates another namespace.
+    /// Creates a namespace in addition to the test's own.
     pub fn another_namespace(&self, name: &str) {
         let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
         self.post("", "v1", "Namespace", None, &object);
@@ -54,7 +56,7 @@ impl Lab {
         serde_json::to_value(made).unwrap()
     }
 
-    /// Creates one of our objects.
+    /// Creates a Tenant, Database or Instance. Panics if the API server rejects it.
     pub fn create(&self, kind: &str, name: &str, spec: &Value) -> Value {
         self.try_create(kind, name, spec).expect("it is created")
     }
@@ -68,7 +70,7 @@ impl Lab {
         Ok(serde_json::to_value(made).unwrap())
     }
 
-    /// Whether one of our objects would be created now.
+    /// Creates a Tenant, Database or Instance as a server-side dry run.
     pub fn would_create(&self, kind: &str, name: &str, spec: &Value) -> Result<(), kube::Error> {
         let (api, name) = self.ours(kind, name);
         let object = json!({"apiVersion": format!("{GROUP}/v1alpha1"), "kind": kind,
@@ -86,17 +88,17 @@ impl Lab {
         self.create(INSTANCE, name, &spec)
     }
 
-    /// A Tenant that asks for a new database on `main`.
+    /// Creates a Tenant that requests a new database on the Instance `main`.
     pub fn tenant(&self, name: &str) -> Value {
         self.create(TENANT, name, &json!({"provision": {"instanceRef": {"name": "main"}}}))
     }
 
-    /// A Tenant that asks for an existing Database.
+    /// Creates a Tenant that requests the existing Database named `database`.
     pub fn claimant(&self, name: &str, database: &str) -> Value {
         self.create(TENANT, name, &json!({"databaseRef": {"name": database}}))
     }
 
-    /// A Database on `main` that an administrator has made.
+    /// Creates an unbound Database on the Instance `main`, as an administrator would.
     pub fn database(&self, name: &str) -> Value {
         self.create(DATABASE, name, &Self::database_spec(name))
     }
@@ -122,7 +124,7 @@ impl Lab {
         list.items.into_iter().map(|item| serde_json::to_value(item).unwrap()).collect()
     }
 
-    /// A merge patch.
+    /// Applies a JSON merge patch to a Tenant, Database or Instance.
     pub fn patch(&self, kind: &str, name: &str, patch: &Value) -> Result<Value, kube::Error> {
         let (api, name) = self.ours(kind, name);
         let patched =
@@ -130,7 +132,7 @@ impl Lab {
         Ok(serde_json::to_value(patched).unwrap())
     }
 
-    /// A merge patch of an object that may be gone.
+    /// Like `patch`, but ignores a 404 and panics on any other error.
     pub fn patch_if_there(&self, kind: &str, name: &str, patch: &Value) {
         match self.patch(kind, name, patch) {
             Err(kube::Error::Api(status)) if status.code == 404 => {}
@@ -138,12 +140,12 @@ impl Lab {
         }
     }
 
-    /// Every Event of the lab's namespace.
+    /// Lists the Events in the test's namespace.
     pub fn events(&self) -> Vec<Value> {
         self.events_in(&self.namespace)
     }
 
-    /// Every Event of a namespace; those about objects without one are in `default`.
+    /// Lists the Events in a namespace. Events about cluster-scoped objects are in `default`.
     pub fn events_in(&self, namespace: &str) -> Vec<Value> {
         let api = self.api("events.k8s.io", "v1", "Event", Some(namespace));
         let list = self.wait(async { api.list(&ListParams::default()).await }).expect("a list");
@@ -175,7 +177,8 @@ impl Lab {
         self.wait(async { api.delete(name, &DeleteParams::default()).await }).expect("it is deleted");
     }
 
-    /// Reopens a Released Database with the JSON patch that its status message suggests.
+    /// Makes a Released Database available again by removing `spec.tenantRef`, with the JSON patch that its status message
+    /// suggests. The patch fails unless `uid` matches the former Tenant.
     pub fn reopen(&self, database: &str, uid: &str) -> Result<(), kube::Error> {
         let edit = json!([
             {"op": "test", "path": "/spec/tenantRef/uid", "value": uid},
@@ -186,12 +189,12 @@ impl Lab {
         self.wait(async { api.patch(name, &PatchParams::default(), &patch).await }).map(drop)
     }
 
-    /// The claims' API.
+    /// A client for the Leases in the controller's namespace.
     pub fn leases(&self) -> Api<DynamicObject> {
         self.api("coordination.k8s.io", "v1", "Lease", Some("covenant-system"))
     }
 
-    /// The current claim Leases.
+    /// Lists the claim Leases, each of which reserves a database name or a role name for one Database.
     pub fn claims(&self) -> Vec<Value> {
         let api = self.api("coordination.k8s.io", "v1", "Lease", Some("covenant-system"));
         let list =
@@ -199,7 +202,7 @@ impl Lab {
         list.items.into_iter().map(|item| serde_json::to_value(item).unwrap()).collect()
     }
 
-    /// Edits a claim by hand.
+    /// Applies a JSON merge patch to a Lease in the controller's namespace.
     pub fn patch_lease(&self, name: &str, patch: &Value) {
         let leases = self.leases();
         self.wait(leases.patch(name, &PatchParams::default(), &Patch::Merge(patch))).expect("it is patched");
@@ -210,7 +213,7 @@ impl Lab {
         self.wait(leases.delete(name, &DeleteParams::default())).expect("it is deleted");
     }
 
-    /// Gives a user one of the shipped ClusterRoles.
+    /// Binds one of Covenant's ClusterRoles to a user, and waits until the permission takes effect.
     fn grant(&self, user: &str, role: &str) {
         let binding = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",
             "metadata": {"name": user}, "subjects": [{"kind": "User", "name": user}],
@@ -221,7 +224,7 @@ impl Lab {
         eventually("the role is in force", || (!self.is_refused(&may)).then_some(()));
     }
 
-    /// A JSON patch of a cluster-scoped object of ours by a user who has one of the shipped ClusterRoles.
+    /// Grants the ClusterRole `role` to `user`, then applies a JSON patch to a Database or Instance as that user.
     pub fn json_patch_as(
         &self,
         user: &str,
@@ -239,7 +242,7 @@ impl Lab {
         self.wait(self.admin.request::<Value>(request))
     }
 
-    /// Creates one of our cluster-scoped objects as a user who has one of the shipped ClusterRoles.
+    /// Grants the ClusterRole `role` to `user`, then creates a Database or Instance as that user.
     pub fn try_create_as(
         &self,
         user: &str,
@@ -261,7 +264,7 @@ impl Lab {
     }
 }
 
-/// The address of the collection of a cluster-scoped kind of ours.
+/// The API path of the collection of Databases or Instances.
 fn covenant_path(kind: &str) -> String {
     format!("/apis/{GROUP}/v1alpha1/{}s", kind.to_lowercase())
 }

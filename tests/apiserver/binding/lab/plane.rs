@@ -1,4 +1,4 @@
-//! The control planes that the labs of a test process share, one at a time each.
+//! A pool of control planes for the binding tests. Each control plane is used by one test at a time.
 
 use covenant::controlplane::ControlPlane;
 
@@ -23,7 +23,7 @@ fn start() -> ControlPlane {
         plane.kubectl(&["apply", "-k", &path], None).expect("kubectl runs").success();
     }
     wait_for_definitions(&plane);
-    // The API server loads new policies once a second. This is the last denying policy that was applied.
+    // The API server loads new admission policies only once a second, so wait until `covenant-secrets` denies a request.
     let controller = "--as=system:serviceaccount:covenant-system:covenant-controller";
     eventually("the policies are in force", || {
         let output = plane.kubectl(&["create", "namespace", "probe", "--dry-run=server", controller], None);

@@ -6,7 +6,7 @@ use super::{DATABASE, Lab, TENANT};
 use crate::support::eventually;
 
 impl Lab {
-    /// Waits until `holds` is true of an object.
+    /// Polls an object until `holds` returns true, and returns the object. On timeout, panics with its last status.
     #[track_caller]
     pub fn until(&self, kind: &str, name: &str, what: &str, holds: impl Fn(&Value) -> bool) -> Value {
         let last = std::cell::RefCell::new(Value::Null);
@@ -20,13 +20,13 @@ impl Lab {
         found.unwrap_or_else(|_| panic!("{kind} {name}: not {what}, but {:#}", last.borrow()))
     }
 
-    /// Waits until Ready has this reason.
+    /// Waits until the object's Ready condition has this reason.
     #[track_caller]
     pub fn until_reason(&self, kind: &str, name: &str, reason: &str) -> Value {
         self.until(kind, name, reason, |object| ready(object).is_some_and(|(_, found)| found == reason))
     }
 
-    /// Waits until a Tenant is bound, and checks that both sides agree.
+    /// Waits until a Tenant is bound, and asserts that the Tenant and its Database refer to each other.
     #[track_caller]
     pub fn until_bound(&self, tenant: &str) -> Value {
         let tenant = self.until_reason(TENANT, tenant, "BindingComplete");
@@ -38,7 +38,7 @@ impl Lab {
         tenant
     }
 
-    /// Waits until an object is gone.
+    /// Waits until the object no longer exists.
     #[track_caller]
     pub fn until_gone(&self, kind: &str, name: &str) {
         eventually(&format!("{kind} {name} is gone"), || self.find(kind, name).is_none().then_some(()));
@@ -57,7 +57,7 @@ pub fn uid(object: &Value) -> String {
     object["metadata"]["uid"].as_str().expect("a uid").to_owned()
 }
 
-/// Status and reason of Ready.
+/// The status and reason of the object's Ready condition.
 pub fn ready(object: &Value) -> Option<(String, String)> {
     let conditions = object["status"]["conditions"].as_array()?;
     let ready = conditions.iter().find(|condition| condition["type"] == "Ready")?;
