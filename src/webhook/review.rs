@@ -192,7 +192,7 @@ mod tests {
         "userInfo":{"extra":{"a":null}},"dryRun":null,"object":{"spec":{}},"oldObject":null,"future":[1]}}"#;
 
     #[test]
-    fn reads_what_a_decision_needs_and_skips_the_rest() {
+    fn parses_used_fields_and_ignores_the_rest() {
         let review = Review::read(REVIEW.as_bytes()).unwrap();
         assert_eq!((review.uid.as_str(), review.operation), ("u-1", Operation::Create));
         assert_eq!((review.kind.group.as_str(), review.kind.kind.as_str()), ("g", "K"));
@@ -207,14 +207,14 @@ mod tests {
     }
 
     #[test]
-    fn managed_fields_are_left_out_and_only_those_of_the_metadata() {
+    fn only_metadata_managed_fields_are_skipped() {
         let object = r#"{"metadata":{"name":"a","managedFields":[{"f:a":1}]},"spec":{"managedFields":1}}"#;
         let review = Review::read(REVIEW.replace(r#"{"spec":{}}"#, object).as_bytes()).unwrap();
         assert_eq!(review.object, Some(json!({"metadata": {"name": "a"}, "spec": {"managedFields": 1}})));
     }
 
     #[test]
-    fn anything_else_is_unreadable() {
+    fn malformed_reviews_are_rejected() {
         let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
         for (from, to) in [
             ("admission.k8s.io/v1", "admission.k8s.io/v1beta1"),

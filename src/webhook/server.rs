@@ -38,7 +38,7 @@ const READ_BUFFER: usize = 8 * 1024;
 
 /// How often a helper thread wakes the Tokio runtime. While one worker is busy with a request, all others may be parked, and
 /// then no worker polls timers or sockets. Without the wake-up, one hung request would stall the whole server.
-const PULSE: Duration = Duration::from_millis(100);
+const WAKE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The webhook's HTTPS server. Its fields are shared by all connections.
 pub struct Server {
@@ -65,7 +65,7 @@ impl Server {
         let (runtime, ended) = (Handle::current(), closing.clone());
         std::thread::spawn(move || {
             while !ended.is_cancelled() {
-                std::thread::sleep(PULSE);
+                std::thread::sleep(WAKE_INTERVAL);
                 runtime.spawn(async {});
             }
         });

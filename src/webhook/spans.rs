@@ -179,8 +179,9 @@ async fn send(
         if !is_busy || attempt == ATTEMPTS {
             return Err(format!("it answers {}", head.status));
         }
-        let asked = head.headers.get(header::RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
-        sleep(asked.map_or(pause, Duration::from_secs).min(PAUSE * 60)).await;
+        let retry_after =
+            head.headers.get(header::RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
+        sleep(retry_after.map_or(pause, Duration::from_secs).min(PAUSE * 60)).await;
         pause *= 2;
     }
     Ok(0)

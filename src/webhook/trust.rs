@@ -59,8 +59,8 @@ impl Trust {
         }
         // Warn only if two checks in a row find the same problem. During installation, `caBundle` is set shortly after the
         // certificate is issued, so a single bad result is normal.
-        let lasts = pair.is_some() && self.seen.replace(found.clone()).as_ref() == Some(&found);
-        if (lasts || found.0 == "trusted") && self.logged.as_ref() != Some(&found) {
+        let is_repeated = pair.is_some() && self.seen.replace(found.clone()).as_ref() == Some(&found);
+        if (is_repeated || found.0 == "trusted") && self.logged.as_ref() != Some(&found) {
             let (state, reason) = &found;
             if *state == "trusted" {
                 tracing::info!("API servers trust the certificate in use");

@@ -21,8 +21,8 @@ use rules::{alerts, folder, read, rules_file, text};
 #[test]
 #[ignore = "slow"]
 fn alerts_fire_only_when_they_should() {
-    let judged = rules::judge(Path::new(env!("CARGO_TARGET_TMPDIR")), &[]);
-    assert!(judged.unwrap_or_else(|wrong| panic!("{wrong}")) > 0);
+    let result = rules::judge(Path::new(env!("CARGO_TARGET_TMPDIR")), &[]);
+    assert!(result.unwrap_or_else(|wrong| panic!("{wrong}")) > 0);
 }
 
 #[test]

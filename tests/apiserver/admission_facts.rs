@@ -18,12 +18,12 @@ enum Target {
 }
 
 /// A scripted test webhook, registered for ConfigMap creations in its own namespace.
-struct Asked {
+struct TestWebhook {
     probe: Probe,
     namespace: String,
 }
 
-impl Asked {
+impl TestWebhook {
     fn new(
         prefix: &str,
         target: Target,
@@ -51,13 +51,13 @@ impl Asked {
                 "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": namespace}},
                 "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"], "operations": ["CREATE"]}]}]});
         kubectl_with_input(&["apply", "-f", "-"], &configuration.to_string()).success();
-        let asked = Self { probe, namespace };
+        let webhook = Self { probe, namespace };
         // The API server picks up a new configuration asynchronously.
         eventually("the webhook is asked", || {
-            asked.create("first-of-all");
-            (!asked.probe.calls().is_empty()).then_some(())
+            webhook.create("first-of-all");
+            (!webhook.probe.calls().is_empty()).then_some(())
         });
-        asked
+        webhook
     }
 
     fn create(&self, name: &str) -> covenant::controlplane::Output {
@@ -71,7 +71,7 @@ impl Asked {
     }
 }
 
-impl Drop for Asked {
+impl Drop for TestWebhook {
     fn drop(&mut self) {
         let _ = control_plane().kubectl(&["delete", "validatingwebhookconfiguration", &self.namespace], None);
     }
@@ -83,10 +83,10 @@ fn named(review: &Value) -> &str {
 
 #[test]
 fn service_is_called_over_http1_with_its_dns_name() {
-    let asked = Asked::new("facts-service", Target::Service, |_, _| Reply::allow());
-    asked.create("one").success();
-    let call = asked.calls("one").remove(0);
-    let name = format!("probe.{}.svc", asked.namespace);
+    let webhook = TestWebhook::new("facts-service", Target::Service, |_, _| Reply::allow());
+    webhook.create("one").success();
+    let call = webhook.calls("one").remove(0);
+    let name = format!("probe.{}.svc", webhook.namespace);
     assert_eq!(call.version, Version::HTTP_11);
     assert_eq!(call.server_name.as_deref(), Some(name.as_str()));
     assert!(call.host.starts_with(&name), "{}", call.host);
@@ -97,16 +97,16 @@ fn service_is_called_over_http1_with_its_dns_name() {
 
 #[test]
 fn loopback_url_is_called_over_http1_without_sni() {
-    let asked = Asked::new("facts-loopback", Target::Url("127.0.0.1"), |_, _| Reply::allow());
-    asked.create("one").success();
-    let call = asked.calls("one").remove(0);
+    let webhook = TestWebhook::new("facts-loopback", Target::Url("127.0.0.1"), |_, _| Reply::allow());
+    webhook.create("one").success();
+    let call = webhook.calls("one").remove(0);
     assert_eq!(call.version, Version::HTTP_11);
     assert_eq!(call.server_name, None);
 }
 
 #[test]
 fn denial_with_causes_is_printed_like_a_built_in_error() {
-    let asked = Asked::new("facts-refusal", Target::Service, |review, _| {
+    let webhook = TestWebhook::new("facts-refusal", Target::Service, |review, _| {
         let name = named(review);
         Reply::review(
             json!({"allowed": false, "status": {"status": "Failure", "code": 422, "reason": "Invalid",
@@ -117,11 +117,11 @@ fn denial_with_causes_is_printed_like_a_built_in_error() {
         )
     });
     assert_eq!(
-        asked.create("web").failure(),
+        webhook.create("web").failure(),
         "The Probe \"web\" is invalid: \n* spec.a: Required value\n* spec.b: Invalid value: 1: must be 2\n"
     );
     let two = ["one", "two"].map(|name| {
-        json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": asked.namespace}}).to_string()
+        json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": webhook.namespace}}).to_string()
     });
     let both = kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &two.join("\n")).failure();
     for name in ["one", "two"] {
@@ -134,25 +134,26 @@ fn denial_with_causes_is_printed_like_a_built_in_error() {
 
 #[test]
 fn a_refusal_without_a_code_becomes_a_bad_request() {
-    let asked = Asked::new("facts-nocode", Target::Service, |_, _| {
+    let webhook = TestWebhook::new("facts-nocode", Target::Service, |_, _| {
         Reply::review(json!({"allowed": false, "status": {"message": "words"}}))
     });
-    let printed = asked.create("one").failure();
+    let printed = webhook.create("one").failure();
     assert!(printed.contains("denied the request: words"), "{printed}");
     assert!(!printed.contains("is invalid"), "{printed}");
 }
 
 #[test]
 fn response_with_wrong_uid_fails_the_call() {
-    let asked =
-        Asked::new("facts-uid", Target::Service, |_, _| Reply::review(json!({"uid": "", "allowed": false})));
-    let printed = asked.create("one").failure();
+    let webhook = TestWebhook::new("facts-uid", Target::Service, |_, _| {
+        Reply::review(json!({"uid": "", "allowed": false}))
+    });
+    let printed = webhook.create("one").failure();
     assert!(printed.contains("expected response.uid="), "{printed}");
 }
 
 #[test]
 fn too_many_requests_with_retry_after_is_tried_again() {
-    let asked = Asked::new("facts-retry", Target::Service, |review, _| {
+    let webhook = TestWebhook::new("facts-retry", Target::Service, |review, _| {
         static TRIES: std::sync::atomic::AtomicUsize = std::sync::atomic::AtomicUsize::new(0);
         match named(review) {
             "again" if TRIES.fetch_add(1, std::sync::atomic::Ordering::Relaxed) < 2 => {
@@ -163,28 +164,28 @@ fn too_many_requests_with_retry_after_is_tried_again() {
             _ => Reply::allow(),
         }
     });
-    asked.create("again").success();
-    assert_eq!(asked.calls("again").len(), 3);
-    asked.create("once").failure();
-    assert_eq!(asked.calls("once").len(), 1, "only an integer is a Retry-After");
-    let printed = asked.create("down").failure();
-    assert_eq!(asked.calls("down").len(), 1);
+    webhook.create("again").success();
+    assert_eq!(webhook.calls("again").len(), 3);
+    webhook.create("once").failure();
+    assert_eq!(webhook.calls("once").len(), 1, "only an integer is a Retry-After");
+    let printed = webhook.create("down").failure();
+    assert_eq!(webhook.calls("down").len(), 1);
     assert!(!printed.contains("later"), "the body of a 503 is lost: {printed}");
 }
 
 #[test]
 fn a_slow_answer_ends_with_the_timeout() {
-    let asked = Asked::new("facts-slow", Target::Service, |review, _| {
+    let webhook = TestWebhook::new("facts-slow", Target::Service, |review, _| {
         let delay = if named(review) == "slow" { Duration::from_secs(8) } else { Duration::ZERO };
         Reply { delay, ..Reply::allow() }
     });
-    let printed = asked.create("slow").failure();
+    let printed = webhook.create("slow").failure();
     assert!(printed.contains("context deadline exceeded"), "{printed}");
 }
 
 #[test]
 fn warnings_are_cut_and_dropped_beyond_their_limits() {
-    let asked = Asked::new("facts-warnings", Target::Service, |review, _| {
+    let webhook = TestWebhook::new("facts-warnings", Target::Service, |review, _| {
         let warnings: Vec<String> = match named(review) {
             "many" => (0..40).map(|number| format!("{number:050}")).collect(),
             "long" => (0..3).map(|number| format!("{number}{}", "x".repeat(2_000))).collect(),
@@ -195,7 +196,7 @@ fn warnings_are_cut_and_dropped_beyond_their_limits() {
         Reply::review(json!({"allowed": true, "warnings": warnings}))
     });
     let warnings = |name: &str| -> Vec<String> {
-        let output = asked.create(name);
+        let output = webhook.create(name);
         assert!(output.is_success(), "{output:?}");
         output.stderr.lines().filter_map(|line| Some(line.strip_prefix("Warning: ")?.to_owned())).collect()
     };
@@ -214,11 +215,11 @@ fn warnings_are_cut_and_dropped_beyond_their_limits() {
 
 #[test]
 fn create_only_webhook_is_not_called_on_delete() {
-    let asked = Asked::new("facts-scope", Target::Service, |_, _| Reply::allow());
-    let namespace = asked.namespace.clone();
+    let webhook = TestWebhook::new("facts-scope", Target::Service, |_, _| Reply::allow());
+    let namespace = webhook.namespace.clone();
     kubectl(&["create", "-n", &namespace, "configmap", "real"]).success();
     // Count only the calls for this name, because kube-controller-manager also creates a ConfigMap in every new namespace.
-    assert_eq!(asked.calls("real").len(), 1);
+    assert_eq!(webhook.calls("real").len(), 1);
     kubectl(&["delete", "-n", &namespace, "configmap", "real"]).success();
-    assert_eq!(asked.calls("real").len(), 1);
+    assert_eq!(webhook.calls("real").len(), 1);
 }

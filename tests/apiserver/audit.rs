@@ -16,7 +16,7 @@ fn event(verb: &str, uri: &str, group: &str, subresource: &str, code: u16) -> Au
 }
 
 #[test]
-fn half_an_event_is_skipped_and_other_damage_is_reported() {
+fn truncated_event_is_skipped_and_malformed_line_is_reported() {
     let whole = format!(
         "{START},\"auditID\":\"1\",\"stage\":\"\",\"verb\":\"get\",\"requestURI\":\"/\",\
          \"requestReceivedTimestamp\":\"\",\"stageTimestamp\":\"\"}}\n"

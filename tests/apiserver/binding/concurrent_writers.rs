@@ -13,7 +13,7 @@ use crate::fault::{Fault, point};
 use crate::support::eventually;
 
 /// The name and spec of the Database that the controller would create for the Tenant `shop`.
-fn made_for_shop(lab: &Lab) -> (String, Value) {
+fn database_for_shop(lab: &Lab) -> (String, Value) {
     let shop = uid(&lab.get(TENANT, "shop"));
     let mut spec = Lab::database_spec("shop");
     spec["reclaimPolicy"] = json!("Retain");
@@ -26,7 +26,7 @@ fn made_for_shop(lab: &Lab) -> (String, Value) {
 fn the_tenants_own_database_already_exists() {
     let lab = Arc::new(Lab::running("already-exists"));
     let make = just_before(&lab, |lab| {
-        let (name, spec) = made_for_shop(lab);
+        let (name, spec) = database_for_shop(lab);
         lab.create(DATABASE, &name, &spec);
     });
     let rule = lab.rig.on(1, make, |write| point(write) == "BindDatabase");
@@ -53,7 +53,7 @@ fn the_tenants_own_database_already_exists() {
 fn the_tenants_own_database_already_exists_and_is_being_deleted() {
     let lab = Arc::new(Lab::running("exists-deleting"));
     let make = just_before(&lab, |lab| {
-        let (name, spec) = made_for_shop(lab);
+        let (name, spec) = database_for_shop(lab);
         lab.create(DATABASE, &name, &spec);
         lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": ["example.com/hold"]}})).unwrap();
         lab.delete(DATABASE, &name);

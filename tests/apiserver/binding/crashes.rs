@@ -82,7 +82,7 @@ survives! {
     killed_after_the_binding_of_a_new_one: New, "BindDatabase", |lab| lab.kill_at(true);
     the_answer_to_the_binding_is_lost: Existing, "BindDatabase", |_| Fault::LoseReply;
     the_binding_never_arrives: Existing, "BindDatabase", |_| Fault::FailBefore;
-    killed_after_the_record: New, "RecordBinding", |lab| lab.kill_at(true);
+    killed_after_the_binding_is_recorded: New, "RecordBinding", |lab| lab.kill_at(true);
     killed_after_the_completion: New, "CompleteBinding", |lab| lab.kill_at(true);
     the_answer_to_the_creation_is_lost: New, "BindDatabase", |_| Fault::LoseReply;
     the_binding_is_answered_with_429: New, "BindDatabase", |_| Fault::Answer(429);
@@ -135,7 +135,7 @@ fn the_tenant_is_labelled_before_the_completion() {
 
 /// Force-deletes the Tenant just before the controller marks it Bound, and recreates it if `again` is set. Waits until the
 /// Database is Released, and returns the first Tenant's UID.
-fn vanishes_before_the_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
+fn force_delete_before_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
     let lab = lab(id, Asks::Existing);
     let vanish = just_before(&lab, move |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -155,7 +155,7 @@ fn vanishes_before_the_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
 #[test]
 #[ignore = "slow"]
 fn the_tenant_is_gone_before_the_completion() {
-    let (lab, first) = vanishes_before_the_completion("tenant-gone", false);
+    let (lab, first) = force_delete_before_completion("tenant-gone", false);
     let database = lab.get(DATABASE, "orders");
     assert_eq!(database["spec"]["tenantRef"]["uid"], first);
     assert!(lab.find(TENANT, "shop").is_none());
@@ -164,7 +164,7 @@ fn the_tenant_is_gone_before_the_completion() {
 #[test]
 #[ignore = "slow"]
 fn the_tenant_is_recreated_before_the_completion() {
-    let (lab, first) = vanishes_before_the_completion("tenant-recreated", true);
+    let (lab, first) = force_delete_before_completion("tenant-recreated", true);
     let second = lab.until_reason(TENANT, "shop", "NotAvailable");
     assert_ne!(uid(&second), first);
     assert!(second["status"]["databaseRef"].is_null());

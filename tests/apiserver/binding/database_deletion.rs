@@ -17,7 +17,7 @@ fn bound(id: &str) -> Arc<Lab> {
 }
 
 #[test]
-fn a_bound_database_is_deleted_past_the_webhook() {
+fn deleting_a_bound_database_without_the_webhook_is_blocked() {
     let lab = bound("delete-bound");
     lab.delete(DATABASE, "orders");
     let database = lab.until_reason(DATABASE, "orders", "DeletionBlocked");
@@ -198,11 +198,14 @@ fn longest_name_still_gets_events() {
     lab.until_reason(DATABASE, &name, "Available");
     lab.delete(DATABASE, &name);
     lab.until_gone(DATABASE, &name);
-    let told = eventually("an Event says so", || {
+    let retained_event = eventually("an Event says so", || {
         let events = lab.events_in("default");
         events.into_iter().find(|event| event["regarding"]["uid"] == made.as_str())
     });
-    assert_eq!((&told["reason"], &told["regarding"]["name"]), (&json!("DatabaseRetained"), &json!(name)));
+    assert_eq!(
+        (&retained_event["reason"], &retained_event["regarding"]["name"]),
+        (&json!("DatabaseRetained"), &json!(name))
+    );
     lab.check();
 }
 
@@ -226,11 +229,11 @@ fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
     let kept = kept["metadata"]["name"].as_str().unwrap();
     lab.until_reason(DATABASE, kept, "Released");
     lab.delete(INSTANCE, "main");
-    let said = |part: &str| {
+    let until_message = |part: &str| {
         lab.until(INSTANCE, "main", part, |instance| message(instance).contains(part));
         message(&lab.get(INSTANCE, "main"))
     };
-    let both = said(&format!("1 PostgreSQLDatabase (\"{kept}\")"));
+    let both = until_message(&format!("1 PostgreSQLDatabase (\"{kept}\")"));
     assert!(both.contains(&format!("1 unbound PostgreSQLTenant (\"{}/waits\")", lab.namespace)), "{both}");
     lab.delete(DATABASE, kept);
     lab.until_gone(DATABASE, kept);

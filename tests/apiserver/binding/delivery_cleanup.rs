@@ -15,7 +15,7 @@ use crate::support::{eventually, wait_for_definitions};
 const VERSION: &str = "v1";
 
 impl Lab {
-    fn has_external_secrets(&self) {
+    fn install_external_secret_crd(&self) {
         self.kubectl(&["apply", "-f", "-"], Some(&definition([true, true])));
         wait_for_definitions(self.plane());
     }
@@ -39,7 +39,7 @@ impl Lab {
 /// Sets up a bound Tenant `shop` and an ExternalSecret labelled for it. Also returns the Tenant's UID.
 fn delivered(id: &str) -> (Arc<Lab>, String) {
     let lab = Arc::new(Lab::running(id));
-    lab.has_external_secrets();
+    lab.install_external_secret_crd();
     let tenant = uid(&lab.tenant("shop"));
     lab.until_bound("shop");
     lab.external_secret("main-shop-postgresql", &of(&tenant));
@@ -67,8 +67,8 @@ fn delivered_objects_are_deleted_before_the_tenant() {
         "nothing is released before: {:?}",
         lab.steps()
     );
-    let told = message(&lab.until_reason(TENANT, "shop", "Releasing"));
-    assert!(told.contains("whether the ExternalSecrets of its namespace can be listed"), "{told}");
+    let text = message(&lab.until_reason(TENANT, "shop", "Releasing"));
+    assert!(text.contains("whether the ExternalSecrets of its namespace can be listed"), "{text}");
     lab.rig.clear();
     lab.until_gone(TENANT, "shop");
     assert_eq!(lab.external_secrets(), "of-a-person of-another");
@@ -104,7 +104,7 @@ fn killed_after_the_removal() {
 
 /// Registers an unreachable, fail-closed webhook for ExternalSecret deletions, as if the External Secrets Operator were
 /// down.
-fn its_admission_is_away(lab: &Lab) {
+fn register_unreachable_webhook(lab: &Lab) {
     let away = json!({
         "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
         "metadata": {"name": "externalsecret-validate"},
@@ -126,7 +126,7 @@ fn its_admission_is_away(lab: &Lab) {
 #[ignore = "slow"]
 fn the_operators_webhook_is_unreachable() {
     let (lab, tenant) = delivered("cleanup-no-webhook");
-    its_admission_is_away(&lab);
+    register_unreachable_webhook(&lab);
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.kubectl(&["delete", "validatingwebhookconfiguration", "externalsecret-validate"], None);

@@ -9,7 +9,7 @@ use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_boun
 use crate::support::eventually;
 
 /// Binds the Tenant `shop` to a new Database, then kills the controllers. Also returns the Database's name.
-fn bound_to_a_new_one(id: &str) -> (Arc<Lab>, String) {
+fn bound_and_stopped(id: &str) -> (Arc<Lab>, String) {
     let (lab, name) = with_bound_shop(id);
     lab.kill();
     (lab, name)
@@ -17,7 +17,7 @@ fn bound_to_a_new_one(id: &str) -> (Arc<Lab>, String) {
 
 /// Deletes the Database while its Tenant exists. Asserts that the controller restores the Tenant's `status.databaseRef`, and
 /// blocks the deletion until the Tenant is deleted too.
-fn stays_until_its_tenant_goes(lab: &Lab, name: &str) {
+fn assert_kept_until_tenant_is_deleted(lab: &Lab, name: &str) {
     let before = uid(&lab.get(DATABASE, name));
     lab.delete(DATABASE, name);
     lab.start();
@@ -39,22 +39,22 @@ fn stays_until_its_tenant_goes(lab: &Lab, name: &str) {
 #[test]
 #[ignore = "slow"]
 fn database_deleted_while_its_tenants_record_is_empty() {
-    let (lab, name) = bound_to_a_new_one("empty-record");
+    let (lab, name) = bound_and_stopped("empty-record");
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
-    stays_until_its_tenant_goes(&lab, &name);
+    assert_kept_until_tenant_is_deleted(&lab, &name);
 }
 
 #[test]
 fn database_deleted_while_both_statuses_are_empty() {
-    let (lab, name) = bound_to_a_new_one("empty-statuses");
+    let (lab, name) = bound_and_stopped("empty-statuses");
     lab.patch_status(TENANT, "shop", &Value::Null);
     lab.patch_status(DATABASE, &name, &Value::Null);
-    stays_until_its_tenant_goes(&lab, &name);
+    assert_kept_until_tenant_is_deleted(&lab, &name);
 }
 
 #[test]
 fn an_emptied_record_is_put_back() {
-    let (lab, name) = bound_to_a_new_one("record-restored");
+    let (lab, name) = bound_and_stopped("record-restored");
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     lab.start();
     let shop = lab.until(TENANT, "shop", "on record", |tenant| tenant["status"]["databaseRef"].is_object());
@@ -70,7 +70,7 @@ fn an_emptied_record_is_put_back() {
 #[test]
 #[ignore = "slow"]
 fn database_is_retained_if_tenant_record_was_emptied() {
-    let (lab, name) = bound_to_a_new_one("empty-retained");
+    let (lab, name) = bound_and_stopped("empty-retained");
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     lab.delete(TENANT, "shop");
     lab.start();
@@ -82,7 +82,7 @@ fn database_is_retained_if_tenant_record_was_emptied() {
 #[test]
 #[ignore = "slow"]
 fn a_forged_record_of_release_deletes_nothing() {
-    let (lab, name) = bound_to_a_new_one("forged-release");
+    let (lab, name) = bound_and_stopped("forged-release");
     lab.start();
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -104,7 +104,7 @@ fn a_forged_record_of_release_deletes_nothing() {
 #[test]
 #[ignore = "slow"]
 fn database_is_retained_without_tenant_status_and_instance() {
-    let (lab, name) = bound_to_a_new_one("empty-no-instance");
+    let (lab, name) = bound_and_stopped("empty-no-instance");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &Value::Null);
     lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -123,7 +123,7 @@ fn database_is_retained_without_tenant_status_and_instance() {
 }
 
 /// Edits the Lease that reserves the database name of `shop`, so that another Database holds it. Returns the Lease's name.
-fn claim_is_taken(lab: &Lab) -> String {
+fn steal_claim(lab: &Lab) -> String {
     lab.database("other");
     let other = uid(&lab.get(DATABASE, "other"));
     let is_of_database =
@@ -142,7 +142,7 @@ fn claim_is_taken(lab: &Lab) -> String {
 }
 
 /// Deletes the edited Lease, and asserts that the Tenant `shop` recovers and is still bound to its original Database.
-fn claim_comes_back(lab: &Lab, lease: &str, name: &str, before: &str) {
+fn assert_claim_is_restored(lab: &Lab, lease: &str, name: &str, before: &str) {
     lab.delete_lease(lease);
     let shop = lab.until_bound("shop");
     assert_eq!(shop["status"]["databaseRef"], json!({"name": name, "uid": before}));
@@ -156,10 +156,10 @@ fn claim_comes_back(lab: &Lab, lease: &str, name: &str, before: &str) {
 #[test]
 #[ignore = "slow"]
 fn database_survives_emptied_status_and_stolen_claim() {
-    let (lab, name) = bound_to_a_new_one("stolen-lease");
+    let (lab, name) = bound_and_stopped("stolen-lease");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &Value::Null);
-    let lease = claim_is_taken(&lab);
+    let lease = steal_claim(&lab);
     lab.start();
     let shop = lab.until_reason(TENANT, "shop", "Conflict");
     assert_eq!(shop["status"]["phase"], "Bound");
@@ -167,30 +167,30 @@ fn database_survives_emptied_status_and_stolen_claim() {
     lab.quiet();
     let database = lab.get(DATABASE, &name);
     assert_eq!((uid(&database), &database["metadata"]["deletionTimestamp"]), (before.clone(), &Value::Null));
-    claim_comes_back(&lab, &lease, &name, &before);
+    assert_claim_is_restored(&lab, &lease, &name, &before);
 }
 
 /// Another Database holds the Lease on the database name. The Tenant and its Database report Conflict, but stay bound.
 #[test]
 #[ignore = "slow"]
 fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
-    let (lab, name) = bound_to_a_new_one("lease-conflict");
+    let (lab, name) = bound_and_stopped("lease-conflict");
     let before = uid(&lab.get(DATABASE, &name));
     lab.start();
-    let lease = claim_is_taken(&lab);
+    let lease = steal_claim(&lab);
     let shop = lab.until_reason(TENANT, "shop", "Conflict");
     assert_eq!(shop["status"]["phase"], "Bound");
     assert_eq!(shop["status"]["databaseRef"], json!({"name": name, "uid": before}));
-    let told = message(&shop);
-    assert!(told.contains("stays bound") && told.contains(&name) && !told.contains("other\""), "{told}");
+    let text = message(&shop);
+    assert!(text.contains("stays bound") && text.contains(&name) && !text.contains("other\""), "{text}");
     // The Database `other` holds the Lease only because of the edit, and uses different names. So the messages must advise
     // deleting the Lease, not a Database.
-    let told = message(&lab.until_reason(DATABASE, &name, "Conflict"));
-    assert!(told.contains(&lease) && told.contains("its holder is PostgreSQLDatabase \"other\""), "{told}");
-    assert!(told.contains("delete that Lease") && !told.contains("delete the PostgreSQLDatabase"), "{told}");
-    let told = message(&lab.until_reason(DATABASE, "other", "InstanceIdentityChanged"));
-    assert!(told.contains(&lease) && told.contains("delete these Leases"), "{told}");
-    claim_comes_back(&lab, &lease, &name, &before);
+    let text = message(&lab.until_reason(DATABASE, &name, "Conflict"));
+    assert!(text.contains(&lease) && text.contains("its holder is PostgreSQLDatabase \"other\""), "{text}");
+    assert!(text.contains("delete that Lease") && !text.contains("delete the PostgreSQLDatabase"), "{text}");
+    let text = message(&lab.until_reason(DATABASE, "other", "InstanceIdentityChanged"));
+    assert!(text.contains(&lease) && text.contains("delete these Leases"), "{text}");
+    assert_claim_is_restored(&lab, &lease, &name, &before);
     lab.until_reason(DATABASE, "other", "ServerNotObserved");
 }
 
@@ -198,7 +198,7 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
 #[test]
 #[ignore = "slow"]
 fn database_deleted_while_its_tenants_status_says_pending() {
-    let (lab, name) = bound_to_a_new_one("forged-pending");
+    let (lab, name) = bound_and_stopped("forged-pending");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &json!({"phase": "Pending", "databaseRef": null, "conditions": null}));
     lab.delete(DATABASE, &name);
@@ -221,15 +221,15 @@ fn database_deleted_while_its_tenants_status_says_pending() {
 #[test]
 #[ignore = "slow"]
 fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
-    let (lab, name) = bound_to_a_new_one("no-replacement");
+    let (lab, name) = bound_and_stopped("no-replacement");
     lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, &name);
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     lab.start();
     let shop = lab.until_reason(TENANT, "shop", "Conflict");
     assert_eq!(shop["status"]["phase"], "Bound");
-    let told = message(&shop);
-    assert!(told.contains("delete this tenant and make a new one"), "{told}");
+    let text = message(&shop);
+    assert!(text.contains("delete this tenant and make a new one"), "{text}");
     lab.restart();
     lab.quiet();
     assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
@@ -245,7 +245,7 @@ fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
 #[test]
 #[ignore = "slow"]
 fn tenant_with_wiped_status_is_treated_as_new() {
-    let (lab, name) = bound_to_a_new_one("wiped-status");
+    let (lab, name) = bound_and_stopped("wiped-status");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, &name);
@@ -277,10 +277,10 @@ fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
     lab.start();
     lab.database("orders");
     lab.until_reason(DATABASE, "orders", "Available");
-    let is_told = |shop: &Value| {
+    let has_message = |shop: &Value| {
         message(shop).contains("status.databaseRef of this tenant names no PostgreSQLDatabase")
     };
-    let shop = lab.until(TENANT, "shop", "told", is_told);
+    let shop = lab.until(TENANT, "shop", "told", has_message);
     assert_eq!(
         (&shop["status"]["phase"], ready(&shop).unwrap().1.as_str()),
         (&json!("Lost"), "DatabaseLost")
@@ -298,7 +298,7 @@ fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
 #[test]
 #[ignore = "slow"]
 fn database_is_retained_when_its_tenants_status_was_forged() {
-    let (lab, name) = bound_to_a_new_one("forged-status");
+    let (lab, name) = bound_and_stopped("forged-status");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &json!({"phase": "Binding", "databaseRef": null}));
     lab.delete(TENANT, "shop");
@@ -315,7 +315,7 @@ fn database_is_retained_when_its_tenants_status_was_forged() {
 #[test]
 #[ignore = "slow"]
 fn claim_without_database_name_blocks_until_deleted() {
-    let (lab, name) = bound_to_a_new_one("nameless-lease");
+    let (lab, name) = bound_and_stopped("nameless-lease");
     let lease = lab.claims()[0]["metadata"]["name"].as_str().unwrap().to_owned();
     let edit = json!({
         "metadata": {"annotations": null, "ownerReferences": null},

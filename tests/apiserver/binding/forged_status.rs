@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_bound_shop};
 
 #[track_caller]
-fn is_well(lab: &Lab, name: &str) {
+fn until_recovered(lab: &Lab, name: &str) {
     lab.until_bound("shop");
     let is_right =
         |database: &Value| ready(database).is_some_and(|(_, reason)| reason == "ServerNotObserved");
@@ -24,10 +24,10 @@ fn wrong_database_ref_is_a_conflict_on_both_sides() {
         let shop = lab.until_reason(TENANT, "shop", "Conflict");
         assert_eq!(shop["status"]["phase"], "Bound", "nothing of it is lost");
         assert!(message(&shop).contains(&name), "{}", message(&shop));
-        let told = message(&lab.until_reason(DATABASE, &name, "Conflict"));
-        assert!(told.contains(&format!("names PostgreSQLDatabase {} instead", record["name"])), "{told}");
+        let text = message(&lab.until_reason(DATABASE, &name, "Conflict"));
+        assert!(text.contains(&format!("names PostgreSQLDatabase {} instead", record["name"])), "{text}");
         lab.patch_status(TENANT, "shop", &json!({"databaseRef": before}));
-        is_well(&lab, &name);
+        until_recovered(&lab, &name);
     }
     lab.quiet();
     // Cause the conflict again. This time, resolve it by deleting the Tenant, as both status messages advise.
@@ -57,6 +57,6 @@ fn a_second_database_is_noticed_by_the_first() {
     lab.delete(DATABASE, "second");
     lab.patch_if_there(DATABASE, "second", &json!({"metadata": {"finalizers": null}}));
     lab.until_gone(DATABASE, "second");
-    is_well(&lab, &name);
+    until_recovered(&lab, &name);
     lab.quiet();
 }

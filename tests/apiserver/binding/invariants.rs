@@ -54,18 +54,18 @@ pub fn outside(requests: &[Write]) -> Vec<String> {
         ["leases", ..] => request.target.contains("/namespaces/covenant-system/"),
         _ => point(request) == "RemoveDelivery",
     };
-    let strange = requests.iter().filter(|request| !is_ours(request));
-    strange.map(|request| format!("own objects: {request} is outside")).collect()
+    let unexpected = requests.iter().filter(|request| !is_ours(request));
+    unexpected.map(|request| format!("own objects: {request} is outside")).collect()
 }
 
 /// Returns a violation for each field manager other than the controller that wrote a status. Use it only if the test wrote
 /// no status itself.
 pub fn written_by_others(versions: &[Version]) -> Vec<String> {
-    let is_strange =
+    let is_foreign =
         |entry: &&Value| entry["subresource"] == "status" && entry["manager"] != names::CONTROLLER;
     let managers = versions.iter().flat_map(|version| {
         let fields = version.object["metadata"]["managedFields"].as_array();
-        fields.into_iter().flatten().filter(is_strange).map(|entry| text(entry, "/manager"))
+        fields.into_iter().flatten().filter(is_foreign).map(|entry| text(entry, "/manager"))
     });
     managers.map(|manager| format!("one status writer: the status was written by {manager} too")).collect()
 }
@@ -235,7 +235,7 @@ impl<'a> Checker<'a> {
         }
         let ours = names::DATABASE_FINALIZER;
         if finalizers(before).contains(&ours) && (version.is_gone || !finalizers(after).contains(&ours)) {
-            self.let_go(uid, before);
+            self.check_finalizer_removal(uid, before);
         }
     }
 
@@ -294,7 +294,7 @@ impl<'a> Checker<'a> {
 
     /// Checks the removal of a Database's finalizer. The Database must not be in use, and must not have a PostgreSQL
     /// database that still needs to be dropped.
-    fn let_go(&mut self, uid: &str, before: &Value) {
+    fn check_finalizer_removal(&mut self, uid: &str, before: &Value) {
         let captured = &before["status"]["release"]["policy"];
         let policy = if captured.is_null() { &before["spec"]["reclaimPolicy"] } else { captured };
         if !before["status"]["attempt"].is_null() && policy == "Delete" {
@@ -371,14 +371,14 @@ impl<'a> Checker<'a> {
     /// Checks the controller's removal of a Tenant's finalizer. By then, the Tenant's Database must have recorded the
     /// release, or at least name its former Tenant in `status.tenantRef`.
     fn released(&mut self, uid: &str) {
-        let mut unsaid = Vec::new();
+        let mut unrecorded = Vec::new();
         for (database, _) in self.owed.iter().filter(|(_, tenant)| *tenant == uid) {
             let Some(object) = self.now.get(database).filter(|object| !is_deleting(object)) else { continue };
             if text(object, "/spec/tenantRef/uid") == uid || on_record(object).is_empty() {
-                unsaid.push(database.clone());
+                unrecorded.push(database.clone());
             }
         }
-        for database in unsaid {
+        for database in unrecorded {
             self.wrong(format!("verified and free: {uid} goes, and {database} does not know"));
         }
     }
@@ -387,9 +387,9 @@ impl<'a> Checker<'a> {
     /// cannot release it, so stop expecting a release.
     fn forced(&mut self, uid: &str) {
         let now = &self.now;
-        let says = |database: &Value| {
+        let records_binding = |database: &Value| {
             text(database, "/spec/tenantRef/uid") == uid || !on_record(database).is_empty()
         };
-        self.owed.retain(|database, tenant| tenant != uid || now.get(database).is_none_or(says));
+        self.owed.retain(|database, tenant| tenant != uid || now.get(database).is_none_or(records_binding));
     }
 }

@@ -38,7 +38,7 @@ fn race(lab: &Arc<Lab>, first: &str, second: &str) -> (String, String) {
 }
 
 #[track_caller]
-fn holds_nothing(tenant: &Value) {
+fn assert_unbound(tenant: &Value) {
     assert!(tenant["status"]["databaseRef"].is_null());
     assert_eq!(tenant["status"]["phase"], "Pending", "its target can be edited");
 }
@@ -49,7 +49,7 @@ fn one_tenant_wins_and_the_other_reports_a_conflict() {
     let (winner, loser) = race(&lab, "shop", "store");
     lab.until_bound(&winner);
     let loser_now = lab.get(TENANT, &loser);
-    holds_nothing(&loser_now);
+    assert_unbound(&loser_now);
     let text = message(&loser_now);
     assert!(text.starts_with("PostgreSQLDatabase \"orders\" cannot be bound now: "), "{text}");
     assert!(!text.contains(winner.rsplit('/').next().unwrap()), "it names nobody: {text}");
@@ -78,7 +78,7 @@ fn the_loser_gets_the_database_only_once_it_is_reopened() {
     lab.until_gone(TENANT, &winner);
     lab.until_reason(DATABASE, "orders", "Released");
     let waiting = lab.until_reason(TENANT, &loser, "NotAvailable");
-    holds_nothing(&waiting);
+    assert_unbound(&waiting);
     lab.check();
     lab.reopen("orders", &first).unwrap();
     lab.until_bound(&loser);
@@ -97,7 +97,7 @@ fn the_winner_is_deleted_with_the_database() {
     lab.delete(TENANT, &winner);
     lab.until_gone(DATABASE, "orders");
     let waiting = lab.until_reason(TENANT, &loser, "NotAvailable");
-    holds_nothing(&waiting);
+    assert_unbound(&waiting);
     lab.check();
     assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
 }
@@ -108,7 +108,7 @@ fn same_name_in_another_namespace_is_a_different_tenant() {
     let lab = with_orders("same-name");
     let (winner, loser) = race(&lab, "shop", "shop");
     lab.until_bound(&winner);
-    holds_nothing(&lab.get(TENANT, &loser));
+    assert_unbound(&lab.get(TENANT, &loser));
     lab.check();
 }
 
@@ -154,7 +154,7 @@ fn the_database_changes_after_it_was_validated() {
 
 #[test]
 #[ignore = "slow"]
-fn a_database_that_no_longer_fits_is_not_bound() {
+fn a_database_that_is_no_longer_verified_is_not_bound() {
     let lab = with_orders("unverified");
     let change = just_before(&lab, |lab| lab.no_longer_verified("orders"));
     lab.rig.on(1, change, |write| point(write) == "BindDatabase");
@@ -222,7 +222,7 @@ fn two_new_databases_want_one_name_on_the_server() {
     lab.create(TENANT, "second", &spec);
     let reasons = until_reasons(&lab, &["first", "second"], &["BindingComplete", "Conflict"]);
     let loser = if reasons[0] == "Conflict" { "first" } else { "second" };
-    holds_nothing(&lab.get(TENANT, loser));
+    assert_unbound(&lab.get(TENANT, loser));
     eventually("what was made for the loser is gone", || (lab.all(DATABASE).len() == 1).then_some(()));
     lab.check();
 }
@@ -236,7 +236,7 @@ fn the_database_is_deleted_before_it_is_bound() {
     lab.claimant("shop", "orders");
     lab.until_gone(DATABASE, "orders");
     let tenant = lab.until_reason(TENANT, "shop", "NotAvailable");
-    holds_nothing(&tenant);
+    assert_unbound(&tenant);
     lab.check();
 }
 
@@ -251,7 +251,7 @@ fn the_database_is_deleted_before_the_tenant_records_it() {
     lab.start();
     lab.until_gone(DATABASE, "orders");
     let tenant = lab.until_reason(TENANT, "shop", "NotAvailable");
-    holds_nothing(&tenant);
+    assert_unbound(&tenant);
     lab.check();
     assert!(!lab.steps().contains(&"CompleteBinding".to_owned()), "{:?}", lab.steps());
 }

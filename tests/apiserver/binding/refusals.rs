@@ -16,7 +16,7 @@ fn late_steps(lab: &Lab) -> Vec<String> {
     lab.steps().split_off(before)
 }
 
-fn says(database: &Value, words: &str) -> bool {
+fn message_contains(database: &Value, words: &str) -> bool {
     message(database).contains(words)
 }
 
@@ -29,7 +29,7 @@ fn denied_deletion_is_reported_on_the_database() {
     lab.rig.on(usize::MAX, refusal, |write| point(write) == "DeleteDatabase");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
-    lab.until(DATABASE, &name, "told", |database| says(database, "needs a ticket"));
+    lab.until(DATABASE, &name, "told", |database| message_contains(database, "needs a ticket"));
     lab.rig.clear();
     lab.until_gone(DATABASE, &name);
     lab.check();
@@ -43,7 +43,7 @@ fn denied_claim_is_reported_on_the_database() {
     let refusal = Fault::Say(403, "exceeded quota: leases".to_owned());
     lab.rig.on(usize::MAX, refusal, |write| point(write).starts_with("claim"));
     lab.database("orders");
-    lab.until(DATABASE, "orders", "told", |database| says(database, "exceeded quota"));
+    lab.until(DATABASE, "orders", "told", |database| message_contains(database, "exceeded quota"));
     lab.rig.clear();
     lab.until_reason(DATABASE, "orders", "Available");
     lab.check();
@@ -86,10 +86,10 @@ fn corrected_database_reports_its_leftover_lease() {
     lab.create(DATABASE, "goods", &spec);
     lab.until_reason(DATABASE, "goods", "Conflict");
     lab.patch(DATABASE, "goods", &json!({"spec": {"database": "goods", "loginRole": "goods"}})).unwrap();
-    let told = lab.until_reason(DATABASE, "goods", "InstanceIdentityChanged");
-    assert!(says(&told, "left from names that were corrected"), "{}", message(&told));
+    let corrected = lab.until_reason(DATABASE, "goods", "InstanceIdentityChanged");
+    assert!(message_contains(&corrected, "left from names that were corrected"), "{}", message(&corrected));
     let lease =
-        message(&told).split('"').find(|word| word.starts_with("covenant-claim-")).unwrap().to_owned();
+        message(&corrected).split('"').find(|word| word.starts_with("covenant-claim-")).unwrap().to_owned();
     lab.delete_lease(&lease);
     lab.until_reason(DATABASE, "goods", "Available");
     lab.check();

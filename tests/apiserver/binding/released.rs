@@ -117,7 +117,7 @@ fn backup(object: &Value) -> Value {
 }
 
 #[test]
-fn objects_come_back_from_a_backup() {
+fn restored_databases_become_released() {
     let lab = with_orders("backup");
     lab.claimant("shop", "orders");
     let old = uid(&lab.until_bound("shop"));
@@ -227,7 +227,7 @@ fn a_replace_without_the_binding_reopens_too() {
 
 #[test]
 #[ignore = "slow"]
-fn the_tenant_comes_back_before_the_database() {
+fn the_tenant_is_restored_before_the_database() {
     let lab = Arc::new(Lab::running("restore-order"));
     lab.tenant("shop");
     let first = lab.until_bound("shop");

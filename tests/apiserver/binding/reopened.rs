@@ -34,7 +34,7 @@ fn shop(lab: &Lab, uid: &str) -> Value {
     json!({"namespace": lab.namespace, "name": "shop", "uid": uid})
 }
 
-fn with_more_finalizers(lab: &Lab, kind: &str, name: &str) {
+fn add_foreign_finalizer(lab: &Lab, kind: &str, name: &str) {
     let mut finalizers = lab.get(kind, name)["metadata"]["finalizers"].as_array().unwrap().clone();
     finalizers.push(HOLD.into());
     lab.patch(kind, name, &json!({"metadata": {"finalizers": finalizers}})).unwrap();
@@ -51,7 +51,7 @@ fn denied(result: Result<(), kube::Error>) -> String {
 #[ignore = "slow"]
 fn a_terminating_tenant_keeps_its_database() {
     let (lab, first) = bound("reopen-releasing");
-    with_more_finalizers(&lab, TENANT, "shop");
+    add_foreign_finalizer(&lab, TENANT, "shop");
     lab.delete(TENANT, "shop");
     lab.until(DATABASE, "orders", "Releasing", |database| database["status"]["phase"] == "Releasing");
     let text = denied(lab.reopen("orders", &first));
@@ -82,7 +82,7 @@ fn a_terminating_tenant_keeps_its_database() {
 #[ignore = "slow"]
 fn a_terminating_database_is_not_reopened() {
     let (lab, first) = released("reopen-deleting");
-    with_more_finalizers(&lab, DATABASE, "orders");
+    add_foreign_finalizer(&lab, DATABASE, "orders");
     lab.delete(DATABASE, "orders");
     lab.until(DATABASE, "orders", "held by the other alone", |database| {
         database["metadata"]["finalizers"] == json!([HOLD])

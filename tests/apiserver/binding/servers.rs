@@ -142,7 +142,7 @@ fn database(lab: &Lab, instance: &str, name: &str) {
 
 /// Sets up the Instance `main` with three Databases: `orders` is bound to the Tenant `clerk`, `spare` is Available, and the
 /// third was created for the Tenant `shop`.
-fn with_a_server(id: &str) -> World {
+fn with_verified_server(id: &str) -> World {
     let world = World::new(id);
     world.instance("main", "7001");
     let lab = &world.lab;
@@ -184,7 +184,7 @@ fn bindings(lab: &Lab) -> Vec<Value> {
 /// Asserts the expected state after the Instance's server was replaced. Every object on the Instance reports
 /// InstanceIdentityChanged, existing bindings are unchanged, and new Tenants are not bound.
 #[track_caller]
-fn nothing_is_trusted(world: &World, before: &[Value]) {
+fn assert_identity_changed(world: &World, before: &[Value]) {
     let lab = &world.lab;
     let instance = lab.until_reason(INSTANCE, "main", "InstanceIdentityChanged");
     assert_eq!(instance["status"]["systemIdentifier"], "7001", "the record stays");
@@ -211,7 +211,7 @@ fn nothing_is_trusted(world: &World, before: &[Value]) {
 
 #[test]
 fn another_server_at_the_endpoint_is_not_trusted() {
-    let world = with_a_server("server-replaced");
+    let world = with_verified_server("server-replaced");
     let lab = &world.lab;
     let before = bindings(lab);
     lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"hostaddr": "192.0.2.77"}}})).unwrap();
@@ -219,7 +219,7 @@ fn another_server_at_the_endpoint_is_not_trusted() {
     lab.check();
     assert_eq!(bindings(lab), before, "an edit moves nothing");
     world.seen("main", "7002");
-    nothing_is_trusted(&world, &before);
+    assert_identity_changed(&world, &before);
     // Restarting the controllers must not clear the error while the server does not respond.
     world.controllers.servers.set("main", Found::Silence);
     world.restart();
@@ -240,11 +240,11 @@ fn another_server_at_the_endpoint_is_not_trusted() {
 #[test]
 #[ignore = "slow"]
 fn new_system_identifier_needs_confirmation() {
-    let world = with_a_server("new-identifier");
+    let world = with_verified_server("new-identifier");
     let lab = &world.lab;
     let before = bindings(lab);
     world.seen("main", "7002");
-    nothing_is_trusted(&world, &before);
+    assert_identity_changed(&world, &before);
     let confirm = |identifier: &str| {
         let annotation = json!({"database.ayatori.ddupan.top/confirmed-system-identifier": identifier});
         lab.patch(INSTANCE, "main", &json!({"metadata": {"annotations": annotation}})).unwrap();
@@ -322,7 +322,7 @@ fn hostile() -> String {
 }
 
 #[track_caller]
-fn is_plain(text: &str) {
+fn assert_sanitized(text: &str) {
     assert!(!text.contains(char::is_control), "{text:?}");
     assert!(text.len() <= 1024, "{} bytes", text.len());
 }
@@ -335,12 +335,12 @@ fn server_messages_are_sanitized_and_truncated() {
     lab.instance("main");
     world.found("main", Found::Fault(hostile()));
     database(lab, "main", "orders");
-    let told = |kind: &str, name: &str, part: &str| {
+    let until_sanitized = |kind: &str, name: &str, part: &str| {
         let object = lab.until(kind, name, part, |object| message(object).contains(part));
-        is_plain(&message(&object));
+        assert_sanitized(&message(&object));
     };
-    told(DATABASE, "orders", "no  kind: Secret");
-    told(INSTANCE, "main", "no  kind: Secret");
+    until_sanitized(DATABASE, "orders", "no  kind: Secret");
+    until_sanitized(INSTANCE, "main", "no  kind: Secret");
     lab.check();
     // The server's version and identifier are sanitized too.
     let instance = lab.get(INSTANCE, "main");
@@ -352,7 +352,7 @@ fn server_messages_are_sanitized_and_truncated() {
     };
     world.found("main", server);
     let instance = lab.until_reason(INSTANCE, "main", "Ready");
-    is_plain(instance["status"]["postgresqlVersion"].as_str().unwrap());
+    assert_sanitized(instance["status"]["postgresqlVersion"].as_str().unwrap());
     let identifier = instance["status"]["systemIdentifier"].as_str().unwrap();
     assert!(identifier.starts_with("7031mrmrf11") && identifier.len() == 64, "{identifier:?}");
     lab.until_reason(DATABASE, "orders", "Available");
@@ -362,12 +362,12 @@ fn server_messages_are_sanitized_and_truncated() {
     });
     lab.tenant("shop");
     lab.until_reason(TENANT, "shop", "AdmissionDenied");
-    told(TENANT, "shop", "refused: no  kind: Secret");
+    until_sanitized(TENANT, "shop", "refused: no  kind: Secret");
     lab.rig.clear();
     lab.until_bound("shop");
     lab.check();
     for event in lab.events().into_iter().chain(lab.events_in("default")) {
-        is_plain(event["note"].as_str().unwrap_or_default());
+        assert_sanitized(event["note"].as_str().unwrap_or_default());
     }
     // The sanitized text is stable, so a restarted controller has nothing to rewrite.
     lab.rig.clear();

@@ -134,7 +134,7 @@ fn policy_delete_deletes_the_database() {
 
 /// Deletes a Tenant whose Database has the reclaim policy Delete, and kills the controllers right after the write named
 /// `at`. Asserts that they finish deleting both objects after a restart.
-fn released_over_a_kill(id: &str, at: &'static str) {
+fn assert_release_survives_kill(id: &str, at: &'static str) {
     let lab = with_orders(id);
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
@@ -154,18 +154,18 @@ fn released_over_a_kill(id: &str, at: &'static str) {
 #[test]
 #[ignore = "slow"]
 fn killed_after_the_release() {
-    released_over_a_kill("crash-release", "RecordRelease");
+    assert_release_survives_kill("crash-release", "RecordRelease");
 }
 
 #[test]
 fn killed_after_the_tenants_finalizer_is_removed() {
-    released_over_a_kill("crash-finalizer", "RemoveTenantFinalizer");
+    assert_release_survives_kill("crash-finalizer", "RemoveTenantFinalizer");
 }
 
 #[test]
 #[ignore = "slow"]
 fn killed_after_the_database_is_deleted() {
-    released_over_a_kill("crash-deletion", "DeleteDatabase");
+    assert_release_survives_kill("crash-deletion", "DeleteDatabase");
 }
 
 #[test]
@@ -384,8 +384,8 @@ fn policy_that_blocks_tenant_deletion_is_reported() {
     let policy = "every object needs the label cost-centre".to_owned();
     lab.rig.on(usize::MAX, Fault::Say(403, policy.clone()), |write| point(write) == "RemoveTenantFinalizer");
     lab.delete(TENANT, "shop");
-    let told = message(&lab.until_reason(TENANT, "shop", "Releasing"));
-    assert!(told.contains(&policy), "{told}");
+    let text = message(&lab.until_reason(TENANT, "shop", "Releasing"));
+    assert!(text.contains(&policy), "{text}");
     lab.rig.clear();
     lab.until_gone(TENANT, "shop");
     lab.check();

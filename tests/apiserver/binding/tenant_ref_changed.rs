@@ -28,12 +28,12 @@ fn bound_before_the_record(id: &str) -> Arc<Lab> {
     lab
 }
 
-fn carried(lab: &Lab) -> Value {
+fn tenant_ref(lab: &Lab) -> Value {
     lab.get(DATABASE, "orders")["spec"]["tenantRef"].clone()
 }
 
-fn carry(lab: &Lab, whom: &Value) {
-    lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": whom}})).unwrap();
+fn set_tenant_ref(lab: &Lab, reference: &Value) {
+    lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": reference}})).unwrap();
 }
 
 fn identity(lab: &Lab, tenant: &Value) -> Value {
@@ -41,7 +41,7 @@ fn identity(lab: &Lab, tenant: &Value) -> Value {
 }
 
 /// Deletes the Tenant `shop`, and asserts that another Tenant cannot bind its Database.
-fn its_tenant_goes(lab: &Lab) {
+fn delete_original_tenant(lab: &Lab) {
     let shop = lab.get(TENANT, "shop");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -51,15 +51,15 @@ fn its_tenant_goes(lab: &Lab) {
     lab.claimant("thief", "orders");
     lab.until(TENANT, "thief", "told", |tenant| ready(tenant).is_some());
     lab.check();
-    assert!(carried(lab).is_null(), "nobody else gets it");
+    assert!(tenant_ref(lab).is_null(), "nobody else gets it");
     assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict");
 }
 
 /// Recovers as the status message advises: restores `spec.tenantRef`, waits for Released, and reopens the Database. Asserts
 /// that the waiting Tenant `thief` then gets it.
-fn is_put_back(lab: &Lab) {
+fn restore_and_reopen(lab: &Lab) {
     let record = lab.get(DATABASE, "orders")["status"]["tenantRef"].clone();
-    carry(lab, &record);
+    set_tenant_ref(lab, &record);
     lab.until_reason(DATABASE, "orders", "Released");
     lab.reopen("orders", record["uid"].as_str().unwrap()).unwrap();
     lab.until_bound("thief");
@@ -67,30 +67,30 @@ fn is_put_back(lab: &Lab) {
 }
 
 #[test]
-fn removed_past_the_webhook() {
+fn removed_without_the_webhook() {
     let lab = bound("ref-removed");
-    let whole = carried(&lab);
-    carry(&lab, &Value::Null);
+    let whole = tenant_ref(&lab);
+    set_tenant_ref(&lab, &Value::Null);
     lab.until_reason(TENANT, "shop", "Conflict");
     lab.until_reason(DATABASE, "orders", "Conflict");
     lab.claimant("thief", "orders");
     lab.until(TENANT, "thief", "told", |tenant| ready(tenant).is_some());
     lab.check();
-    assert!(carried(&lab).is_null(), "nobody else gets it");
-    carry(&lab, &whole);
+    assert!(tenant_ref(&lab).is_null(), "nobody else gets it");
+    set_tenant_ref(&lab, &whole);
     lab.until_bound("shop");
     lab.check();
 }
 
 /// Removes `spec.tenantRef` just before the controller marks the Tenant `shop` as Bound. Holds that write back for up to
 /// four seconds, while a second Tenant tries to take the Database.
-fn taken_off_while_the_completion_is_under_way(id: &str, is_emptied: bool) {
+fn remove_tenant_ref_during_completion(id: &str, is_emptied: bool) {
     let lab = with_orders(id);
     let taken_off = just_before(&lab, move |lab| {
         if is_emptied {
             lab.patch_status(DATABASE, "orders", &Value::Null);
         }
-        carry(lab, &Value::Null);
+        set_tenant_ref(lab, &Value::Null);
         lab.claimant("thief", "orders");
         let end = Instant::now() + Duration::from_secs(4);
         while Instant::now() < end && lab.get(TENANT, "thief")["status"]["databaseRef"].is_null() {
@@ -104,40 +104,40 @@ fn taken_off_while_the_completion_is_under_way(id: &str, is_emptied: bool) {
         ready(tenant).is_some_and(|(_, reason)| !matches!(reason.as_str(), "Binding" | "BindingComplete"))
     });
     lab.check();
-    assert!(shop["status"]["databaseRef"].is_null() || carried(&lab).is_null(), "nobody else gets it");
+    assert!(shop["status"]["databaseRef"].is_null() || tenant_ref(&lab).is_null(), "nobody else gets it");
 }
 
 #[test]
 #[ignore = "slow"]
 fn removed_while_the_binding_completes() {
-    taken_off_while_the_completion_is_under_way("removed-in-flight", false);
+    remove_tenant_ref_during_completion("removed-in-flight", false);
 }
 
 #[test]
 #[ignore = "slow"]
 fn removed_and_status_emptied_while_the_binding_completes() {
-    taken_off_while_the_completion_is_under_way("emptied-in-flight", true);
+    remove_tenant_ref_during_completion("emptied-in-flight", true);
 }
 
 #[test]
 #[ignore = "slow"]
 fn removed_and_the_tenant_is_deleted() {
     let lab = bound("removed-deleted");
-    carry(&lab, &Value::Null);
+    set_tenant_ref(&lab, &Value::Null);
     lab.until_reason(DATABASE, "orders", "Conflict");
-    its_tenant_goes(&lab);
-    is_put_back(&lab);
+    delete_original_tenant(&lab);
+    restore_and_reopen(&lab);
 }
 
 #[test]
 #[ignore = "slow"]
 fn removed_before_it_is_recorded_and_the_tenant_is_deleted() {
     let lab = bound_before_the_record("removed-unrecorded");
-    carry(&lab, &Value::Null);
+    set_tenant_ref(&lab, &Value::Null);
     lab.until_reason(DATABASE, "orders", "Conflict");
     lab.rig.clear();
-    its_tenant_goes(&lab);
-    is_put_back(&lab);
+    delete_original_tenant(&lab);
+    restore_and_reopen(&lab);
 }
 
 #[test]
@@ -145,12 +145,12 @@ fn removed_before_it_is_recorded_and_the_tenant_is_deleted() {
 fn removed_with_its_record_and_the_tenant_is_deleted() {
     let lab = bound("removed-emptied");
     lab.kill();
-    carry(&lab, &Value::Null);
+    set_tenant_ref(&lab, &Value::Null);
     lab.patch_status(DATABASE, "orders", &Value::Null);
     lab.start();
     lab.until_reason(DATABASE, "orders", "Conflict");
-    its_tenant_goes(&lab);
-    is_put_back(&lab);
+    delete_original_tenant(&lab);
+    restore_and_reopen(&lab);
 }
 
 #[test]
@@ -158,7 +158,7 @@ fn removed_with_its_record_and_the_tenant_is_deleted() {
 fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
     let lab = bound("removed-offline");
     lab.kill();
-    carry(&lab, &Value::Null);
+    set_tenant_ref(&lab, &Value::Null);
     lab.patch_status(DATABASE, "orders", &Value::Null);
     lab.delete(TENANT, "shop");
     // Only the Tenant's status still shows the binding. The controller must copy it to the Database's status before it
@@ -185,35 +185,38 @@ fn cannot_be_moved_to_another_tenant() {
 
 /// Moves `spec.tenantRef` to the Tenant `thief` by removing it and setting it again. Asserts that both Tenants report
 /// Conflict.
-fn given_to_another(lab: &Lab) {
+fn move_to_another_tenant(lab: &Lab) {
     let thief = lab.claimant("thief", "orders");
     lab.until_reason(TENANT, "thief", "Conflict");
     lab.kill();
     lab.rig.clear();
-    carry(lab, &Value::Null);
-    carry(lab, &identity(lab, &thief));
+    set_tenant_ref(lab, &Value::Null);
+    set_tenant_ref(lab, &identity(lab, &thief));
     lab.start();
     for (tenant, other) in [("shop", "thief"), ("thief", "shop")] {
-        let told = message(&lab.until_reason(TENANT, tenant, "Conflict"));
-        assert!(!told.contains(other), "{told}");
+        let reported = message(&lab.until_reason(TENANT, tenant, "Conflict"));
+        assert!(!reported.contains(other), "{reported}");
     }
-    let told = message(&lab.until_reason(DATABASE, "orders", "Conflict"));
-    assert!(told.contains("remove it (needs the verb reopen), then put the right tenant's"), "{told}");
+    let reported = message(&lab.until_reason(DATABASE, "orders", "Conflict"));
+    assert!(
+        reported.contains("remove it (needs the verb reopen), then put the right tenant's"),
+        "{reported}"
+    );
     lab.check();
     assert!(lab.get(TENANT, "thief")["status"]["databaseRef"].is_null(), "it is not served");
 }
 
 /// Resolves the conflict in favour of the original Tenant `shop`: removes the wrong `spec.tenantRef`, then restores the
 /// original.
-fn is_put_back_to_shop(lab: &Lab) {
+fn restore_to_shop(lab: &Lab) {
     let shop = lab.get(TENANT, "shop");
     let thief = lab.get(TENANT, "thief");
     lab.reopen("orders", &uid(&thief)).unwrap();
     let removed = |database: &Value| message(database).contains("spec.tenantRef names no tenant");
     lab.until(DATABASE, "orders", "without a tenant", removed);
     lab.quiet();
-    assert!(carried(lab).is_null(), "in between nobody gets it");
-    carry(lab, &identity(lab, &shop));
+    assert!(tenant_ref(lab).is_null(), "in between nobody gets it");
+    set_tenant_ref(lab, &identity(lab, &shop));
     lab.until_bound("shop");
     lab.until_reason(DATABASE, "orders", "Bound");
     lab.check();
@@ -221,7 +224,7 @@ fn is_put_back_to_shop(lab: &Lab) {
 }
 
 /// Resolves the conflict in favour of the new Tenant `thief`: deletes `shop`, then releases and reopens the Database.
-fn shop_goes_first(lab: &Lab) {
+fn delete_shop_and_reopen(lab: &Lab) {
     let (shop, thief) = (lab.get(TENANT, "shop"), lab.get(TENANT, "thief"));
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -229,50 +232,50 @@ fn shop_goes_first(lab: &Lab) {
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
     assert_eq!(database["status"]["tenantRef"], identity(lab, &shop));
     assert!(message(&database).contains("also if it is gone"), "{}", message(&database));
-    let told = lab.get(TENANT, "thief");
-    assert_eq!(ready(&told).unwrap().1, "Conflict");
-    assert!(told["status"]["databaseRef"].is_null(), "nor once the other is gone");
+    let reported = lab.get(TENANT, "thief");
+    assert_eq!(ready(&reported).unwrap().1, "Conflict");
+    assert!(reported["status"]["databaseRef"].is_null(), "nor once the other is gone");
     lab.reopen("orders", &uid(&thief)).unwrap();
-    is_put_back(lab);
+    restore_and_reopen(lab);
 }
 
 #[test]
 #[ignore = "slow"]
 fn moved_to_another_tenant_and_restored() {
     let lab = bound("moved-restored");
-    given_to_another(&lab);
-    is_put_back_to_shop(&lab);
+    move_to_another_tenant(&lab);
+    restore_to_shop(&lab);
 }
 
 #[test]
 #[ignore = "slow"]
 fn moved_before_it_is_recorded_and_restored() {
     let lab = bound_before_the_record("moved-unrecorded");
-    given_to_another(&lab);
-    is_put_back_to_shop(&lab);
+    move_to_another_tenant(&lab);
+    restore_to_shop(&lab);
 }
 
 #[test]
 #[ignore = "slow"]
 fn moved_and_the_recorded_tenant_is_deleted() {
     let lab = bound("moved-old-deleted");
-    given_to_another(&lab);
-    shop_goes_first(&lab);
+    move_to_another_tenant(&lab);
+    delete_shop_and_reopen(&lab);
 }
 
 #[test]
 #[ignore = "slow"]
 fn moved_before_it_is_recorded_and_the_first_tenant_is_deleted() {
     let lab = bound_before_the_record("moved-early-deleted");
-    given_to_another(&lab);
-    shop_goes_first(&lab);
+    move_to_another_tenant(&lab);
+    delete_shop_and_reopen(&lab);
 }
 
 #[test]
 #[ignore = "slow"]
 fn moved_to_a_tenant_that_is_then_deleted() {
     let lab = bound("moved-new-deleted");
-    given_to_another(&lab);
+    move_to_another_tenant(&lab);
     let thief = uid(&lab.get(TENANT, "thief"));
     lab.delete(TENANT, "thief");
     lab.until_gone(TENANT, "thief");
@@ -280,7 +283,7 @@ fn moved_to_a_tenant_that_is_then_deleted() {
     assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict", "what it left is not released");
     let shop = lab.get(TENANT, "shop");
     lab.reopen("orders", &thief).unwrap();
-    carry(&lab, &identity(&lab, &shop));
+    set_tenant_ref(&lab, &identity(&lab, &shop));
     lab.until_bound("shop");
     lab.check();
 }
@@ -289,7 +292,7 @@ fn moved_to_a_tenant_that_is_then_deleted() {
 #[ignore = "slow"]
 fn moved_and_the_database_is_deleted() {
     let lab = bound("moved-db-deleted");
-    given_to_another(&lab);
+    move_to_another_tenant(&lab);
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.delete(DATABASE, "orders");

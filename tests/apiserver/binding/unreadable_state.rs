@@ -12,7 +12,7 @@ use crate::fault::{Fault, Write};
 use crate::support::eventually;
 
 /// Ways for a read to fail that do not tell the controller whether the object exists.
-fn no_answers() -> [Fault; 5] {
+fn read_errors() -> [Fault; 5] {
     [Fault::Answer(403), Fault::Answer(429), Fault::Answer(500), Fault::Answer(503), Fault::FailBefore]
 }
 
@@ -25,7 +25,7 @@ fn while_reads_fail(
     act: impl Fn(usize),
 ) {
     let steps = lab.steps();
-    let faults = no_answers();
+    let faults = read_errors();
     let last = faults.len();
     for (number, fault) in faults.into_iter().enumerate() {
         let rule = lab.rig.on_reads(usize::MAX, fault, matches);
@@ -201,9 +201,9 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     lab.patch(TENANT, "1", &unfit).unwrap();
     drop(rules);
     for (name, phase) in [(long.as_str(), "Bound"), ("1", "Pending")] {
-        let told = lab.until_reason(TENANT, name, "InvalidSpec");
-        assert_eq!(told["status"]["phase"], phase, "{}", message(&told));
-        assert_eq!(told["status"]["observedGeneration"], told["metadata"]["generation"]);
+        let invalid = lab.until_reason(TENANT, name, "InvalidSpec");
+        assert_eq!(invalid["status"]["phase"], phase, "{}", message(&invalid));
+        assert_eq!(invalid["status"]["observedGeneration"], invalid["metadata"]["generation"]);
     }
     lab.check();
     // With the CRD's validation rules restored, an invalid Tenant cannot be created, but the stored ones can still be

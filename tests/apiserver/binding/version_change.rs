@@ -22,7 +22,7 @@ fn versions(lab: &Lab) -> BTreeMap<String, Value> {
 }
 
 /// Sets `lastTransitionTime` of all the object's conditions to `time`.
-fn dated(lab: &Lab, kind: &str, name: &str, time: &str) {
+fn set_condition_times(lab: &Lab, kind: &str, name: &str, time: &str) {
     let mut conditions = lab.get(kind, name)["status"]["conditions"].clone();
     for condition in conditions.as_array_mut().unwrap() {
         condition["lastTransitionTime"] = json!(time);
@@ -47,7 +47,7 @@ fn clock_skew_changes_nothing() {
         let of_bound = bound["status"]["databaseRef"]["name"].as_str().unwrap();
         for (kind, name) in [(TENANT, "bound"), (TENANT, "waits"), (DATABASE, of_bound), (DATABASE, "orders")]
         {
-            dated(&lab, kind, name, time);
+            set_condition_times(&lab, kind, name, time);
         }
         lab.patch_status(DATABASE, "orders", &json!({"release": {"releasedAt": time}}));
         lab.check();

@@ -15,7 +15,7 @@ use crate::support::eventually;
 use crate::support::running::Running;
 
 /// Whether a write changes a Secret or the webhook configuration. This excludes the request that only probes the webhook.
-fn is_kept(write: &Write) -> bool {
+fn is_persisted(write: &Write) -> bool {
     matches!(write.resource().as_slice(), ["secrets" | "validatingwebhookconfigurations", _])
 }
 
@@ -29,11 +29,11 @@ fn kill_at_every_write(rig: &Rig, place: &Place) -> Arc<AtomicUsize> {
     let count = Arc::new(AtomicUsize::new(0));
     let (first, second) = (count.clone(), count.clone());
     rig.on(usize::MAX, Fault::KillBefore(kill.clone()), move |write| {
-        is_kept(write) && first.fetch_add(1, Ordering::Relaxed).is_multiple_of(2)
+        is_persisted(write) && first.fetch_add(1, Ordering::Relaxed).is_multiple_of(2)
     });
     // This rule catches the retry: the proxy evaluates it only for writes that the first rule did not match.
     rig.on(usize::MAX, Fault::KillAfter(kill), move |write| {
-        is_kept(write) && second.load(Ordering::Relaxed).is_multiple_of(2)
+        is_persisted(write) && second.load(Ordering::Relaxed).is_multiple_of(2)
     });
     count
 }
@@ -49,7 +49,7 @@ impl Drop for End {
 }
 
 /// Restarts the controller each time it is killed, until `done` returns true.
-fn go_on(rig: &Rig, place: &Place, lifetimes: Lifetimes, what: &str, done: impl Fn() -> bool) {
+fn restart_until(rig: &Rig, place: &Place, lifetimes: Lifetimes, what: &str, done: impl Fn() -> bool) {
     eventually(what, || {
         // Hold the lock while starting the controller. Its first write may trigger a kill, which must wait until the handle
         // is stored.
@@ -70,7 +70,7 @@ fn controller_recovers_from_a_crash_at_any_write() {
     lab.start_webhook(&[]);
     let seconds = SignedDuration::from_secs;
     let lifetimes = Lifetimes { authority: seconds(3600), leaf: seconds(600), seen_after: seconds(1) };
-    go_on(&rig, &place, lifetimes, "it comes to refuse", || lab.is_strict());
+    restart_until(&rig, &place, lifetimes, "it comes to refuse", || lab.is_strict());
     lab.until_ready();
     let begun = killed.load(Ordering::Relaxed);
     assert!(begun >= 8, "authority, leaf, bundle and failurePolicy, twice each: {begun}");
@@ -81,7 +81,7 @@ fn controller_recovers_from_a_crash_at_any_write() {
     let steady = Steady::start(&lab);
     drop(place.lock().unwrap().take());
     let lifetimes = Lifetimes { authority: seconds(36_000), ..lifetimes };
-    go_on(&rig, &place, lifetimes, "another authority signs the leaf", || {
+    restart_until(&rig, &place, lifetimes, "another authority signs the leaf", || {
         let signing = lab.value(AUTHORITY, "tls.crt");
         signing != first && lab.value(LEAF, "ca.crt") == signing
     });

@@ -14,7 +14,7 @@ use crate::support::{Finished as _, eventually};
 const CONTROLLER: [&str; 2] = ["--certificates=self-managed", "--leader-elect=false"];
 
 /// The messages of the DriftCorrected Events for the webhook configuration.
-fn told(lab: &Lab) -> BTreeSet<String> {
+fn drift_events(lab: &Lab) -> BTreeSet<String> {
     let selector = "--field-selector=reason=DriftCorrected,involvedObject.name=covenant";
     let events = lab.kubectl(&["-n", "default", "get", "events", selector, "-o", "json"]).success();
     let events: Value = serde_json::from_str(&events).unwrap();
@@ -39,7 +39,7 @@ fn drift_is_corrected_with_one_write_and_an_event() {
     assert_eq!(writes(&lab), before + EDITS, "one write for each edit");
     for (patch, name) in &edits() {
         eventually(&format!("{name} is told of {patch}"), || {
-            told(&lab).iter().any(|note| note.contains(name)).then_some(())
+            drift_events(&lab).iter().any(|note| note.contains(name)).then_some(())
         });
     }
     let repaired = |field: &str| {

@@ -54,12 +54,12 @@ fn new_key_pair_is_served_without_restart_or_key_leak() {
         lab.until_ready();
     }
     assert!((lab.metric("covenant_certificate_reloads_total{result=\"ok\"}") - 3.0).abs() < 0.1);
-    let (log, told) = (lab.log("webhook"), lab.health("/readyz?verbose").unwrap().1);
+    let (log, readiness) = (lab.log("webhook"), lab.health("/readyz?verbose").unwrap().1);
     for pair in &pairs {
         let key = pair.key_pem.pem();
         let line = key.lines().nth(1).unwrap();
         let encoded = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, key);
-        for text in [&log, &told] {
+        for text in [&log, &readiness] {
             assert!(!text.contains(line) && !text.contains(&encoded), "a key is told");
         }
     }

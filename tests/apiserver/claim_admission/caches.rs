@@ -12,7 +12,7 @@ use crate::support::{Finished as _, eventually};
 /// The webhook's service account may not list Tenants at first, so only the readiness check for Tenants fails.
 #[test]
 #[ignore = "slow"]
-fn the_webhook_is_not_ready_before_all_lists_are_in() {
+fn the_webhook_is_not_ready_before_all_caches_have_synced() {
     let cluster = cluster();
     cluster.create(&database("legacy", "main", "old", "owner")).success();
     let role = |resources: &[&str]| {

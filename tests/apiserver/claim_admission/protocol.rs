@@ -176,7 +176,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     };
     let of_tenant = ["postgresqltenant", "asks", "-n", shop.as_str()];
     let reasons = std::cell::RefCell::new(Vec::new());
-    let told = cluster.until(&of_tenant, "is told", |tenant| {
+    let reported = cluster.until(&of_tenant, "is told", |tenant| {
         let reason = ready(tenant).0.to_owned();
         if !reason.is_empty() && reason != "Binding" {
             assert!(refusals() >= 3, "{reason} after {} times", refusals());
@@ -185,7 +185,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
         reason == "AdmissionUnavailable"
     });
     assert!(!reasons.borrow().iter().any(|reason| reason == "AdmissionDenied"), "{reasons:?}");
-    assert_eq!(told["status"]["phase"], "Binding");
+    assert_eq!(reported["status"]["phase"], "Binding");
     rig.release("postgresqltenants");
     let tenant = cluster.until(&of_tenant, "is bound", |tenant| tenant["status"]["phase"] == "Bound");
     let database = cluster.get(&of_database).unwrap();

@@ -71,18 +71,18 @@ fn status_and_check_agree_with_the_controller() {
     let live = covenant(admin, &["check", "--server", "-o", "json", "-"], &stored.to_string()).json();
     assert_eq!(conditions(&live["results"][0]), conditions(&stored["status"]));
 
-    let told = covenant(admin, &target, "");
-    assert_eq!((told.code, told.err.as_str()), (1, ""));
+    let output = covenant(admin, &target, "");
+    assert_eq!((output.code, output.err.as_str()), (1, ""));
     for part in [
         &format!("SecretContract {namespace}/web is not Ready: KeysInvalid\n"),
         "  KeysValid is False (KeysInvalid)\n    \"token\" is missing\n    \"url\" has fewer than 40 bytes\n    → correct the Secret",
         &format!(":\n      kubectl --namespace {namespace} edit secret web\n"),
         "  WorkloadsConfigured is False (WorkloadNotFound); it does not count for Ready\n",
     ] {
-        assert!(told.out.contains(part), "{part:?} is not in {}", told.out);
+        assert!(output.out.contains(part), "{part:?} is not in {}", output.out);
     }
     let all = covenant(admin, &["status", "--namespace", namespace], "");
-    assert!(all.out.contains(&told.out), "{}", all.out);
+    assert!(all.out.contains(&output.out), "{}", all.out);
 
     // A Secret in the input takes precedence over the stored one.
     let long = "https://example.com/a-long-enough-address-of-forty";
@@ -103,7 +103,7 @@ fn status_and_check_agree_with_the_controller() {
     eventually("the Event of the change is told", || {
         covenant(admin, &target, "").out.contains("  Events:\n    Normal ContractSatisfied, ").then_some(())
     });
-    for run in [before, unseen, told, all, preview, ready] {
+    for run in [before, unseen, output, all, preview, ready] {
         assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"));
     }
     assert_eq!(controller.stop(), Some(0));
@@ -136,8 +136,8 @@ fn check_uses_stored_objects_and_existing_claims() {
     // Both Tenants get the same note. The text output must print it only once.
     let both =
         [tenant("third", "third"), tenant("fourth", "fourth")].map(|tenant| tenant.to_string()).concat();
-    let told = covenant(admin, &["check", "--server", "-"], &both);
-    assert_eq!(told.out.matches("Ready cannot be told beforehand").count(), 1, "{}", told.out);
+    let output = covenant(admin, &["check", "--server", "-"], &both);
+    assert_eq!(output.out.matches("Ready cannot be told beforehand").count(), 1, "{}", output.out);
     // As in admission, a validation error that the stored object already has is only a warning.
     let mut old = contract(namespace);
     old["spec"]["requiredKeys"] = json!([{"name": "a", "envName": "9A"}]);
@@ -190,21 +190,27 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
         "{}",
         blind.err
     );
-    let told = covenant(reader, &["status", "--namespace", namespace, "sctr/web"], "");
-    assert!(told.out.starts_with(&format!("SecretContract {namespace}/web ")), "{}{}", told.out, told.err);
+    let output = covenant(reader, &["status", "--namespace", namespace, "sctr/web"], "");
     assert!(
-        told.out
+        output.out.starts_with(&format!("SecretContract {namespace}/web ")),
+        "{}{}",
+        output.out,
+        output.err
+    );
+    assert!(
+        output
+            .out
             .ends_with(&format!("  Events: not shown: you may not list events in namespace {namespace}\n")),
         "{}",
-        told.out
+        output.out
     );
 
     let input = contract(namespace).to_string();
-    let judged = covenant(reader, &["check", "--server", "-o", "json", "-"], &input);
-    let entry = &judged.json()["results"][0];
-    assert_eq!((&entry["verdict"], &entry["ready"]), (&json!("Valid"), &json!("Unknown")), "{}", judged.err);
+    let checked = covenant(reader, &["check", "--server", "-o", "json", "-"], &input);
+    let entry = &checked.json()["results"][0];
+    assert_eq!((&entry["verdict"], &entry["ready"]), (&json!("Valid"), &json!("Unknown")), "{}", checked.err);
     assert_eq!(entry["conditions"][0]["reason"], "AccessDenied", "{entry}");
-    assert_eq!(judged.err, "");
+    assert_eq!(checked.err, "");
     let blind = covenant(nobody, &["check", "--server", "-o", "json", "-"], &input);
     assert_eq!(
         blind.err,
@@ -236,8 +242,13 @@ fn status_and_check_follow_kubectl_conventions() {
     for target in
         [&["sctr/web"][..], &["sctr", "web"], &[pasted.trim()], &["sctr"], &[], &["--all-namespaces"]]
     {
-        let told = status(target);
-        assert!(told.code == 1 && told.out.contains(&expected), "{target:?}: {}{}", told.out, told.err);
+        let output = status(target);
+        assert!(
+            output.code == 1 && output.out.contains(&expected),
+            "{target:?}: {}{}",
+            output.out,
+            output.err
+        );
     }
     let everywhere = covenant(plane().kubeconfig(), &["status", "-A", "-o", "json"], "").json();
     let mut results = everywhere["results"].as_array().unwrap().iter();
@@ -251,8 +262,9 @@ fn status_and_check_follow_kubectl_conventions() {
 
     let mut contract = contract(namespace);
     contract["metadata"].as_object_mut().unwrap().remove("namespace");
-    let judged = covenant(kubeconfig, &["check", "--server", "-o", "json", "-f", "-"], &contract.to_string());
-    assert_eq!(judged.json()["results"][0]["namespace"], json!(namespace), "{}", judged.err);
+    let checked =
+        covenant(kubeconfig, &["check", "--server", "-o", "json", "-f", "-"], &contract.to_string());
+    assert_eq!(checked.json()["results"][0]["namespace"], json!(namespace), "{}", checked.err);
 }
 
 #[test]
@@ -270,8 +282,8 @@ fn unreachable_cluster_is_a_one_line_error() {
     }
     // `--kubeconfig` and `--context` take precedence over the KUBECONFIG variable.
     let there = plane().kubeconfig().to_str().unwrap();
-    let told = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--namespace", "default"], "");
-    assert!(told.code < 2 && !told.out.is_empty(), "{}", told.err);
+    let output = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--namespace", "default"], "");
+    assert!(output.code < 2 && !output.out.is_empty(), "{}", output.err);
     let other = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--context", "gone"], "");
     assert_eq!((other.code, other.err.lines().count()), (2, 1));
     assert!(other.err.starts_with("covenant: --context gone: "), "{}", other.err);

@@ -64,8 +64,9 @@ fn conditions_follow_a_secret_that_is_made_changed_and_deleted() {
     }
     eventually("an Event tells that it is ready", || {
         let events = get(&["events", "-n", namespace]);
-        let told = events["items"].as_array()?.iter().find(|event| event["reason"] == "ContractSatisfied")?;
-        (told["type"] == "Normal").then_some(())
+        let reported =
+            events["items"].as_array()?.iter().find(|event| event["reason"] == "ContractSatisfied")?;
+        (reported["type"] == "Normal").then_some(())
     });
 
     kubectl(&["delete", "secret", "web", "-n", namespace]);
@@ -90,7 +91,7 @@ fn replacing_an_immutable_secret_emits_an_event() {
     controller.ready();
     apply(&contract(namespace, "web", &simple("web")));
     let object = ["secretcontract", "web", "-n", namespace.as_str()];
-    let told = || {
+    let reported = || {
         let events = get(&["events", "-n", namespace]);
         let events = events["items"].as_array().unwrap();
         let of_it = events.iter().filter(|event| event["reason"] == "ImmutableSecretReplaced");
@@ -106,11 +107,11 @@ fn replacing_an_immutable_secret_emits_an_event() {
     // Each round creates the Secret and deletes it again. `expected` counts how often an immutable Secret has been replaced.
     for (immutable, expected) in [(false, 0), (true, 0), (true, 1), (false, 2)] {
         make(immutable);
-        eventually("the replaced Secret is told of", || (told() >= expected).then_some(()));
+        eventually("the replaced Secret is told of", || (reported() >= expected).then_some(()));
         kubectl(&["delete", "secret", "web", "-n", namespace]);
         until(&object, "SecretExists", "False", "SecretNotFound");
     }
-    assert_eq!(told(), 2, "the first Secret could change");
+    assert_eq!(reported(), 2, "the first Secret could change");
     assert_eq!(controller.stop(), Some(0));
 }
 

@@ -155,7 +155,7 @@ impl Cluster {
         match (self.create(&case.name, &case.object).await, case.stored) {
             (Ok(_), true) => None,
             (Ok(_), false) => Some(format!("{}: is stored", case.name)),
-            (Err(kube::Error::Api(status)), false) => said_by_the_schema(case, &status),
+            (Err(kube::Error::Api(status)), false) => schema_error_mismatch(case, &status),
             (Err(error), _) => Some(format!("{}: is not stored: {error}", case.name)),
         }
     }
@@ -211,14 +211,14 @@ fn differences(case: &Case, object: &DynamicObject) -> Option<String> {
 
 /// Compares the API server's validation errors with those that the case expects from the CRD schema. Returns a message if
 /// they differ.
-fn said_by_the_schema(case: &Case, status: &Status) -> Option<String> {
+fn schema_error_mismatch(case: &Case, status: &Status) -> Option<String> {
     let causes: Vec<(String, String)> = status
         .details
         .iter()
         .flat_map(|details| &details.causes)
         .map(|cause| (cause.field.clone(), cause.message.clone()))
         .collect();
-    let held = case.expect.faults.iter().filter(|fault| is_held_by_the_schema(&fault.rule));
+    let held = case.expect.faults.iter().filter(|fault| is_enforced_by_schema(&fault.rule));
     let wanted: Vec<_> = held.map(|fault| (fault.field.clone(), fault.message.clone())).collect();
     let missing: Vec<_> = wanted.iter().filter(|fault| !causes.contains(fault)).collect();
     let more: Vec<_> =
@@ -227,7 +227,7 @@ fn said_by_the_schema(case: &Case, status: &Status) -> Option<String> {
     differs.then(|| format!("{}: not said: {missing:#?}; said: {causes:#?}", case.name))
 }
 
-fn is_held_by_the_schema(rule: &str) -> bool {
+fn is_enforced_by_schema(rule: &str) -> bool {
     use covenant::rules::id::{Layer, RuleId};
     let of_contract = |id: &RuleId| id.identifier(covenant::api::Kind::SecretContract) == rule;
     RuleId::ALL.iter().find(|id| of_contract(id)).is_some_and(|id| id.layers().contains(&Layer::Schema))

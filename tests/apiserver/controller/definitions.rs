@@ -29,7 +29,7 @@ fn remove(object: &mut Value, pointer: &str, name: &str) {
 
 /// Waits until the readiness check `check` fails with a message that contains `words`. Returns the whole message.
 #[track_caller]
-fn until_said(controller: &Controller, check: &str, words: &str) -> String {
+fn until_check_fails(controller: &Controller, check: &str, words: &str) -> String {
     eventually(&format!("{check}: {words}"), || {
         let (code, text) = controller.http(&format!("/readyz/{check}"));
         (code != 200 && text.contains(words)).then_some(text)
@@ -38,14 +38,14 @@ fn until_said(controller: &Controller, check: &str, words: &str) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn with_crds_of_another_version_nothing_is_half_done() {
+fn crds_of_another_version_stop_reconciliation() {
     let own = OwnControlPlane::start();
     let plane = own.as_static();
     for folder in ["namespace", "rbac"] {
         kubectl_on(plane, &["apply", "-k", &format!("{MANIFESTS}/{folder}")], None);
     }
     let controller = Controller::start_as(plane, "covenant-controller", "definitions", &[]);
-    let text = until_said(&controller, "postgresqldatabases", "does not serve postgresqldatabases");
+    let text = until_check_fails(&controller, "postgresqldatabases", "does not serve postgresqldatabases");
     assert!(text.contains("install the CustomResourceDefinitions of version"), "{text}");
     assert_eq!(controller.http("/readyz").0, 503);
 
@@ -78,7 +78,7 @@ fn with_crds_of_another_version_nothing_is_half_done() {
         define(plane, &old);
         // One outdated CRD fails the readiness checks of all three PostgreSQL kinds, because they depend on each other.
         for check in ["postgresqldatabases", "postgresqlinstances", "postgresqltenants"] {
-            until_said(&controller, check, lacks);
+            until_check_fails(&controller, check, lacks);
         }
     }
     eventually("contracts are none of this", || {

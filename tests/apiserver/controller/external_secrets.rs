@@ -169,9 +169,9 @@ fn synced(name: &str) -> Value {
 /// Extracts the messages of the ExternalSecret watch from the controller's log, with any error appended.
 fn states(log: &str) -> Vec<String> {
     let lines = log.lines().filter(|line| line.contains("::watch") && line.contains("externalsecrets"));
-    let told =
+    let logged =
         |line: Value| ["message", "error"].map(|field| line[field].as_str().unwrap_or_default().to_owned());
-    lines.flat_map(serde_json::from_str).map(|line| told(line).join(" ").trim_end().to_owned()).collect()
+    lines.flat_map(serde_json::from_str).map(|line| logged(line).join(" ").trim_end().to_owned()).collect()
 }
 
 /// The ExternalSecret CRD is installed, stops serving a version, is deleted, and is installed again. The controller must
@@ -243,12 +243,12 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     site.until("old", "False", "ExternalSecretNotFound");
 
     // The watch must log each change of its state only once.
-    let told = states(&controller.log());
-    assert!(told.windows(2).all(|pair| pair[0] != pair[1]), "the same twice: {told:#?}");
-    assert!(told[0].starts_with(absent), "{told:#?}");
+    let logged = states(&controller.log());
+    assert!(logged.windows(2).all(|pair| pair[0] != pair[1]), "the same twice: {logged:#?}");
+    assert!(logged[0].starts_with(absent), "{logged:#?}");
     for version in [V1, V1BETA1] {
         let watching = format!("watching externalsecrets of {version}");
-        assert!(told.contains(&watching), "{watching}: {told:#?}");
+        assert!(logged.contains(&watching), "{watching}: {logged:#?}");
     }
     assert_eq!(controller.http("/readyz").0, 200);
     assert_eq!(controller.stop(), Some(0));

@@ -79,7 +79,7 @@ impl Replica {
     }
 
     /// Waits until the process exits by itself with code 1, as it does after losing the Lease.
-    fn until_overtaken(&self) {
+    fn until_exited(&self) {
         let plane = self.controller.plane;
         let status = plane.processes().wait(&self.controller.name, PATIENCE).expect("it ends");
         assert_eq!(status.code(), Some(1), "{}", self.controller.log());
@@ -87,7 +87,7 @@ impl Replica {
 
     /// Asserts that the process exited because it could not renew the Lease in time, not because it saw a new Lease holder.
     #[track_caller]
-    fn has_given_up(&self) {
+    fn assert_renewal_timed_out(&self) {
         let log = self.controller.log();
         assert!(log.contains("leadership is lost: the Lease could not be renewed for 10 s"), "{log}");
     }
@@ -125,7 +125,7 @@ fn prepared() -> (OwnControlPlane, tokio::runtime::Runtime, History) {
     (own, runtime, history)
 }
 
-fn ask(plane: &ControlPlane, names: &[String]) {
+fn create_tenants(plane: &ControlPlane, names: &[String]) {
     let items = names.iter().map(|name| {
         json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
             "metadata": {"name": name, "namespace": "default"},
@@ -135,7 +135,7 @@ fn ask(plane: &ControlPlane, names: &[String]) {
     kubectl_on(plane, &["create", "-f", "-"], Some(&list.to_string()));
 }
 
-fn give_back(plane: &ControlPlane, names: &[String]) {
+fn delete_tenants(plane: &ControlPlane, names: &[String]) {
     let names = names.iter().map(String::as_str);
     let arguments: Vec<&str> =
         ["delete", "postgresqltenants", "--wait=false"].into_iter().chain(names).collect();
@@ -221,18 +221,18 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         let (kept, dropped) = to_go.split_at(to_go.len().min(4));
         mark_for_deletion(plane, dropped);
         // Partition the leader while it is binding Tenants, then create and delete more Tenants.
-        ask(plane, &named(&format!("before{round}"), 12));
+        create_tenants(plane, &named(&format!("before{round}"), 12));
         leader.cut(way);
         let cut: Timestamp = covenant::process::clock::now();
-        ask(plane, &named(&format!("during{round}"), 8));
+        create_tenants(plane, &named(&format!("during{round}"), 8));
         if !to_go.is_empty() {
-            give_back(plane, &to_go);
+            delete_tenants(plane, &to_go);
         }
         eventually("the other leads", || next.leads().then_some(()));
         let taken = taken_by(&next);
         // End the partition only after the old leader has exited, so that it cannot have learned of the new leader from the
         // Lease.
-        leader.until_overtaken();
+        leader.until_exited();
         leader.heal();
         tenants += 12 + 8 - to_go.len();
         released += kept.len();
@@ -241,7 +241,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         assert!(sent.is_empty(), "round {round}, {way:?}: sent after {taken}: {sent:#?}");
         let late = leader.audited_after(taken);
         assert!(late.is_empty(), "round {round}, {way:?}: in the audit log after {taken}: {late:#?}");
-        leader.has_given_up();
+        leader.assert_renewal_timed_out();
         history.check(&[], None);
         let meanwhile = leader.audited_after(cut).len();
         println!("round {round}, {way:?}: {meanwhile} writes after the cut, none after {taken}");
@@ -271,7 +271,7 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
         point(write) == "BindDatabase" && creations.fetch_add(1, Ordering::Relaxed) == 5
     });
     let names = named("kept", 20);
-    ask(plane, &names);
+    create_tenants(plane, &names);
     eventually("the way is cut", || leader.rig.is_cut().then_some(()));
     eventually("what was let through is done", || leader.rig.is_answered().then_some(()));
     // Find the Tenants that are in phase Binding but have no Database yet, and delete them. The proxy is still holding back
@@ -286,12 +286,12 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
         .map(|tenant| text(tenant, "/metadata/name").to_owned())
         .collect();
     assert!(!begun.is_empty(), "a creation is under way");
-    give_back(plane, &begun);
+    delete_tenants(plane, &begun);
     // Start the new leader only now, so that these Tenants are already being deleted when it first sees them.
     let next = Replica::start(plane, ACCOUNTS[1], "kept-next");
     eventually("the other leads", || next.leads().then_some(()));
     let taken = taken_by(&next);
-    leader.until_overtaken();
+    leader.until_exited();
     let tenants = names.len() - begun.len();
     until_settled(plane, tenants, 0);
     leader.heal();
@@ -307,7 +307,7 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     );
     let late = leader.audited_after(taken);
     assert!(late.len() <= kept.len(), "more than was kept: {late:#?}\n{kept:#?}");
-    leader.has_given_up();
+    leader.assert_renewal_timed_out();
     assert_eq!(next.controller.stop(), Some(0));
     history.check(&[], None);
     history.stop();

@@ -55,11 +55,11 @@ impl Lab {
         assert!(schema.as_object_mut().unwrap().remove("x-kubernetes-validations").is_some(), "it has rules");
         let away = RulesAway(self);
         self.kubectl(&["replace", "-f", "-"], Some(&definition.to_string()));
-        eventually("the rules are gone", || self.is_lax().then_some(()));
+        eventually("the rules are gone", || self.accepts_invalid_tenant().then_some(()));
         away
     }
 
-    fn is_lax(&self) -> bool {
+    fn accepts_invalid_tenant(&self) -> bool {
         self.would_create(TENANT, "0", &json!({"provision": {"instanceRef": {"name": "main"}}})).is_ok()
     }
 }
@@ -112,6 +112,6 @@ impl Drop for RulesAway<'_> {
     fn drop(&mut self) {
         let file = format!("{MANIFESTS}/crds/postgresqltenants.yaml");
         let _ = self.0.plane.kubectl(&["replace", "-f", &file], None);
-        self.0.settle(|lab| !lab.is_lax());
+        self.0.settle(|lab| !lab.accepts_invalid_tenant());
     }
 }
