@@ -1,5 +1,5 @@
-//! The test control plane itself: it has the requested version, its controllers work, and access is
-//! restricted.
+//! Tests the local control plane that the other tests use: it runs the requested Kubernetes version, its built-in
+//! controllers work, and access to it is restricted.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
@@ -148,7 +148,7 @@ fn folder_and_kubeconfig_are_private() {
 #[tokio::test]
 async fn a_client_works_on_the_runtime_of_its_test() {
     use k8s_openapi::api::core::v1::Namespace;
-    // kubectl blocks; only the client may be used on this thread.
+    // Starting the control plane blocks, so keep that off the async runtime's thread.
     let plane = tokio::task::spawn_blocking(control_plane).await.unwrap();
     let namespaces: Api<Namespace> = Api::all(admin_client(plane).await);
     assert_eq!(namespaces.get("kube-system").await.unwrap().metadata.name.as_deref(), Some("kube-system"));
@@ -156,7 +156,7 @@ async fn a_client_works_on_the_runtime_of_its_test() {
 
 #[test]
 fn taken_port_is_retried_and_components_restart_with_their_data() {
-    // This would disturb other tests, so use a separate control plane.
+    // Restarting etcd and the API server would disturb other tests, so start a separate control plane.
     let mut binaries = binaries().unwrap();
     let etcd = control_plane().folder().join("etcd-that-fails-once");
     let text = "mkdir \"$0.tried\" 2>/dev/null && echo 'listen tcp 127.0.0.1:1: bind: address already in use' && exit 1";

@@ -1,5 +1,5 @@
-//! The CRDs on a real API server: they are accepted unchanged, and their rules reject invalid input without
-//! blocking stored objects.
+//! Tests the CRDs on a real API server. It must store them unchanged. Their validation rules must reject invalid input, but
+//! must not block updating or deleting an object that is already stored.
 
 mod copies;
 
@@ -43,7 +43,8 @@ fn definitions_are_accepted_and_served() {
 #[test]
 fn short_names_categories_and_explain_work() {
     install();
-    // Schemas are published later than their kinds, and other tests add definitions meanwhile.
+    // Retry each command: the API server publishes a CRD's OpenAPI schema with a delay, and other tests add CRDs
+    // concurrently.
     let kubectl = |arguments: &[&str]| {
         eventually(&arguments.join(" "), || Some(kubectl(arguments)).filter(Output::is_success))
     };
@@ -160,7 +161,8 @@ async fn contract_schema_checks_only_bounds() {
     }
 }
 
-/// Creates a case's object, and applies its status and edit if it has an edit. Returns the last response.
+/// Creates the test case's object. If the case has an edit, also writes its status and applies the edit. Returns the API
+/// server's response to the last request.
 async fn play(rest: &Rest, copies: &Copies, case: &Case, place: usize, space: &str) -> Answer {
     let collection = copies.collection(case.kind, space);
     let name = case.object_name(place);
@@ -175,7 +177,7 @@ async fn play(rest: &Rest, copies: &Copies, case: &Case, place: usize, space: &s
     rest.patch(&path, edit).await
 }
 
-/// Every validation rule, with its field and the constant prefix of its message.
+/// Lists every CEL rule of the CRDs as kind, field path, and the constant prefix of its message.
 fn rules() -> BTreeSet<(Kind, String, String)> {
     fn collect(kind: Kind, node: &Value, path: &str, found: &mut BTreeSet<(Kind, String, String)>) {
         for rule in node["x-kubernetes-validations"].as_array().into_iter().flatten() {

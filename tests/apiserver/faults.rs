@@ -1,4 +1,4 @@
-//! Tests of the fault rig: each fault, as the client and the API server see it.
+//! Tests `Rig`, the proxy that injects faults between a client and the API server. Each fault is checked from both sides.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -13,7 +13,7 @@ use serde_json::json;
 use crate::fault::{Fault, Rig, Write, point};
 use crate::support::{Finished as _, control_plane, eventually, kubectl, kubectl_with_input};
 
-/// A rig in front of the shared control plane, for an account that may do everything.
+/// Starts a fault-injecting proxy for the shared control plane, with a service account that is cluster-admin.
 fn rig(name: &str) -> Rig {
     let objects = json!({"apiVersion": "v1", "kind": "List", "items": [
         {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-system"}},
@@ -22,7 +22,8 @@ fn rig(name: &str) -> Rig {
             "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"},
             "subjects": [{"kind": "ServiceAccount", "name": "rig", "namespace": "covenant-system"}]},
     ]});
-    // The namespace is also one of the shipped objects, which other tests apply meanwhile: each owns its own fields.
+    // Other tests apply the namespace `covenant-system` concurrently. Server-side apply with a separate field manager avoids
+    // conflicts.
     let apply = ["apply", "--server-side", "--field-manager=rig", "-f", "-"];
     kubectl_with_input(&apply, &objects.to_string()).success();
     Rig::start(control_plane(), "rig", name)

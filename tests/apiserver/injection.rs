@@ -1,5 +1,5 @@
-//! Injection on a real API server, with the webhook and the controller under their service accounts. The certificate is an
-//! external one here; the demo and `tests/node` show the self-managed one.
+//! Tests injecting environment variables into Pods, on a real API server. The webhook and the controller run under their
+//! service accounts, with an externally issued certificate. The demo and `tests/node` cover the self-managed certificate.
 
 use std::process::Command;
 use std::sync::OnceLock;
@@ -14,7 +14,7 @@ use crate::support::{COVENANT, Finished as _, eventually, eventually_or, program
 const LABEL: &str = "secrets.codepop.tech/inject";
 const ANNOTATION: &str = "secrets.codepop.tech/contracts";
 
-/// Covenant without the component for injection.
+/// Installs and starts Covenant without the optional component `manifests/injection`.
 fn start() -> Installation {
     let covenant = Installation::new();
     let kubeconfig =
@@ -50,7 +50,7 @@ fn shared() -> &'static Installation {
     })
 }
 
-/// A namespace in which Pods can be created.
+/// Creates a namespace with the Secret `db` and the default ServiceAccount, which is required for creating Pods.
 fn namespace(covenant: &Installation, name: &str) -> String {
     covenant.namespace(name);
     covenant.apply(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"namespace": name, "name": "default"}}));
@@ -80,7 +80,7 @@ fn deployment(namespace: &str, name: &str, contracts: &str) -> Value {
         "spec": {"selector": {"matchLabels": {"app": "api"}}, "template": template(contracts)}})
 }
 
-/// A Pod as the Deployment `api` makes it.
+/// Builds a Pod that looks as if the ReplicaSet of the Deployment `api` had created it.
 fn pod(namespace: &str, contracts: &str) -> Value {
     let mut pod = template(contracts);
     (pod["apiVersion"], pod["kind"]) = (json!("v1"), json!("Pod"));
@@ -91,7 +91,7 @@ fn pod(namespace: &str, contracts: &str) -> Value {
     pod
 }
 
-/// The Pod as it would be stored, or the refusal.
+/// Creates the Pod in a server-side dry run. Returns the Pod after admission, or the error message if it was refused.
 fn create(covenant: &Installation, pod: &Value) -> Result<Value, String> {
     let output =
         covenant.kubectl_with_input(&["create", "--dry-run=server", "-o=json", "-f=-"], &pod.to_string());
@@ -102,7 +102,7 @@ fn reference(variable: &str) -> Value {
     json!({"name": variable, "valueFrom": {"secretKeyRef": {"name": "db", "key": "uri"}}})
 }
 
-/// Waits until the output of `kubectl` has `expected`.
+/// Runs `kubectl` repeatedly until its output contains `expected`.
 #[track_caller]
 fn until(covenant: &Installation, arguments: &[&str], expected: &str) {
     let output = || covenant.kubectl(arguments).stdout;
@@ -214,7 +214,7 @@ fn a_pod_that_velero_restores_is_admitted_unchanged_before_its_contract_exists()
     let (source, target) = (&namespace(covenant, "backup"), &namespace(covenant, "restore"));
     covenant.apply(&contract(source, "db", "URL", "api", "app"));
     let backup = eventually("the Pod is admitted", || create(covenant, &pod(source, "db")).ok());
-    // Velero keeps only this much of the metadata, and drops the status.
+    // Rebuild the Pod as Velero restores it: with only its name, labels, annotations and spec.
     let Value::Object(metadata) = &backup["metadata"] else { panic!("{backup}") };
     let mut restored = json!({"apiVersion": "v1", "kind": "Pod", "spec": backup["spec"], "metadata": {"namespace": target,
         "name": metadata["name"], "labels": metadata["labels"], "annotations": metadata["annotations"]}});
@@ -228,7 +228,7 @@ fn a_pod_that_velero_restores_is_admitted_unchanged_before_its_contract_exists()
 fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
     let covenant = shared();
     let namespace = &namespace(covenant, "order");
-    // Its ReplicaSet has only the start of this name.
+    // Use the longest possible Deployment name, so that it is truncated in the ReplicaSet's name.
     let name = &"n".repeat(253);
     covenant.apply(&deployment(namespace, name, "db,mail"));
     until(

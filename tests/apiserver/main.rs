@@ -1,4 +1,4 @@
-//! Everything that is tested against a real API server. It is one crate so that one control plane serves all of it.
+//! The tests that need a real API server. They are all in one crate so that they can share one control plane.
 #![cfg(all(feature = "webhook", feature = "controller", feature = "demo"))]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 

@@ -16,12 +16,13 @@ use crate::support::{OwnControlPlane, PATIENCE, eventually, eventually_or, kubec
 
 pub(super) const ACCOUNTS: [&str; 2] = ["covenant-controller", "second-controller"];
 
-/// The configured number of rounds, or `few` by default.
+/// The number of rounds in `COVENANT_TEST_ROUNDS`, or `few` if that variable is not set.
 pub(super) fn rounds(few: usize) -> usize {
     std::env::var("COVENANT_TEST_ROUNDS").ok().and_then(|text| text.parse().ok()).unwrap_or(few)
 }
 
-/// Creates a second account with the same permissions, so that the audit log shows who wrote what.
+/// Creates a second service account with the controller's permissions, so that the audit log tells the two controllers
+/// apart.
 pub(super) fn second_account(plane: &ControlPlane) {
     let subject = json!([{"kind": "ServiceAccount", "name": ACCOUNTS[1], "namespace": "covenant-system"}]);
     let role =
@@ -48,7 +49,7 @@ pub(super) fn lease(plane: &ControlPlane) -> Value {
     serde_json::from_str(&text).unwrap()
 }
 
-/// Tenants enough to keep a leader busy for some seconds.
+/// A List of 40 Tenants, which keeps the leader busy for a few seconds.
 fn tenants(round: usize) -> String {
     let items = (0..40).map(|number| {
         json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
@@ -96,7 +97,7 @@ fn empty(plane: &ControlPlane) {
     });
 }
 
-/// A control plane with everything but a controller in it, two accounts for controllers, and an Instance.
+/// Starts a control plane with the CRDs, RBAC, both controller service accounts and an Instance. No controller runs yet.
 pub(super) fn plane_without_controller() -> OwnControlPlane {
     let own = OwnControlPlane::start();
     let plane = own.as_static();
@@ -141,8 +142,8 @@ fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
             .filter(late)
             .map(|event| format!("{} {} {}", event.request_received_timestamp, event.verb, event.request_uri))
             .collect();
-        // Each of the four kinds runs eight reconciles at once, and only Tenants and Databases have work
-        // here.
+        // Allow one late write per running reconcile: up to eight for Tenants and eight for Databases. The other kinds are
+        // idle.
         assert!(late.len() <= 16, "round {round}: after {taken}: {late:#?}");
         let databases = ["get", "postgresqldatabases", "-o", "jsonpath={.items[*].spec.tenantRef.uid}"];
         let databases = kubectl_on(plane, &databases, None);

@@ -1,5 +1,5 @@
-//! PodsCurrent and restarts, as far as the API server shows them. There is no node: `fake_kubelet` reports Pods as running.
-//! `tests/node/restarts.rs` has real ones.
+//! Tests the PodsCurrent condition and workload restarts on an API server without nodes. `fake_kubelet` marks Pods as
+//! running. `tests/node/restarts.rs` tests restarts with real Pods.
 
 use std::sync::Arc;
 
@@ -42,7 +42,7 @@ impl Application {
         kubectl(&line.split(' ').chain(["-n", &self.0]).collect::<Vec<_>>())
     }
 
-    /// Reports the next pending Pod as running since `time`.
+    /// Waits for a pending Pod and patches its status to "running since `time`", as a kubelet would.
     fn fake_kubelet(&self, time: &str) {
         let pending = || {
             self.kubectl("get pods --field-selector=status.phase=Pending -o name")
@@ -75,7 +75,7 @@ impl Application {
         self.kubectl(&format!("patch secret web -p {patch} -o jsonpath={{.metadata.resourceVersion}}"))
     }
 
-    /// Changes an undeclared key, and waits until the controller has seen that.
+    /// Changes a Secret key that the contract does not list, and waits until the controller has reconciled that change.
     fn touch(&self, value: &str) {
         let version = self.set("undeclared", value);
         self.kubectl(&format!(
@@ -270,7 +270,8 @@ fn one_change_causes_one_restart_despite_crashes() {
     let app = Application::new(true);
     app.allow_restarts();
     let rig = Rig::start(plane(), "covenant-controller", &app.0);
-    // The record of the change, of the restart, the patch, and the end of the restart.
+    // These strings identify the controller's four writes during a restart: it records the Secret change, marks the restart
+    // as running, patches the Deployment, and reports completion. The test kills it before and after each write.
     let writes = ["changedTime", "\"state\":\"Running\"", "secret-changed-at", "AllPodsCurrent"];
     let points = writes.into_iter().flat_map(|write| [(write, false), (write, true)]);
     for (round, (marker, is_after)) in points.enumerate() {

@@ -26,7 +26,7 @@ fn the_scan_finds_pods_that_will_not_start_again() {
         assert!(run.code == 1 && run.out.contains(part), "{part:?} is not in {}{}", run.out, run.err);
     }
     assert!(!run.out.contains("CANARY"));
-    // A new version of the Secret is checked against the workloads of the cluster.
+    // Pass a new version of the Secret on stdin. The scan must check it against the workloads in the cluster.
     let run = covenant(
         plane().kubeconfig(),
         &["scan", "--server", "-"],

@@ -1,4 +1,5 @@
-//! `covenant scan --server` on custom resources. The tests install CRDs and a broken API, so they have their own control plane.
+//! Tests `covenant scan --server` on custom resources. These tests install CRDs and an unavailable APIService, so each
+//! starts a separate control plane.
 
 use std::io::Read as _;
 use std::process::{Command, Stdio};
@@ -46,7 +47,7 @@ fn create(plane: &ControlPlane, namespace: &str, objects: &[Value]) {
     kubectl_on(plane, &["create", "-n", namespace, "-f", "-"], Some(&list.to_string()));
 }
 
-/// Severity, reason and object of each finding, and all messages.
+/// Returns the report's findings as sorted `severity reason name` lines, and their messages joined into one string.
 fn findings(report: &Value) -> (Vec<String>, String) {
     let all = || report["findings"].as_array().unwrap().iter().filter(|it| it["reason"] != "NoPodTemplate");
     let mut found: Vec<_> = all()
@@ -107,11 +108,11 @@ fn references_are_compared_with_stored_secrets(plane: &ControlPlane) {
         app("weak", json!({"clientSecret": "hunter2", "ca": {"name": "shared", "key": "ca.crt"}})),
         object("example.com/v1", "Store", "vault", json!({"spec": taking("vault-login", "role")})),
     ];
-    // More than one page, with the broken one on the last.
+    // Add enough valid Apps that the scan must paginate. Some invalid Apps, such as `typo`, sort after them.
     objects.extend((0..45).map(|number| app(&format!("fine-{number}"), taking("mail", "token"))));
     create(plane, "shop", &objects);
     create(plane, "operator", &[secret("vault-login")]);
-    // The API server accepts far more levels than a JSON parser does by default.
+    // Create a deeply nested object. The API server accepts far more nesting than a JSON parser does by default.
     let nested = format!("{}1{}", "{\"a\":[".repeat(1000), "]}".repeat(1000));
     let mut deep = taking("mail", "other");
     deep["nested"] = json!("NESTED");
@@ -143,7 +144,8 @@ fn references_are_compared_with_stored_secrets(plane: &ControlPlane) {
     expected.retain(|it| !it.ends_with("vault"));
     assert_eq!(findings(&run.json()).0, expected);
 
-    // A new version of a Secret is compared with the custom resources that use it, unless the input replaces them.
+    // A Secret passed on stdin is checked against the custom resources in the cluster that use it. If stdin also has a new
+    // version of such a resource, that version is checked instead.
     let input = [
         object("v1", "Secret", "mail", json!({"stringData": {"token": "a", "other": "a"}})),
         app("new", taking("maill", "token")),
@@ -182,7 +184,7 @@ fn a_failed_maker_counts_until_the_input_changes_it(plane: &ControlPlane) {
 }
 
 fn unreadable_kinds_are_counted_in_one_note(plane: &ControlPlane) {
-    // Its Service does not exist, so the API server has no address to call.
+    // Register an unavailable API group. The APIService's Service does not exist, so the API server has no address to call.
     let spec = json!({"group": "down.example.com", "version": "v1", "groupPriorityMinimum": 100, "versionPriority": 100,
         "service": {"namespace": "shop", "name": "absent"}});
     let rbac = "rbac.authorization.k8s.io/v1";
@@ -234,7 +236,8 @@ fn a_large_cluster_is_scanned_in_256_mib() {
         ("/apis/apps/v1", "deployments".to_owned(), deployment)
     });
     let path = |root: &str, plural: String| format!("{root}/namespaces/default/{plural}");
-    // One of them misses its Secret, so that all unused ones are candidates for it.
+    // The first object references a missing Secret. The scan then has to consider every unused Secret as a possible
+    // suggestion.
     let custom = (0..20_000).map(|number| {
         let ((group, kind), used) = (kind(number), if number == 0 { 99_999 } else { 10_000 + number });
         let spec = json!({"spec": {"tokenSecretRef": selector(used), "notes": "x".repeat(2_000)}});
@@ -256,7 +259,8 @@ fn a_large_cluster_is_scanned_in_256_mib() {
     scan.args(["scan", "--server", "-A", "-o", "json"]).env("KUBECONFIG", plane.kubeconfig());
     let mut child = scan.stdout(Stdio::piped()).spawn().unwrap();
     let (mut stdout, mut report) = (child.stdout.take().unwrap(), vec![0]);
-    // The report is complete before its first byte is written, and the full pipe keeps the process alive.
+    // Read the peak memory after the first byte of output. The scan has finished its work by then, and cannot exit because
+    // it is blocked on the full pipe.
     stdout.read_exact(&mut report).unwrap();
     let status = std::fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap();
     let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();

@@ -1,4 +1,4 @@
-//! `covenant scan --server` on running Pods, and its SARIF for objects that are in no file.
+//! Tests `covenant scan --server` on running Pods, and its SARIF output for objects that do not come from a file.
 
 use serde_json::{Value, json};
 
@@ -20,7 +20,7 @@ fn deployment(namespace: &str, key: &str) -> String {
     .to_string()
 }
 
-/// When this manager last wrote the Secret.
+/// The time of the field manager's last write to the Secret `auth`, from `managedFields`.
 fn written_by(namespace: &str, manager: &str) -> Value {
     let secret = get(&["-n", namespace, "secret", "auth", "--show-managed-fields"]);
     let mut entries = secret["metadata"]["managedFields"].as_array().unwrap().iter();
@@ -39,7 +39,7 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
         "metadata": {"name": "store-1", "namespace": namespace, "ownerReferences": [reference]}});
     apply(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default", "namespace": namespace}}).to_string());
     apply(&pod.to_string());
-    // There is no kubelet, so the test reports the container's start.
+    // There is no kubelet, so the test writes the container's start time to the Pod's status itself.
     let start = |time: &Value| {
         let container = json!({"name": "app", "image": "example.com/app", "imageID": "", "ready": true,
             "restartCount": 0, "state": {"running": {"startedAt": time}}});
@@ -58,7 +58,7 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
     };
     let started = written_by(namespace, "kubectl-client-side-apply");
     start(&started);
-    // Times have whole seconds, so the write is repeated until it has a later one.
+    // Timestamps have a resolution of one second, so repeat the write until its timestamp is later than the Pod's start.
     let write = |key: &str| {
         let (manager, mut count) = (format!("--field-manager={key}"), 0);
         eventually("a write after the start", || {

@@ -1,5 +1,5 @@
-//! Contracts that admission would reject can still be stored, if the webhook was down or another CRD version
-//! allowed them. Each reports the problem in its status, and other contracts are unaffected.
+//! An invalid contract can be stored if the webhook was down or another CRD version allowed it. The controller must report
+//! the error in that contract's status, and keep reconciling the other contracts.
 
 use serde_json::{Value, json};
 
@@ -7,7 +7,7 @@ use super::contracts::{contract, secret, simple};
 use super::{Controller, condition, install_definitions};
 use crate::support::{Finished as _, OwnControlPlane, eventually};
 
-/// A contract, the status and reason of its Ready, and a part of the message.
+/// The invalid contracts. Each has a name, a spec, and the expected Ready condition: status, reason and part of the message.
 fn cases() -> Vec<(&'static str, Value, [&'static str; 3])> {
     let spec = |more: Value| {
         let mut spec = json!({"secretRef": {"name": "web"}});
@@ -73,7 +73,7 @@ fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
         plane.kubectl(arguments, input).expect("kubectl runs").success()
     };
     let open = |properties| json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true, "properties": properties});
-    // A selectable field must be in the schema.
+    // Keep `spec.injection.mode` in the permissive schema, because the CRD lists it in `selectableFields`.
     let injection = open(json!({"mode": {"type": "string"}}));
     let spec = json!({"x-kubernetes-preserve-unknown-fields": true, "properties": {"injection": injection}});
     let loose = json!([{"op": "replace", "path": "/spec/versions/0/schema/openAPIV3Schema",
@@ -89,7 +89,7 @@ fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
     let all = json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
     let mut refused = String::new();
     for _ in 0..40 {
-        // The strict CRD still applies until the API server has loaded the loose one.
+        // Retry, because the API server enforces the old schema until it has loaded the permissive one.
         let output =
             plane.kubectl(&["create", "--validate=false", "-f", "-"], Some(&all)).expect("kubectl runs");
         refused = output

@@ -1,4 +1,4 @@
-//! Contracts follow the workloads that they name.
+//! Tests that a contract's status is updated when the workloads in its `workloadRefs` change.
 
 use serde_json::{Value, json};
 
@@ -7,7 +7,7 @@ use super::{Controller, apply, condition, get, kubectl, namespace, plane, until}
 use crate::support::audit::{AuditObject, audit};
 use crate::support::eventually;
 
-/// A workload without pods, whose one container is given.
+/// Builds a workload that has the given container and runs no Pods.
 fn workload(namespace: &str, kind: &str, name: &str, container: &Value) -> Value {
     let mut container = container.clone();
     container["name"] = json!("app");
@@ -18,7 +18,7 @@ fn workload(namespace: &str, kind: &str, name: &str, container: &Value) -> Value
         "template": {"metadata": {"labels": labels}, "spec": {"containers": [container]}},
     });
     match kind {
-        // No node has the label, so it has no pods either.
+        // A DaemonSet has no replica count, so use a node selector that matches no node.
         "DaemonSet" => spec["template"]["spec"]["nodeSelector"] = json!({"example.com/none": "true"}),
         _ => spec["replicas"] = json!(0),
     }
@@ -44,7 +44,7 @@ fn good() -> Value {
     json!({"envFrom": [{"secretRef": {"name": "web"}}]})
 }
 
-/// Sets the variable from the Secret, and then from a literal.
+/// A container that loads the Secret with `envFrom`, but overrides its key `PASSWORD` with a literal value.
 fn shadowed() -> Value {
     let mut container = good();
     container["env"] = json!([{"name": "PASSWORD", "value": "literal"}]);
@@ -98,7 +98,7 @@ fn the_condition_follows_workloads_that_are_made_changed_and_deleted() {
     }
 
     for kind in KINDS {
-        // A finalizer keeps the workload terminating.
+        // Add a finalizer, so that the workload stays terminating after it is deleted.
         let (hold, free) =
             (r#"{"metadata":{"finalizers":["example.com/hold"]}}"#, r#"{"metadata":{"finalizers":null}}"#);
         kubectl(&["patch", kind, "web", "-n", namespace, "--type=merge", "-p", hold]);
@@ -113,7 +113,7 @@ fn the_condition_follows_workloads_that_are_made_changed_and_deleted() {
     assert_eq!(controller.stop(), Some(0));
 }
 
-/// How often the controller has read this Deployment.
+/// Counts the controller's GET requests for this Deployment in the audit log.
 fn reads(namespace: &str, name: &str) -> usize {
     let all = audit(plane());
     let of_workload = |object: &AuditObject| {
@@ -136,7 +136,8 @@ fn workload_status_change_triggers_no_reconcile() {
         apply(&contract(namespace, name, &consumed_by(&[("Deployment", name)])));
     }
     let of = |name: &'static str| ["secretcontract", name, "-n", namespace.as_str()];
-    // Both Deployments share one watch, so once a change to `mark` is seen, all earlier events were too.
+    // Changes the Deployment `mark` and waits for the controller to react. Both Deployments share one watch, so by then the
+    // controller has also seen all earlier events for `web`.
     let settle = |container: &Value, status: &str, reason: &str| {
         apply(&workload(namespace, "Deployment", "mark", container).to_string());
         until(&of("mark"), "WorkloadsConfigured", status, reason);
@@ -144,14 +145,14 @@ fn workload_status_change_triggers_no_reconcile() {
     for name in ["web", "mark"] {
         until(&of(name), "Ready", "True", "ContractSatisfied");
     }
-    // The controller learns the Deployment's generation from its next change.
+    // Change the Deployment's spec once, so that the controller's watch records its current generation.
     apply(&workload(namespace, "Deployment", "web", &shadowed()).to_string());
     until(&of("web"), "WorkloadsConfigured", "False", "ReferenceMissing");
     eventually("the Deployment has been looked at by its own controller", || {
         (get(&["deployment", "web", "-n", namespace])["status"]["observedGeneration"] == 2).then_some(())
     });
     settle(&shadowed(), "False", "ReferenceMissing");
-    // A reconcile that was requested during another one is delayed until a second after that one's write.
+    // Wait until no reconcile is queued. A reconcile that is requested while another runs starts up to a second later.
     eventually("no pass is left over", || {
         let passes = controller.passes();
         std::thread::sleep(std::time::Duration::from_secs(3));
@@ -218,7 +219,7 @@ fn forbidden_workload_makes_the_status_unknown() {
     }
     assert!(message.contains("bind the ClusterRole covenant-controller-secrets"), "{message}");
 
-    // After the suggested fix, the status recovers as soon as the watches succeed.
+    // Grant the role that the message suggests. The status must recover as soon as the controller can watch the workloads.
     apply(&bind("RoleBinding", "covenant-controller-secrets", "ClusterRole"));
     let found = until(&object, "WorkloadsConfigured", "False", "ReferenceMissing");
     assert_eq!(found["status"]["workloadFindings"][0]["reason"], "Shadowed");

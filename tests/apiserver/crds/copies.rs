@@ -1,18 +1,18 @@
-//! Copies of our CRDs in a per-test API group. The rules are the same, but other tests' webhooks and policies
-//! do not apply, and the copies can be loosened to store invalid objects.
+//! Installs copies of Covenant's CRDs under a separate API group for each test. Other tests' webhooks and admission policies
+//! do not match that group. A test can also remove the CEL rules from its copies to store invalid objects.
 
 use covenant::api::{Kind, crd};
 use serde_json::{Value, json};
 
 use crate::support::rest::Rest;
 
-/// The CRDs of all kinds in one group.
+/// Copies of all of Covenant's CRDs, installed under one API group.
 pub struct Copies {
     group: &'static str,
 }
 
 impl Copies {
-    /// Installs the CRDs in `group`, without their rules if `loosened`.
+    /// Installs the CRDs in `group`. If `loosened` is set, their CEL rules are left out.
     pub async fn install(rest: &Rest, group: &'static str, loosened: bool) -> Self {
         let copies = Self { group };
         for kind in Kind::ALL {
@@ -29,7 +29,7 @@ impl Copies {
         copies
     }
 
-    /// Restores the rules, and waits until they reject an invalid object of each database kind.
+    /// Adds the CEL rules back to the CRDs, and waits until the API server enforces them for each PostgreSQL kind.
     pub async fn tighten(&self, rest: &Rest) {
         for kind in Kind::ALL {
             let path = format!("{DEFINITIONS}/{}.{}", kind.plural(), self.group);
@@ -55,13 +55,14 @@ impl Copies {
         }
     }
 
-    /// The path of all objects of the kind (in `namespace`).
+    /// The API path of the kind's collection. `namespace` is ignored for cluster-scoped kinds.
     pub fn collection(&self, kind: Kind, namespace: &str) -> String {
         let place = if kind.namespaced() { format!("namespaces/{namespace}/") } else { String::new() };
         format!("/apis/{}/{}/{place}{}", self.group, kind.version(), kind.plural())
     }
 
-    /// An object of the kind with a finalizer.
+    /// Builds an object of the kind in the copies' API group. It has a finalizer, so tests can observe it while it is
+    /// terminating.
     pub fn object(&self, kind: Kind, name: &str, spec: &Value) -> Value {
         json!({
             "apiVersion": format!("{}/{}", self.group, kind.version()),
@@ -75,7 +76,7 @@ impl Copies {
         let mut definition = crd::to_value(kind).unwrap();
         definition["metadata"]["name"] = json!(format!("{}.{}", kind.plural(), self.group));
         definition["spec"]["group"] = json!(self.group);
-        // Only one group may have the short names.
+        // Remove short names and categories, so that `kubectl` resolves them to the real CRDs only.
         definition["spec"]["names"].as_object_mut().unwrap().remove("shortNames");
         definition["spec"]["names"].as_object_mut().unwrap().remove("categories");
         if loosened {

@@ -1,4 +1,6 @@
-//! Operators' accidents drop nothing, and one command gives the data back to its team.
+//! Tests recovery from operator accidents, such as deleting a Tenant or the CRDs, or restoring the cluster from a backup. No
+//! data may be dropped. One command, which sets the `hand-back` annotation, must bind a recreated Tenant to its old
+//! Database.
 
 use std::sync::Arc;
 
@@ -19,7 +21,7 @@ fn world(id: &str) -> World {
     World::new(id, *majors().last().unwrap())
 }
 
-/// Runs SQL with a Tenant's delivered Secret.
+/// Runs SQL with the login in the Tenant's Secret.
 fn as_tenant(world: &World, tenant: &str, sql: &str) -> String {
     let secret = world.secret(tenant);
     let text = |key: &str| secret[key].as_str().unwrap();
@@ -31,14 +33,14 @@ fn as_tenant(world: &World, tenant: &str, sql: &str) -> String {
         .to_owned()
 }
 
-/// A Ready Tenant whose database has one row with its name.
+/// Creates a Ready Tenant, inserts a row with its name into its database, and sets the Database's reclaim policy.
 fn tenant_with_row(world: &World, name: &str, spec: &Value, policy: &str) {
     world.tenant(name, spec);
     as_tenant(world, name, &format!("CREATE TABLE rows AS SELECT '{name}' AS name"));
     world.lab.patch(DATABASE, &world.database_of(name), &json!({"spec": {"reclaimPolicy": policy}})).unwrap();
 }
 
-/// Creates a database on the server and imports it. Returns the spec of a Tenant for it.
+/// Creates a database on the server and imports it as a PostgreSQLDatabase. Returns a Tenant spec that references it.
 fn import(world: &World, name: &str) -> Value {
     world.sql("postgres", &format!("CREATE ROLE {name} LOGIN PASSWORD 'password-of-{name}'"));
     world.sql("postgres", &format!("CREATE DATABASE {name} OWNER {name}"));
@@ -54,7 +56,7 @@ fn import(world: &World, name: &str) -> Value {
     json!({"databaseRef": {"name": name}})
 }
 
-/// Runs the `kubectl annotate` command that ends a message.
+/// Runs the `kubectl annotate` command suggested at the end of the object's Ready message.
 fn run_advice(world: &World, object: &Value) {
     let message = message(object);
     let (_, command) = message.rsplit_once("kubectl annotate ").unwrap_or_else(|| panic!("{message}"));
@@ -76,7 +78,7 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
     lab.delete(TENANT, "shop");
     lab.until_reason(DATABASE, &database, "Released");
 
-    // Without a waiting Tenant the annotation has no effect, neither now nor later.
+    // No Tenant is waiting for this Database yet, so the controller must discard the annotation and not act on it later.
     lab.kubectl(&["annotate", "pgdb", &database, &format!("{HAND_BACK}=now")], None);
     until_annotation_is_removed(&world, &database);
     lab.create(TENANT, "shop", &new_database());
@@ -88,7 +90,7 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
     assert_eq!((world.database_of("shop"), world.secret("shop")), (database.clone(), secret));
     assert_eq!(as_tenant(&world, "shop", "SELECT name FROM rows"), "shop");
 
-    // It is an ordinary binding from here on.
+    // The recovered Tenant must work like any other: rotate its password, then delete it and its database.
     world.rotate("shop", "1");
     lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.delete(TENANT, "shop");
@@ -96,7 +98,8 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
     assert_eq!(world.count("shop"), (0, 0));
 }
 
-/// The objects of a cluster in the order in which Velero restores them: Secrets, then the other kinds by name.
+/// Returns the cluster's objects in the order in which Velero restores them: Secrets first, then the other kinds
+/// alphabetically.
 pub(super) fn back_up(world: &World) -> Vec<Value> {
     let selections: [&[&str]; 6] = [
         &["secrets", "-n", CREDENTIALS],
@@ -113,7 +116,7 @@ pub(super) fn back_up(world: &World) -> Vec<Value> {
     selections.into_iter().flat_map(list).collect()
 }
 
-/// A list of the objects without UIDs and owners.
+/// Serializes the objects as a List, without cluster-specific metadata such as UIDs and owner references.
 fn stripped(backup: &[Value]) -> String {
     let mut objects = backup.to_vec();
     for object in &mut objects {
@@ -125,19 +128,19 @@ fn stripped(backup: &[Value]) -> String {
     json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string()
 }
 
-/// Removes the objects while the controller is stopped.
+/// Simulates losing the cluster by force-deleting the backed-up objects. The controller must already be stopped.
 pub(super) fn lose(world: &World, backup: &[Value]) {
     let (all, no_finalizers) = (stripped(backup), r#"{"metadata":{"finalizers":null}}"#);
     world.lab.kubectl(&["patch", "-f", "-", "--type=merge", "-p", no_finalizers], Some(&all));
     world.lab.kubectl(&["delete", "-f", "-", "--ignore-not-found", "--wait=false"], Some(&all));
 }
 
-/// Creates the objects as Velero does: with new UIDs and without owners.
+/// Recreates the objects as Velero does: with new UIDs and without owner references.
 pub(super) fn restore(world: &World, backup: &[Value]) {
     world.lab.kubectl(&["create", "-f", "-"], Some(&stripped(backup)));
 }
 
-/// Velero restores a status in a second request, if at all.
+/// Restores each object's status in a separate request, as Velero does when it is configured to restore status.
 pub(super) fn restore_status(world: &World, backup: &[Value]) {
     for object in backup.iter().filter(|object| !object["status"].is_null()) {
         let (kind, name) = (object["kind"].as_str().unwrap(), object["metadata"]["name"].as_str().unwrap());
@@ -157,7 +160,7 @@ fn ten_tenants_survive_a_restore(with_status: bool) {
     let databases: Vec<String> = names.iter().map(|name| world.database_of(name)).collect();
     let former_uid = uid(&lab.get(DATABASE, &databases[0]));
     world.kill();
-    // An annotation restored from the backup does not count as a request.
+    // Put a `hand-back` annotation into the backup. The controller must not act on it after the restore.
     lab.kubectl(&["annotate", "pgdb", &databases[1], &format!("{HAND_BACK}=now")], None);
     let backup = back_up(&world);
     lose(&world, &backup);
@@ -249,8 +252,8 @@ fn tenants_are_restored_before_their_databases_with_status() {
     tenants_are_restored_before_their_databases(true);
 }
 
-/// The Tenant `other` asks for the names of a retained database whose PostgreSQLDatabase is gone. Returns the Tenant's spec
-/// and the name of its Database, which creates nothing.
+/// Leaves a database `shop` on the server without a PostgreSQLDatabase, then creates a Tenant `other` that asks for the same
+/// names and fails to provision. Returns that Tenant's spec and the name of its PostgreSQLDatabase.
 fn blocked_by_a_retained_database(world: &World) -> (Value, String) {
     let lab = &world.lab;
     tenant_with_row(world, "shop", &new_database(), "Retain");
@@ -286,7 +289,8 @@ fn a_database_that_was_never_provisioned_is_not_handed_back() {
     assert_eq!(world.database_of("other"), format!("tenant-{}", uid(&waiting)));
 }
 
-/// Without its status, such a Database looks like any other restored one.
+/// After a restore without status, a Database that was never provisioned looks like any other, so the controller offers
+/// `hand-back` for it. That must not give it the existing role of the same name.
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_never_adopts_the_role_of_another_database() {
@@ -308,7 +312,7 @@ fn a_hand_back_never_adopts_the_role_of_another_database() {
     assert_eq!(marker(), before);
 }
 
-/// Installs the CRDs again, for the next test on this control plane.
+/// Reinstalls the CRDs when dropped, so that the next test on this control plane has them.
 struct Reinstall<'a>(&'a World);
 
 impl Drop for Reinstall<'_> {
@@ -328,7 +332,8 @@ fn deleting_the_crds_finishes_and_keeps_the_data() {
     tenant_with_row(&world, "pruned", &import(&world, "pruned"), "Delete");
     let secrets = [world.secret("shop"), world.secret("pruned")];
     let _reinstall = Reinstall(&world);
-    // The Tenants go first and completely, so that the other kinds cannot list them any more.
+    // Delete the Tenant CRD first and wait for it, so that the controller must finalize the other kinds without listing
+    // Tenants.
     for plurals in [&["postgresqltenants"][..], &["postgresqlinstances", "postgresqldatabases"]] {
         let crds: Vec<String> = plurals.iter().map(|plural| format!("crd/{plural}.{GROUP}")).collect();
         let crds = crds.iter().map(String::as_str);
@@ -350,7 +355,8 @@ fn controller_started_without_one_crd_finishes_deleting_the_others() {
     lab.kubectl(&["delete", "--timeout=30s", &instances], None);
     world.kill();
     lab.kubectl(&["delete", "--wait=false", &databases, &tenants], None);
-    // It does not become ready without the CRDs, so `World::start` would wait in vain.
+    // Start the controller directly. `World::start` waits for readiness, which the controller never reaches without the
+    // CRDs.
     let _controller = Running::start(&lab.rig.kubeconfig, async |client, tasks, stop| {
         let backend =
             PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store(&client, &[]));
@@ -385,7 +391,8 @@ fn former_uid_cannot_take_over_an_existing_database() {
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let owner = uid(&lab.get(DATABASE, &world.database_of("shop")));
-    // Claims are per Instance, so they do not protect against a second Instance for the same server.
+    // Register the same server as a second Instance. The Leases that reserve database names are per Instance, so they do not
+    // stop a second Database from naming `shop`.
     world.instance("twin", &world.server);
     lab.until_reason(INSTANCE, "twin", "Ready");
     let spec = json!({"instanceRef": {"name": "twin"}, "database": "shop", "loginRole": "shop", "source": "Provision"});

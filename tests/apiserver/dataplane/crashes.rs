@@ -1,5 +1,6 @@
-//! Crash safety: each write to a server or a Secret fails in each possible way. The result is always the
-//! same: the Tenant works, nothing is left over, and other databases are untouched.
+//! Crash tests. Each write to PostgreSQL or to a Secret is interrupted in three ways: the controller is killed before it, is
+//! killed after it, or loses the reply. In every case the Tenant must work, its deletion must leave nothing behind, and
+//! other databases must be untouched.
 
 use std::sync::{Arc, Weak};
 
@@ -11,7 +12,7 @@ use crate::binding::lab::{DATABASE, INSTANCE, TENANT, uid};
 use crate::fault::{self, Write};
 use crate::support::{Finished as _, eventually_or};
 
-/// Every statement that changes a server, in the order of a database's life.
+/// Fragments of the SQL statements that the controller sends to create, rotate and drop a database, in that order.
 const STATEMENTS: [&str; 9] = [
     "CREATE ROLE",
     "CREATE DATABASE",
@@ -24,7 +25,8 @@ const STATEMENTS: [&str; 9] = [
     "DROP ROLE",
 ];
 
-/// Every write of a Secret, in the same order: the method, and a part of the path.
+/// The controller's writes to Secrets during a database's lifecycle. Each is an HTTP method and part of the path or Secret
+/// name.
 const SECRETS: [(&str, &str); 5] = [
     ("POST", "/namespaces/covenant-credentials/secrets"),
     ("PATCH", "/namespaces/covenant-credentials/secrets"),
@@ -64,7 +66,7 @@ fn live(world: &World, case: &str, restart: &dyn Fn()) {
         (world.secret("shop")["password"] != first["password"]).then_some(())
     });
     ready();
-    // A second leader may deliver what it read before the rotation, until the next reconcile.
+    // Retry the login: a second leader may briefly write the old password back to the Secret, until its next reconcile.
     eventually(&|| world.logs_in(&world.secret("shop")).then_some(()));
     world.lab.delete(TENANT, "shop");
     eventually(&|| {
@@ -79,7 +81,7 @@ fn live(world: &World, case: &str, restart: &dyn Fn()) {
     assert_eq!(world.lab.kubectl(&credential, None), "", "{case}");
 }
 
-/// A world behind the proxy.
+/// Creates a test environment whose controllers reach PostgreSQL through the fault-injecting proxy `Wire`.
 pub fn world(id: &str, major: u32) -> (Arc<World>, Wire) {
     let server = plain_server(major);
     let wire = Wire::start(server.port);
@@ -144,7 +146,7 @@ fn lifecycle_survives_a_crash_at_any_secret_write() {
     }
 }
 
-/// Whether a write is to a Secret whose path or name contains `part`.
+/// Whether the request writes a Secret whose path or name contains `part`.
 fn names(write: &Write, part: &str) -> bool {
     let name = write.body["metadata"]["name"].as_str().unwrap_or_default();
     write.target.contains("/secrets") && (write.target.contains(part) || name.contains(part))

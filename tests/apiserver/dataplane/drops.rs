@@ -1,4 +1,5 @@
-//! Data is dropped only on request, access ends before anything can block the drop, and the status says how far it has come.
+//! Tests dropping databases. Data is dropped only on request. Logins are disabled first, even if the drop is then blocked,
+//! and the status reports the progress.
 
 use std::sync::Arc;
 
@@ -16,7 +17,8 @@ fn world(id: &str) -> World {
     World::new(id, *majors().last().unwrap())
 }
 
-/// Waits for an Event about this Database. The control plane still has the Events of earlier tests.
+/// Waits for an Event about this Database whose note contains `part`. It filters by name, because earlier tests' Events
+/// remain.
 fn until_event(world: &World, database: &str, part: &str) {
     eventually(part, || {
         let events = world.lab.events_in("default");
@@ -97,7 +99,7 @@ fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
     world.sql_as(&world.tenant("shop", &new_database()), "CREATE TABLE precious AS SELECT 7");
     let database = world.database_of("shop");
     lab.until(DATABASE, &database, "verified", |found| !found["status"]["identity"].is_null());
-    // As after a restore without status and credentials: nothing records that the database was ever verified.
+    // Simulate a restore without status and credentials, so that nothing records that the database was ever verified.
     world.kill();
     world.on_credential("shop", "delete", &[]);
     lab.patch_status(DATABASE, &database, &json!({"identity": null}));
@@ -125,7 +127,8 @@ fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
     lab.create(TENANT, "shop", &new_database());
     eventually("the statement is held", || wire.is_over().then_some(()));
     lab.until_reason(TENANT, "shop", "BindingComplete");
-    // What a new leader does that has inspected the server before the role was created.
+    // While `CREATE DATABASE` is held back, act as a new leader that has not seen the role: delete the credential, the
+    // Tenant and the Database without dropping anything.
     world.on_credential("shop", "delete", &[]);
     let database = world.drop_tenant("shop");
     lab.until_gone(TENANT, "shop");

@@ -1,4 +1,5 @@
-//! Tables that the database's owner does not own: the Tenant is Ready, and a note has the statement that hands them over.
+//! Tests databases with tables that belong to a role other than the database's owner. The Tenant stays Ready, and its status
+//! message gives the SQL that transfers the tables to the owner.
 
 use serde_json::json;
 

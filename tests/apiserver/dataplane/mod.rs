@@ -1,7 +1,10 @@
-//! Tenants with real databases: the controllers under test between a real API server and real PostgreSQL servers.
+//! Runs the database controllers against a real API server and real PostgreSQL servers.
 //!
-//! `world` is the harness, `rules` tests each invariant, `crashes` injects faults through the proxy `wire`,
-//! and `user_errors` covers common mistakes.
+//! The module `world` is the test harness. `rules` tests the invariants in `docs/architecture.md`, `crashes` injects faults
+//! through the PostgreSQL proxy in `wire`, and `user_errors` covers common mistakes.
+//!
+//! Two terms recur. The *owner* is the role that owns a database, such as `shop`. Its *twin*, such as `_shop`, is the second
+//! login role that Covenant creates for rotation. The Tenant's Secret alternates between the two.
 
 mod accidents;
 pub mod crashes;

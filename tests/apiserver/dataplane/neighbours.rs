@@ -1,4 +1,5 @@
-//! One team's actions on a server must not harm another team, and the status names what blocks a drop.
+//! Tests that one team's activity on a shared server does not harm other teams, and that the status names whatever blocks a
+//! drop.
 
 use covenant::controlplane::postgresql::{Options, PostgreSql};
 use serde_json::json;

@@ -1,4 +1,4 @@
-//! What operators see of the controller's work: Events and metrics.
+//! Tests the Events and metrics of the database controller.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,9 +15,9 @@ use crate::fault::{Fault, point};
 use crate::support::eventually;
 use crate::support::running::Running;
 
-/// A world whose controller's metrics can be read.
+/// A test environment whose controller reports its metrics to `registry`.
 struct Measured {
-    // Declared first, so that it is dropped before the world.
+    // Declared first, so that the controller stops before `world` is dropped.
     _running: Running,
     registry: Registry,
     world: World,

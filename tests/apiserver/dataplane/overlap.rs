@@ -1,4 +1,5 @@
-//! `spec.rotation`: two logins take turns, and the old one is closed when nothing uses it.
+//! Tests rotation with overlap (`spec.rotation`). The Secret alternates between the database's owner and a second role, the
+//! *twin*. The previous login is disabled only when no Pod or session uses it.
 
 use std::process::Command;
 
@@ -37,7 +38,8 @@ fn the_old_login_works_until_its_pods_and_sessions_are_gone() {
         world.until_rotation("shop", "PodsOutdated", "\"api\"");
         assert!(status(&[]).out.contains("RotationComplete is False (PodsOutdated)"));
         world.sql_as(&second, "CREATE TABLE by_twin (); ALTER TABLE by_owner ADD n int");
-        // These requests wait for the overlap to end, and are merged into one rotation.
+        // The old login is still in use, so these two requests must wait. The controller then handles both with a single
+        // rotation.
         world.ask(TENANT, "shop", "rotate", "2");
         world.ask(TENANT, "shop", "rotate", "3");
         world.delete_pod("api");
@@ -97,7 +99,7 @@ fn a_schedule_rotates_once_for_each_due_time() {
     let mut spec = rotating_database();
     spec["rotation"]["every"] = json!("1h");
     let mut secret = world.tenant("shop", &spec);
-    // Due in a moment, and long overdue when the controller starts.
+    // Backdate the last rotation twice: first so that the next one is due in five seconds, then so that it is long overdue.
     for (age, username) in [(3595, "_shop"), (100_000, "shop")] {
         world.kill();
         let since = clock::now() - SignedDuration::from_secs(age);

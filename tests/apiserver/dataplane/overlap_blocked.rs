@@ -1,4 +1,5 @@
-//! Blocked rotations with overlap: the delivered login keeps working, and the condition gives the cause.
+//! Tests rotations that cannot switch to the second login role. The login in the Secret must keep working, and the
+//! RotationComplete condition must give the cause.
 
 use serde_json::json;
 
@@ -7,7 +8,8 @@ use super::team::{rotating_database, rotation};
 use super::world::{World, majors, on_each};
 use crate::binding::lab::TENANT;
 
-/// Requests a rotation again, so that the test need not wait for the next retry.
+/// Requests a rotation, waits until it is blocked with `part` in the message, and returns the message. Each new request
+/// makes the controller retry at once.
 fn until_blocked(world: &World, request: &str, part: &str) -> String {
     world.ask(TENANT, "shop", "rotate", request);
     rotation(&world.until_rotation("shop", "RotationBlocked", part))["message"].as_str().unwrap().to_owned()
@@ -63,7 +65,8 @@ fn every_blocker_is_named_and_the_rotation_goes_on_without_it() {
         until_blocked(world, "3", "with the user +shop");
         stands();
 
-        // Opting out cancels the request, and leaves no second login open.
+        // Removing the annotation's value and `spec.rotation` cancels the pending rotation. The second login role must be
+        // disabled again.
         world.ask(TENANT, "shop", "rotate", "");
         world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": null}})).unwrap();
         crate::support::eventually("the twin is closed", || (world.open_logins() == "shop").then_some(()));
@@ -74,7 +77,7 @@ fn every_blocker_is_named_and_the_rotation_goes_on_without_it() {
     });
 }
 
-/// Runs the statements of a message as it says: first the team's, then the superuser's.
+/// Runs the SQL that a status message suggests: first the part for the team's login, then the part for a superuser.
 fn follow_advice(world: &World, message: &str) {
     let (first, by_superuser) = message.split_once(" superuser runs: ").unwrap_or((message, ""));
     if let Some((_, by_team)) = first.split_once("delivered login, run: ") {
@@ -109,7 +112,8 @@ fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_
         let twin = world.until_rotated("shop", "1");
         assert_eq!(settings(), before);
 
-        // Now the twin is in use, so what the team sets for the owner has no effect.
+        // The Secret now has the second login role, `_shop`. A setting that the team makes on `shop` does not apply to its
+        // sessions.
         world.sql_as(&twin, "ALTER ROLE shop SET TimeZone = 'Asia/Tokyo'");
         world.sql("postgres", "ALTER ROLE _shop IN DATABASE shop SET work_mem = '9MB'");
         let before = settings();

@@ -1,5 +1,5 @@
-//! A rotation with overlap that is interrupted at each of its steps: the delivered Secret logs in at every moment, and the end
-//! is always the same.
+//! Interrupts a rotation with overlap at each of its steps. The login in the Tenant's Secret must work at all times, and the
+//! rotation must always reach the same final state.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -14,8 +14,8 @@ use crate::binding::lab::{DATABASE, TENANT};
 use crate::fault::{self, Write};
 use crate::support::eventually_or;
 
-/// The statements of a rotation, each with the number of earlier matches to skip. Each interrupts the next
-/// rotation, and the last one occurs only in a rotation to the twin.
+/// The SQL statements at which to inject a fault, each with the number of earlier matches to skip. The test runs one
+/// rotation per entry. Order matters: the last statement is sent only when rotating from `shop` to `_shop`.
 const STATEMENTS: [(&str, usize); 8] = [
     ("PASSWORD 'SCRAM", 0),
     ("COMMIT", 0),
@@ -26,7 +26,8 @@ const STATEMENTS: [(&str, usize); 8] = [
     ("NOLOGIN PASSWORD NULL", 0),
     (" LOGIN PASSWORD NULL", 0),
 ];
-/// The writes of a rotation to the stored credential: the next password, the switch, the time of delivery, the end.
+/// How often a rotation writes the stored credential: to save the next password, to make it current, to record when it was
+/// delivered, and to forget the previous login.
 const STORE_WRITES: usize = 4;
 
 /// Runs one rotation, restarting the controllers whenever a fault kills them.
@@ -34,7 +35,7 @@ fn rotate(world: &World, case: &str) {
     let before = world.secret("shop");
     world.ask(TENANT, "shop", "rotate", case);
     let is_done = || {
-        // A Secret that was replaced after it was read may rightly be refused.
+        // The login may fail only if the controller has replaced the Secret since it was read.
         let secret = world.secret("shop");
         assert!(world.logs_in(&secret) || world.secret("shop") != secret, "{case}");
         world.start_if_killed();
@@ -143,7 +144,7 @@ fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
     let owner = world.until_rotated("shop", "2");
     wire.fail("ROLLBACK", Fault::LoseReply);
     resume.send(()).unwrap();
-    // On a slow machine, the server has ended the idle transaction by now.
+    // Also accept a timeout: on a slow machine, PostgreSQL may have aborted the paused transaction already.
     let is_over = || wire.is_over() || world.server.log().contains("idle-in-transaction timeout");
     eventually_or("its transaction is rolled back", || is_over().then_some(()), String::new);
     assert!(owner["username"] == "shop" && world.logs_in(&owner));

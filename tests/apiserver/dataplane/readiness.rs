@@ -1,4 +1,5 @@
-//! Ready means that the delivered Secret logs in, also after accidents on the server and in the store.
+//! Tests that a Tenant is Ready only while the login in its Secret works, even after accidents in PostgreSQL or the
+//! credential store.
 
 use covenant::pki::{Authority, LeafRequest};
 use covenant::process::clock;
@@ -30,7 +31,7 @@ fn logins_are_verified_when_the_server_has_restarted() {
     let verifier = world.sql("postgres", "SELECT rolpassword FROM pg_authid WHERE rolname = 'shop'");
     world.rotate("shop", "1");
     world.lab.quiet();
-    // The controller misses the outage, as it does when a restore takes less than its interval.
+    // Simulate a restore that brings back the old password. It is so quick that the controller never sees the server down.
     world.sql("postgres", &format!("ALTER ROLE shop PASSWORD '{verifier}'"));
     world.server.restart().unwrap();
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
@@ -100,7 +101,8 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
     until_usable(&world);
 }
 
-/// A world whose Tenant has switched to the twin role.
+/// Creates a test environment in which the Tenant `shop` has rotated once, so that its Secret has the second login role,
+/// `_shop`.
 fn world_on_twin(id: &str) -> World {
     let world = world(id);
     world.lab.patch(TENANT, "shop", &json!({"spec": rotating_database()})).unwrap();
@@ -184,7 +186,7 @@ fn a_database_that_passes_to_another_owner_ends_readiness() {
     import(&world);
     world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
     world.tenant("copy", &new_database());
-    // Both logins go on working, so only the owner shows it.
+    // Keep both logins working, so that the controller can detect the problem only by checking who owns the databases.
     world.sql("postgres", "GRANT CONNECT ON DATABASE shop TO PUBLIC");
     world.sql("copy", "REASSIGN OWNED BY shop, old TO copy");
     for tenant in ["shop", "old"] {
@@ -199,7 +201,7 @@ fn a_database_that_passes_to_another_owner_ends_readiness() {
 fn an_owner_that_acts_as_another_role_stays_ready() {
     let world = world("set-role");
     world.sql("postgres", "CREATE ROLE writers ROLE shop; ALTER ROLE shop SET role = writers");
-    // An error before the verification makes the controller try the delivered login.
+    // Delete the stored credential. The controller then falls back to testing the login in the Tenant's Secret.
     world.on_credential("shop", "delete", &[]);
     world.kill();
     world.start();

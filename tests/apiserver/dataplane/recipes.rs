@@ -1,4 +1,5 @@
-//! The recipes of `docs/postgresql-recipes.md`, run as they stand there, through rotations and the deletion of both sides.
+//! Runs the code blocks of `docs/postgresql-recipes.md` verbatim, and checks that the result survives password rotations and
+//! the deletion of either Tenant.
 
 use std::process::{Command, Output};
 
@@ -12,7 +13,8 @@ use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message};
 
 const PAGE: &str = include_str!("../../../docs/postgresql-recipes.md");
 
-/// All code blocks between a heading and the next one. A block that the page gains must be added to a test.
+/// Returns the code blocks of the page's section `heading`. Panics unless there are exactly `N`, so that no new block goes
+/// untested.
 fn blocks<const N: usize>(heading: &str) -> [&'static str; N] {
     let (_, rest) = PAGE.split_once(&format!("# {heading}\n")).expect("the heading");
     let section = rest.split("\n##").next().unwrap();
@@ -29,7 +31,7 @@ fn create(world: &World, manifest: &str, namespace: &str) -> String {
     tenant
 }
 
-/// A key of the Secret of the Tenant `namespace/name`.
+/// Reads one value from the Secret of a Tenant, which is given as `namespace/name`.
 fn key(world: &World, tenant: &str, key: &str) -> String {
     let tenant = world.lab.get(TENANT, tenant);
     let text = |value: &Value| value.as_str().unwrap().to_owned();
@@ -39,7 +41,7 @@ fn key(world: &World, tenant: &str, key: &str) -> String {
     String::from_utf8(base64::engine::general_purpose::STANDARD.decode(encoded).unwrap()).unwrap()
 }
 
-/// Rotates a Tenant, and waits until its old login is closed.
+/// Rotates a Tenant's password, and waits until the old login is disabled.
 fn rotate(world: &World, tenant: &str, request: &str) {
     world.lab.patch(TENANT, tenant, &json!({"spec": {"rotation": {"minOverlap": "0s"}}})).unwrap();
     world.ask(TENANT, tenant, "rotate", request);
@@ -48,7 +50,7 @@ fn rotate(world: &World, tenant: &str, request: &str) {
     });
 }
 
-/// Runs a shell script with PostgreSQL's programs, trusting these CAs.
+/// Runs a bash script with the PostgreSQL client programs on its `PATH`. They trust the CA certificates in `authorities`.
 fn shell(world: &World, authorities: &str, script: &str, variables: &[(&str, &str)]) -> Output {
     let ca_path = world.server.data().with_file_name("trusted.crt");
     std::fs::write(&ca_path, authorities).unwrap();
@@ -58,7 +60,7 @@ fn shell(world: &World, authorities: &str, script: &str, variables: &[(&str, &st
     bash.args(["-c", script]).output().unwrap()
 }
 
-/// What statements answer at a URI, or the error.
+/// Runs SQL with `psql` on the database at `uri`. Returns its output, or its error message.
 fn query(world: &World, authority: &str, uri: &str, sql: &str) -> Result<String, String> {
     let output = shell(world, authority, r#"psql -XqAtc "$SQL" "$URI""#, &[("SQL", sql), ("URI", uri)]);
     let text = |bytes| String::from_utf8(bytes).unwrap().trim().to_owned();
@@ -102,7 +104,7 @@ fn readers_and_a_second_namespace_keep_their_access_until_it_is_revoked() {
             format!("postgresql://analyst:replace-this-password@localhost:{}/orders", world.server.port);
         let uri = |tenant: &str| key(world, tenant, "orders-uri");
 
-        // The grants are made by the twin, and the later table by the owner.
+        // Rotate between the steps, so that the grants and the table `later` are created through different login roles.
         create_table(world, "earlier");
         rotate(world, "orders", "1");
         as_owner(world, &[grant_analyst, grant_reports, grant_packer].concat());
@@ -126,7 +128,8 @@ fn readers_and_a_second_namespace_keep_their_access_until_it_is_revoked() {
             lab.until_gone(DATABASE, &world.drop_tenant(tenant));
         }
 
-        // A reader whose grants were forgotten.
+        // Delete a reader's Tenant without revoking its grants. The drop is blocked until the SQL from the status message is
+        // run.
         create(world, reports_manifest, &lab.namespace);
         as_owner(world, grant_reports);
         let (former, database) = (uri(&reports), world.drop_tenant(&reports));
@@ -140,7 +143,7 @@ fn readers_and_a_second_namespace_keep_their_access_until_it_is_revoked() {
         );
         lab.until_gone(DATABASE, &database);
 
-        // The owner goes first, while both kinds of reader are connected.
+        // Delete the Tenant `orders` while the analyst's role and the Tenant `reports` are still connected to its database.
         create(world, reports_manifest, &lab.namespace);
         as_owner(world, grant_reports);
         world.sql("postgres", &may_signal.replace("platform_admin", administrator));
@@ -162,7 +165,8 @@ fn a_copy_for_a_preview_is_independent_of_its_source() {
         let [manifest, copy] = blocks("A copy for a preview");
         let previews =
             server(world.sql("postgres", "SHOW server_version_num").parse::<u32>().unwrap() / 10_000);
-        // An extension that the preview's role does not own.
+        // Preinstall the extension on the preview server, so that the preview's role does not own it when the dump is
+        // restored.
         assert!(previews.psql("template1", "CREATE EXTENSION pg_trgm").is_success());
         world.instance("previews", &previews);
         lab.until_reason(INSTANCE, "previews", "Ready");

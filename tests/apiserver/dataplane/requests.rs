@@ -1,4 +1,5 @@
-//! A request for a new password is carried out or visibly fails, whatever becomes of its annotation and its Tenant.
+//! Tests that a `rotate` or `revoke` request is either carried out or visibly fails, even if its annotation is removed or
+//! its Tenant is deleted.
 
 use std::process::Command;
 use std::time::Duration;
@@ -17,7 +18,7 @@ fn world(id: &str) -> World {
 }
 
 impl World {
-    /// `covenant status --wait` for the Tenant `shop`. It reads through the fault rig.
+    /// Runs `covenant status --wait` for the Tenant `shop`. Its API requests go through the fault-injecting proxy.
     pub fn wait_for_shop(&self, limit: &str) -> Run {
         let arguments = ["status", "pgt/shop", "-n", &self.lab.namespace, "--wait", limit];
         run(Command::new(COVENANT).args(arguments).env("KUBECONFIG", &self.lab.rig.kubeconfig), "")
@@ -42,7 +43,7 @@ impl World {
         uid
     }
 
-    /// Deletes a Tenant and re-opens its Database, which is returned once it is Available.
+    /// Deletes a Tenant and removes `spec.tenantRef` from its Database. Returns the Database after it has become Available.
     fn reopen(&self, tenant: &str) -> Value {
         let (database, uid) = (self.database_of(tenant), self.release(tenant));
         eventually("the webhook has seen the deletion", || self.lab.reopen(&database, &uid).ok());
@@ -117,7 +118,8 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
     let secret = world.tenant("shop", &new_database());
     world.kill();
     world.ask(TENANT, "shop", "revoke", "leak");
-    // The command reads the Database after the Tenant.
+    // The command reads the Tenant before the Database, so a read of the Database shows that it has seen the Tenant's
+    // annotation.
     let is_read = |read: &Write| read.target.contains("/postgresqldatabases/");
     let rule = world.lab.rig.on_reads(1, Fault::Delay(Duration::ZERO), is_read);
     let told = std::thread::scope(|scope| {
@@ -150,7 +152,8 @@ fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
     let mut tenant = "shop";
     world.tenant(tenant, &rotating_database());
     let database = world.database_of(tenant);
-    // After two rotations the owner is in use again. The second team never rotates.
+    // Rotate twice, so that the second login role exists but the Secret has the original role again. Later Tenants do not
+    // rotate.
     for request in ["1", "2"] {
         world.ask(TENANT, tenant, "rotate", request);
         world.until_rotated(tenant, request);
@@ -230,7 +233,7 @@ fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
             .patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"ADDRESS": value}}}}))
             .unwrap();
     };
-    // Only an Instance that pins its address has this value.
+    // Remove `hostaddr` from the Instance, so that the template `${hostaddr}` cannot be rendered.
     let endpoint = json!({"addressPolicy": "Resolve", "hostaddr": null});
     world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": endpoint}})).unwrap();
     set_key(json!("${hostaddr}"));
@@ -256,7 +259,7 @@ fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
-    // From PostgreSQL 16 on, REPLICATION does not protect a role.
+    // Use PostgreSQL 14. Before version 16, only a superuser can alter a role that has REPLICATION.
     let world = World::new("forbidden", 14);
     let leaked = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER ROLE shop REPLICATION");

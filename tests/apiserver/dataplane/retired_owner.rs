@@ -1,6 +1,7 @@
-//! While the twin is in use, the owner has LOGIN and no password: scheduled jobs run, and no client gets in.
+//! Tests the database's owner role after a rotation has switched the Secret to the second login role (the *twin*). The owner
+//! keeps LOGIN but has no password, so its scheduled jobs still run while no client can log in as it.
 //!
-//! pg_cron and PgBouncer come from Debian's or Ubuntu's packages.
+//! These tests need the Debian or Ubuntu packages of pg_cron and PgBouncer.
 
 use std::path::Path;
 use std::process::Command;
@@ -16,7 +17,7 @@ use crate::support::{eventually, eventually_or};
 
 const PGBOUNCER: &str = "/usr/sbin/pgbouncer";
 
-/// Whether the owner has LOGIN, and whether it has a password.
+/// Returns whether the role `shop` has LOGIN and whether it has a password, as psql prints them, for example `t|f`.
 fn owner(world: &World) -> String {
     world.sql("postgres", "SELECT rolcanlogin, rolpassword IS NOT NULL FROM pg_authid WHERE rolname = 'shop'")
 }
@@ -35,7 +36,7 @@ fn the_retired_owner_has_login_without_a_password_unless_the_team_is_locked_out(
     assert!(owner(&world) == "t|f" && !world.logs_in(&first));
     assert_eq!(world.sql_as(&twin, "SELECT usename FROM pg_user WHERE usename = current_user"), "shop");
 
-    // Earlier releases left the owner NOLOGIN. A rotation that is blocked must not delay the repair.
+    // Earlier releases left the owner role with NOLOGIN. The controller must restore LOGIN even while a rotation is blocked.
     world.kill();
     world.sql("postgres", "ALTER ROLE shop NOLOGIN PASSWORD 'set by the team'");
     world.pod("chart", &["password"]);
@@ -71,7 +72,8 @@ fn pg_cron_runs_the_teams_job_through_three_rotations() {
         server.data().display()
     ));
     world.sql("shop", "CREATE EXTENSION pg_cron; GRANT USAGE ON SCHEMA cron TO shop");
-    // pg_cron 1.4 has no schedule below a minute, so a restart of the server triggers the jobs.
+    // pg_cron 1.4 runs a job at most once a minute. To avoid waiting, use `@reboot` jobs and restart the server to trigger
+    // them.
     world.sql_as(
         &first,
         "CREATE TABLE runs (role name); SELECT cron.schedule('@reboot', 'INSERT INTO runs VALUES (current_user)');
@@ -87,7 +89,8 @@ fn pg_cron_runs_the_teams_job_through_three_rotations() {
         eventually_or("the jobs run", have_run, || world.sql("shop", "TABLE cron.job_run_details"));
     };
 
-    // Each rotation to the twin meets a running job of the owner: first in a connection, then in a background worker.
+    // Both rotations to `_shop` happen while a job of `shop` is running: first over a normal connection, then in a
+    // background worker.
     run_jobs(false);
     let mut before = first;
     for (request, username, in_background_workers) in
@@ -100,7 +103,7 @@ fn pg_cron_runs_the_teams_job_through_three_rotations() {
     }
 }
 
-/// A PgBouncer in transaction mode that looks passwords up on the server.
+/// A PgBouncer in transaction pooling mode. It fetches passwords from PostgreSQL through `auth_user`.
 struct Pooler<'a> {
     world: &'a World,
     port: u16,
@@ -155,14 +158,14 @@ fn pgbouncer_refuses_a_retired_password() {
         let secret = rotate(&world, request);
         eventually("the new login works", || admits(&secret));
         let refused = pooler.current_user(&before);
-        // PgBouncer does not find the closed twin.
+        // PgBouncer reports "no such user" for the role `_shop` after it was disabled, so accept either error.
         let is_refused =
             ["authentication failed", "no such user"].iter().any(|why| refused.stderr.contains(why));
         assert!(is_refused, "{request}: {}", refused.stderr);
         before = secret;
     }
     assert_eq!(owner(&world), "t|f");
-    // PgBouncer represents a missing password as "md5".
+    // PgBouncer represents a missing password as "md5". Check that neither this string nor an empty password logs in.
     for password in ["", "md5"] {
         assert!(admits(&json!({"username": "shop", "password": password})).is_none(), "{password:?}");
     }

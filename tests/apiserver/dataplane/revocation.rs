@@ -1,4 +1,5 @@
-//! `revoke`, and `rotate` on a Database: the old passwords stop working at once.
+//! Tests the requests that invalidate old passwords immediately: `revoke` on a Tenant or Database, and `rotate` on a
+//! Database.
 
 use serde_json::Value;
 
@@ -6,7 +7,7 @@ use super::team::rotating_database;
 use super::world::{World, majors, new_database, on_each};
 use crate::binding::lab::{DATABASE, TENANT, ready};
 
-/// A Tenant in the middle of an overlap, with both of its logins.
+/// Starts a rotation that a Pod keeps from completing, so that two logins work. Returns the old and the new Secret data.
 fn with_two_logins(world: &World, request: &str) -> [Value; 2] {
     let before = world.secret("shop");
     world.pod(request, &["uri"]);
@@ -34,7 +35,8 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
         ] {
             let logins = with_two_logins(world, &format!("{annotation}-{}", kind.to_lowercase()));
             assert!(!is_marked_as_revoked(world));
-            // An intruder holds the lock on the role, from another database.
+            // For `revoke`, simulate an intruder who tries to block it by locking the role in an open transaction in another
+            // database.
             let held =
                 if annotation == "revoke" { "BEGIN; ALTER ROLE shop PASSWORD 'mine'" } else { "SELECT 1" };
             let _sessions =

@@ -1,4 +1,5 @@
-//! Rotations in difficult situations: a server that is down, an import, a delivery in progress.
+//! Tests password rotation in edge cases, such as a stopped server, an imported database, or a concurrent write of the
+//! Secret.
 
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -16,7 +17,7 @@ fn a_rotation_at_the_connection_limit_is_delivered() {
     let world = World::new("full", *majors().last().unwrap());
     let before = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 1");
-    // psql stays connected while it waits for input.
+    // Use up the role's only connection. psql stays connected until its stdin is closed.
     let mut application = Command::new(world.server.programs().join("psql"))
         .arg(before["uri"].as_str().unwrap().replace("verify-full", "require"))
         .stdin(Stdio::piped())
@@ -140,7 +141,8 @@ fn rotation_during_a_delivery_is_delivered_too() {
     let (lab, first) = (&world.lab, world.tenant("shop", &new_database()));
     let database = world.database_of("shop");
     lab.quiet();
-    // The delivery has already read the old password when it reads the Secret to compare it.
+    // Delay the controller's read of the Tenant's Secret. It has already loaded the old password by then, so the rotation
+    // below happens in the middle of a delivery.
     let is_compared = |read: &Write| read.target.contains("/secrets/main-shop-postgresql");
     let rule = lab.rig.on_reads(1, Fault::Delay(Duration::from_secs(3)), is_compared);
     lab.kubectl(&["label", "secret", "main-shop-postgresql", "team=shop", "-n", &lab.namespace], None);
@@ -167,7 +169,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
         "metadata": {"name": "shop"}, "spec": {"secretRef": {"name": secret}}});
     kubectl("apply -f -", Some(&contract.to_string()));
-    // No controller for contracts runs here.
+    // The contract controller does not run in this test, so write the contract's status by hand.
     let version = kubectl(&format!("get secret {secret} -o jsonpath={{.metadata.resourceVersion}}"), None);
     let status = json!({"status": {"observedSecret": {"name": secret, "resourceVersion": version.trim()},
         "conditions": [{"type": "Ready", "status": "True", "reason": "ContractSatisfied", "message": "Satisfied.",

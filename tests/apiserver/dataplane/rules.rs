@@ -1,4 +1,4 @@
-//! One test for each rule of the data plane in `docs/architecture.md`.
+//! Tests the invariants under "Rules of the data plane" in `docs/architecture.md`.
 
 use serde_json::{Value, json};
 
@@ -34,7 +34,7 @@ fn the_attempt_is_recorded_before_any_write() {
         }
         assert_eq!(world.sql("postgres", "SELECT oid, datname, datdba FROM pg_database ORDER BY 1"), before);
         assert_eq!(world.count("foreign_one"), (1, 0), "no role was made");
-        // Once the names are free, provisioning resumes by itself.
+        // After the conflicting databases and role are dropped, provisioning must resume automatically.
         world.sql("postgres", "DROP DATABASE taken;");
         world.sql("postgres", "DROP ROLE taken; DROP DATABASE foreign_one;");
         for name in ["taken", "foreign-one"] {
@@ -56,19 +56,20 @@ fn lost_database_is_not_recreated() {
         let oid = world.sql("postgres", "SELECT oid FROM pg_database WHERE datname = 'shop'");
         assert_eq!(identity["databaseOID"].to_string(), oid);
         world.kill();
-        // As on a server that was restored from an older backup.
+        // Drop the database, as if the server had been restored from a backup that predates it.
         world.sql("postgres", "DROP DATABASE shop;");
         world.start();
         world.lab.until_reason(DATABASE, &database, "DatabaseLost");
         world.lab.until_reason(TENANT, "shop", "DatabaseLost");
-        // It is not recreated even if the status is lost too, because the credential stores the same
-        // identity.
+        // The database must not be recreated even if the status is lost too, because the stored credential also records its
+        // OID.
         world.lab.patch_status(DATABASE, &database, &json!({"identity": null, "attempt": null}));
         world.kill();
         world.start();
         world.lab.until_reason(DATABASE, &database, "DatabaseLost");
         assert_eq!(world.count("shop"), (0, 1));
-        // A database that an administrator restores has a new OID, and is open to PUBLIC.
+        // Simulate a restore from a dump: the database has a new OID and lets PUBLIC connect. The controller must accept it
+        // and revoke that access.
         world.sql("postgres", "CREATE DATABASE shop OWNER shop;");
         world.lab.until_reason(TENANT, "shop", "Ready");
         assert!(world.logs_in(&world.secret("shop")));
@@ -84,7 +85,7 @@ fn drop_spares_a_new_database_of_the_same_name() {
         let database = world.database_of("shop");
         world.lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
         world.kill();
-        // An administrator replaces it with another database of the same name.
+        // An administrator replaces Covenant's database with an unrelated one of the same name.
         world.sql("postgres", "ALTER DATABASE shop RENAME TO moved; ALTER DATABASE moved OWNER TO postgres;");
         world.sql("postgres", "CREATE DATABASE shop;");
         world.sql("shop", "CREATE TABLE precious (id int);");
@@ -93,7 +94,7 @@ fn drop_spares_a_new_database_of_the_same_name() {
         world.lab.until_gone(DATABASE, &database);
         assert_eq!(world.sql("shop", "SELECT count(*) FROM precious"), "0", "the successor is whole");
         assert_eq!(world.count("shop"), (1, 0), "only the role went");
-        // A database that is still the one Covenant created is dropped together with its role.
+        // For comparison: a database that was not replaced is dropped together with its role.
         world.tenant("cart", &new_database());
         let database = world.database_of("cart");
         world.lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
@@ -118,7 +119,8 @@ fn no_password_in_clear_text() {
         for secret in [&first["password"], &second["password"], &json!(world.server.administrator_password)] {
             assert!(!log.contains(secret.as_str().unwrap()));
         }
-        // A server that asks for the password in clear text, or for none, is refused: a login there proves nothing.
+        // The controller must refuse a server that asks for a cleartext password, or for none. With `trust`, a successful
+        // login would not verify the password.
         for method in ["password", "trust"] {
             let weak = server(18);
             weak.write("pg_hba.conf", &format!("hostssl all all 127.0.0.1/32 {method}\n")).unwrap();
@@ -148,7 +150,8 @@ fn deleting_never_hangs_for_ever() {
         world.lab.until_gone(DATABASE, &kept);
         let waits = world.lab.until_reason(DATABASE, &dropped, "ServerUnreachable");
         assert!(message(&waits).contains("abandon"), "{}", message(&waits));
-        // The object's name instead of the database's: an easy mistake.
+        // Set `abandon` to the Kubernetes object's name rather than the database's. Users easily confuse them, so any value
+        // must work.
         world.lab.patch(DATABASE, &dropped, &annotate("abandon", &dropped)).unwrap();
         world.lab.until_gone(DATABASE, &dropped);
         eventually("an Event names what stays", || {
@@ -206,7 +209,7 @@ fn a_restored_cluster_takes_its_databases_over() {
         let database = world.database_of("shop");
         let former = uid(&world.lab.get(DATABASE, &database));
         world.kill();
-        // All objects come back with new UIDs.
+        // Simulate a restore of the cluster: delete the Tenant and the Database, then recreate them with new UIDs.
         for (kind, name) in [(TENANT, "shop"), (DATABASE, database.as_str())] {
             world.lab.patch(kind, name, &json!({"metadata": {"finalizers": null}})).unwrap();
             world.lab.delete(kind, name);
@@ -214,7 +217,8 @@ fn a_restored_cluster_takes_its_databases_over() {
         world.start();
         let spec = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
         world.lab.create(DATABASE, "shop", &spec);
-        // The former Database's claims may block it at first.
+        // Wait for the message that suggests `former-uid`. At first, the old Database's Leases on the names may cause
+        // another error.
         let hint = format!("former-uid={former}");
         let foreign = world.lab.until(DATABASE, "shop", &hint, |found| message(found).contains(&hint));
         assert_eq!(ready(&foreign).unwrap().1, "Conflict");
@@ -238,7 +242,7 @@ fn a_rotation_delivers_a_verified_password() {
         assert!(world.logs_in(&after) && !world.logs_in(&before));
         let is_answered = |found: &Value| found["status"]["rotation"] == "monday";
         world.lab.until(DATABASE, &world.database_of("shop"), "rotated", is_answered);
-        // A restart does not repeat a completed request.
+        // Restarting the controller must not repeat the completed rotation.
         world.kill();
         world.start();
         world.lab.quiet();
@@ -263,7 +267,8 @@ fn extensions_are_installed_as_the_teams_role() {
         let secret = world.tenant("shop", &spec);
         let owner = "SELECT pg_get_userbyid(extowner) FROM pg_catalog.pg_extension WHERE extname = 'pg_trgm'";
         assert_eq!(world.sql("shop", owner), "shop");
-        // The team's own functions come first in its search path, so no other role may run queries there.
+        // A team can shadow built-in functions and catalogs through its database's `search_path`. Set such a trap, and check
+        // that the controller still installs the extension, as the team's role.
         let (user, password) = (secret["username"].as_str().unwrap(), secret["password"].as_str().unwrap());
         let trap = "CREATE SCHEMA trap; CREATE TABLE trap.ran (who text);
             CREATE FUNCTION trap.count(bigint) RETURNS bigint LANGUAGE sql AS $$ SELECT 1::bigint $$;
@@ -275,8 +280,8 @@ fn extensions_are_installed_as_the_teams_role() {
             tenant["status"]["installedExtensions"].as_array().is_some_and(|list| list.len() == 2)
         });
         assert_eq!(world.sql("shop", &owner.replace("pg_trgm", "hstore")), "shop");
-        // Extensions that neither the role nor the administrator can install are reported with a remedy, and
-        // the Secret keeps working.
+        // Request two extensions that cannot be installed. The status must name both and suggest a remedy, and the Secret
+        // must keep working.
         world
             .lab
             .patch(

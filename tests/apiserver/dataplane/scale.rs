@@ -1,4 +1,5 @@
-//! Many Tenants at once, next to a dead and a slow server; and no password in any output.
+//! Tests provisioning many Tenants while other servers are unresponsive or slow, and checks that no output contains a
+//! password.
 
 use std::fs::File;
 use std::path::PathBuf;
@@ -17,14 +18,14 @@ use crate::support::Finished as _;
 use crate::support::health::{ask, free_port};
 use crate::support::postgresql::Frozen;
 
-/// How many Tenants there are on the good server.
+/// The number of Tenants to create on the healthy server.
 const MANY: usize = 60;
 
 fn on(instance: &str) -> Value {
     json!({"provision": {"instanceRef": {"name": instance}}})
 }
 
-/// How many connections Covenant has to the server.
+/// Counts Covenant's open connections to the PostgreSQL server.
 fn connections(world: &World) -> u32 {
     let count = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
     world.sql("postgres", count).parse().unwrap()
@@ -82,7 +83,7 @@ fn many_tenants_beside_a_dead_and_a_slow_server() {
     }
 }
 
-/// The shipped controller at log level trace. Killed on drop.
+/// The `covenant-controller` binary, running with `--log-level=trace`. The process is killed on drop.
 struct Talkative {
     process: Child,
     port: u16,
@@ -104,7 +105,7 @@ impl Talkative {
         Self { process: process.expect("the controller"), port, log }
     }
 
-    /// Its log and its metrics so far.
+    /// Returns the controller's log so far, followed by its current metrics.
     fn said(&self) -> String {
         std::fs::read_to_string(&self.log).unwrap() + &ask(self.port, "/metrics").expect("the metrics").1
     }
@@ -126,7 +127,8 @@ fn no_output_contains_a_password() {
         let first = world.tenant("shop", &new_database());
         world.rotate("shop", "1");
         let second = world.secret("shop");
-        // The server's error for a refused login is passed on in the status.
+        // Make the controller's login fail, because it copies PostgreSQL's error into the status, where a password could
+        // leak.
         let database = world.database_of("shop");
         world.server.psql("postgres", "ALTER ROLE shop PASSWORD 'canary of the team'").success();
         world

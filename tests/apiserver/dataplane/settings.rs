@@ -1,4 +1,5 @@
-//! What platform teams set and teams ask for: defaults, locale, a usable schema, and the shape of the Secret.
+//! Tests the settings of Instances and Tenants: defaults, locale, privileges on the schema `public`, and the Secret's keys
+//! and metadata.
 
 use std::process::Command;
 
@@ -58,7 +59,8 @@ fn a_new_database_is_ready_only_when_its_role_can_create_a_table() {
             );
             assert!(created.is_success(), "{}", created.stderr);
         };
-        // As on Azure: the schema belongs to a group of the provider, and the administrator is a member.
+        // Imitate Azure, where the schema `public` belongs to a provider's role and the administrator is a member of that
+        // role.
         world.sql(
             "template1",
             "CREATE ROLE provider; GRANT provider TO administrator; ALTER SCHEMA public OWNER TO provider; \
@@ -75,7 +77,7 @@ fn a_new_database_is_ready_only_when_its_role_can_create_a_table() {
         world.lab.until_reason(TENANT, "wiki", "Ready");
         create_table(&world.secret("wiki"));
 
-        // A database that is in use is not changed.
+        // If an existing database loses the privilege, the controller must only report that, and not grant it again.
         world.sql("portal", "REVOKE CREATE ON SCHEMA public FROM portal");
         world.rotate("portal", "1");
         eventually("a note", || {

@@ -1,4 +1,4 @@
-//! What a team does in its namespace and in its database: Pods, sessions, and requests for a new password.
+//! Test helpers that act as an application team: they create Pods, open database sessions and request new passwords.
 
 use std::io::Write as _;
 use std::process::{Child, Command, Stdio};
@@ -9,20 +9,21 @@ use super::world::{World, new_database};
 use crate::binding::lab::{DATABASE, TENANT, message, ready};
 use crate::support::{Finished as _, eventually};
 
-/// A new database with two logins, whose old one is closed as soon as nothing uses it.
+/// A Tenant spec for a new database with rotation enabled. `minOverlap` is zero, so an old login is disabled as soon as it
+/// is unused.
 pub fn rotating_database() -> Value {
     let mut spec = new_database();
     spec["rotation"] = json!({"minOverlap": "0s"});
     spec
 }
 
-/// The condition RotationComplete; null if the Tenant has none.
+/// Returns the Tenant's RotationComplete condition, or JSON null if it has none.
 pub fn rotation(tenant: &Value) -> Value {
     let mut conditions = tenant["status"]["conditions"].as_array().into_iter().flatten();
     conditions.find(|condition| condition["type"] == "RotationComplete").cloned().unwrap_or_default()
 }
 
-/// A psql that stays connected until this is dropped.
+/// A psql process that keeps a database session open until this value is dropped.
 pub struct Session(Child);
 
 impl Drop for Session {
@@ -33,13 +34,14 @@ impl Drop for Session {
 }
 
 impl World {
-    /// Sets the annotation `rotate` or `revoke`.
+    /// Sets one of Covenant's annotations, such as `rotate` or `revoke`, on a Tenant or Database.
     pub fn ask(&self, kind: &str, name: &str, annotation: &str, value: &str) {
         let annotations = json!({format!("database.ayatori.ddupan.top/{annotation}"): value});
         self.lab.patch(kind, name, &json!({"metadata": {"annotations": annotations}})).unwrap();
     }
 
-    /// Waits until RotationComplete has this reason, and this part in its message. The Tenant must be Ready then.
+    /// Waits until the Tenant's RotationComplete condition has `reason` and its message contains `part`. Asserts that the
+    /// Tenant is Ready at that point.
     #[track_caller]
     pub fn until_rotation(&self, tenant: &str, reason: &str, part: &str) -> Value {
         let found = self.lab.until(TENANT, tenant, part, |tenant| {
@@ -51,7 +53,8 @@ impl World {
         found
     }
 
-    /// Waits until a request of the Tenant is answered and the old login is closed. Returns the Secret.
+    /// Waits until the Tenant has completed the rotation with the annotation value `request`, and the old login is disabled.
+    /// Returns the Secret's data.
     #[track_caller]
     pub fn until_rotated(&self, tenant: &str, request: &str) -> Value {
         self.lab.until(TENANT, tenant, "rotated", |tenant| {
@@ -60,13 +63,13 @@ impl World {
         self.secret(tenant)
     }
 
-    /// Waits until the message of Ready has this part, and returns the message.
+    /// Waits until the message of the object's Ready condition contains `part`, and returns the message.
     #[track_caller]
     pub fn until_says(&self, kind: &str, name: &str, part: &str) -> String {
         message(&self.lab.until(kind, name, part, |object| message(object).contains(part)))
     }
 
-    /// A Pod that takes these keys of the Secret of the Tenant `shop`. No node runs it.
+    /// Creates a Pod that references these keys of the Tenant `shop`'s Secret. There is no node, so the Pod never runs.
     pub fn pod(&self, name: &str, keys: &[&str]) {
         let variable = |(index, key)| {
             let reference = json!({"name": "main-shop-postgresql", "key": key});
@@ -76,7 +79,7 @@ impl World {
         self.pod_with(name, &json!({"env": env}), &json!([]));
     }
 
-    /// A Pod with these fields in its container, and these volumes.
+    /// Creates a Pod with the given container fields and volumes.
     pub fn pod_with(&self, name: &str, container: &Value, volumes: &Value) {
         let mut container = container.clone();
         (container["name"], container["image"]) = (json!("app"), json!("app"));
@@ -115,7 +118,7 @@ impl World {
         session
     }
 
-    /// How many sessions of [`Self::session`] the server has.
+    /// Counts the sessions opened by [`Self::session`] that are still connected.
     pub fn sessions(&self) -> String {
         self.sql("postgres", "SELECT count(*) FROM pg_stat_activity WHERE application_name LIKE 'session-%'")
     }
@@ -128,14 +131,14 @@ impl World {
         database
     }
 
-    /// The roles of the Tenant `shop` that may log in with a password.
+    /// Lists which of the roles `_shop` and `shop` can log in with a password, separated by a space.
     pub fn open_logins(&self) -> String {
         let query = "SELECT string_agg(rolname, ' ' ORDER BY rolname) FROM pg_authid
                       WHERE rolname ~ '^_?shop$' AND rolcanlogin AND rolpassword IS NOT NULL";
         self.sql("postgres", query)
     }
 
-    /// Runs kubectl on the Secret that stores the credential of a Tenant's database.
+    /// Runs `kubectl VERB` on the Secret in `covenant-credentials` in which the controller stores the Tenant's password.
     pub fn on_credential(&self, tenant: &str, verb: &str, arguments: &[&str]) {
         let uid = crate::binding::lab::uid(&self.lab.get(DATABASE, &self.database_of(tenant)));
         self.lab.kubectl(&[&[verb, "secret", &uid, "-n", "covenant-credentials"], arguments].concat(), None);

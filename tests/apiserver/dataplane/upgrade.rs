@@ -1,4 +1,4 @@
-//! A major upgrade across PostgreSQL 16, which changed who may manage a role.
+//! Tests `pg_upgrade` from PostgreSQL 15 to 17. From version 16 on, managing a role requires ADMIN OPTION on it.
 
 use covenant::api::names::CONFIRMED_SERVER_ANNOTATION;
 use covenant::controlplane::postgresql::PostgreSql;
@@ -35,7 +35,7 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
     };
     world.tenant("shop", &new_database());
     world.tenant("earlier", &new_database());
-    // As the first release created its roles.
+    // Simulate a role created by Covenant's first release, which did not grant ADMIN OPTION to the administrator.
     world.sql("postgres", "REVOKE ADMIN OPTION FOR earlier FROM administrator");
     world.kill();
     world.start();

@@ -1,4 +1,5 @@
-//! Common mistakes: each is reported with a remedy, and the object recovers by itself once it is fixed.
+//! Tests common configuration mistakes. The status must suggest a remedy, and the object must recover after the mistake is
+//! fixed.
 
 use serde_json::{Value, json};
 
@@ -81,7 +82,7 @@ fn a_server_that_cannot_be_used_says_why() {
         ),
     ] {
         world.sql("postgres", wrong);
-        // Restart, so that the next inspection opens a new connection.
+        // Restart the controller, so that it opens a new connection to which the role's changed settings apply.
         world.kill();
         world.start();
         let instance = world.lab.until_reason(INSTANCE, "main", reason);
@@ -104,7 +105,7 @@ fn foreign_secret_with_the_same_name_is_left_alone() {
     assert!(message(&tenant).contains("main-shop-postgresql"), "{}", message(&tenant));
     world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &namespace], None);
     world.lab.until_reason(TENANT, "shop", "Ready");
-    // A Secret that is deleted, edited or made immutable is restored.
+    // The controller must restore the Tenant's Secret after a user deletes it, or edits it and makes it immutable.
     let before = world.secret("shop");
     let of_secret = ["secret", "main-shop-postgresql", "-n", &namespace];
     let edit = r#"{"immutable": true, "stringData": {"password": "x"}}"#;

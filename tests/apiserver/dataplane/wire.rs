@@ -1,4 +1,4 @@
-//! A PostgreSQL proxy without TLS that injects a fault at one statement.
+//! A plaintext TCP proxy for PostgreSQL that injects a fault or a delay when the client sends a chosen statement.
 
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -7,7 +7,7 @@ use std::sync::mpsc::Receiver;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// What happens at a statement.
+/// The failure to inject when a statement matches.
 #[derive(Clone)]
 pub enum Fault {
     /// The callback kills the controllers before the server sees the statement.
@@ -20,7 +20,7 @@ pub enum Fault {
 
 /// The next fault or delay to inject.
 struct Planned {
-    /// A part of the statement's text.
+    /// The substring that a statement must contain to match.
     text: String,
     /// How many matching statements to skip first.
     skipped: usize,
@@ -35,11 +35,11 @@ enum Disturbance {
 
 type Plan = Arc<Mutex<Option<Planned>>>;
 
-/// The proxy. Its threads end with the test program.
+/// A proxy in front of a PostgreSQL server. Its threads run until the test process exits.
 pub struct Wire {
     pub port: u16,
     plan: Plan,
-    /// How long each message is held back, in milliseconds.
+    /// The delay that the proxy adds to each client message, in milliseconds.
     delay: Arc<AtomicU64>,
 }
 
@@ -81,7 +81,7 @@ impl Wire {
         self.delay.store(time.as_millis().try_into().expect("a short time"), Ordering::Relaxed);
     }
 
-    /// Whether the planned fault has fired.
+    /// Whether the statement passed to `fail`, `fail_after` or `hold` has arrived at the proxy.
     pub fn is_over(&self) -> bool {
         lock(&self.plan).is_none()
     }
@@ -113,7 +113,7 @@ fn ask(
     delay: &AtomicU64,
     silent: &Mutex<bool>,
 ) -> io::Result<()> {
-    // Only the first message has no type.
+    // `head` is the length of a message's type byte. In PostgreSQL's protocol, only the startup message has none.
     let mut head = 0;
     loop {
         let mut message = vec![0; head + 4];
@@ -143,7 +143,8 @@ fn ask(
             kill();
             return Ok(());
         }
-        // The server runs the statement and then terminates; the client gets no more responses.
+        // Stop relaying responses, then send the statement followed by Terminate (`X`). The server runs the statement, but
+        // the client never sees the result.
         *silent.lock().unwrap_or_else(PoisonError::into_inner) = true;
         server.write_all(&message)?;
         server.write_all(&[b'X', 0, 0, 0, 4])?;

@@ -1,4 +1,5 @@
-//! A lab whose controllers work on real PostgreSQL servers.
+//! The test environment `World`: an API server, a real PostgreSQL server, and the database controllers running in the test
+//! process.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -17,7 +18,7 @@ pub use crate::support::postgresql::majors;
 use crate::support::running::Running;
 use crate::support::{Finished as _, eventually};
 
-/// Runs a scenario on a server of each major version.
+/// Runs `scenario` in a new test environment for each PostgreSQL major version under test.
 #[expect(clippy::print_stdout, reason = "shown when it fails")]
 pub fn on_each(id: &str, scenario: impl Fn(&World)) {
     for major in majors() {
@@ -26,18 +27,18 @@ pub fn on_each(id: &str, scenario: impl Fn(&World)) {
     }
 }
 
-/// A production-like server that logs every statement and connection.
+/// Starts a PostgreSQL server with TLS that logs every statement and connection.
 pub fn server(major: u32) -> PostgreSql {
     let settings = "log_statement = all\nlog_connections = on".to_owned();
     PostgreSql::start(major, Options { settings, ..Options::default() }).expect("a PostgreSQL server")
 }
 
-/// A server without TLS, so that a proxy can read the traffic.
+/// Starts a PostgreSQL server without TLS, so that a proxy can read the traffic.
 pub fn plain_server(major: u32) -> PostgreSql {
     PostgreSql::start(major, Options { tls: false, ..Options::default() }).expect("a PostgreSQL server")
 }
 
-/// The store of a controller with these flags.
+/// Builds the credential store that the controller would use with these command-line flags.
 pub fn store(client: &kube::Client, flags: &[String]) -> CredentialStore {
     let flags = Flags::try_parse_from([&["covenant-controller".to_owned()], flags].concat()).unwrap();
     match flags.openbao().unwrap() {
@@ -46,7 +47,7 @@ pub fn store(client: &kube::Client, flags: &[String]) -> CredentialStore {
     }
 }
 
-/// One test's environment: a lab and a PostgreSQL server.
+/// One test's environment: a PostgreSQL server, a namespace on an API server (`lab`), and the database controllers.
 pub struct World {
     running: Mutex<Option<Running>>,
     flags: Mutex<Vec<String>>,
@@ -56,12 +57,12 @@ pub struct World {
 }
 
 impl World {
-    /// The controllers run, and there is no Instance yet.
+    /// Creates an environment with running controllers but no Instance.
     pub fn without_instance(id: &str, server: PostgreSql) -> Self {
         Self::inspected_every(DatabaseController::INSPECT_INTERVAL, id, server)
     }
 
-    /// Like `without_instance`, with a custom inspection interval.
+    /// Like `without_instance`, but the controller checks each Instance's server at the given interval.
     pub fn inspected_every(inspect_interval: Duration, id: &str, server: PostgreSql) -> Self {
         let (running, flags, lab) = (Mutex::default(), Mutex::default(), Arc::new(Lab::new(id)));
         let world = Self { running, flags, inspect_interval, server, lab };
@@ -69,7 +70,8 @@ impl World {
         world
     }
 
-    /// The controllers run, and the Instance `main` is Ready on a server of its own.
+    /// Creates an environment with running controllers, a new PostgreSQL server, and a Ready Instance `main` for that
+    /// server.
     pub fn new(id: &str, major: u32) -> Self {
         let world = Self::without_instance(id, server(major));
         world.instance("main", &world.server);
@@ -77,7 +79,7 @@ impl World {
         world
     }
 
-    /// Like `new`, but the server is inspected every two seconds.
+    /// Like `new`, but the controller checks the PostgreSQL server every two seconds.
     pub fn inspected_often(id: &str, major: u32) -> Self {
         let mut world = Self::new(id, major);
         world.inspect_interval = Duration::from_secs(2);
@@ -87,12 +89,13 @@ impl World {
 
     /// Starts the controllers.
     pub fn start(&self) {
-        // Hold the lock, so that a kill fault during startup waits until there is something to kill.
+        // Hold the lock during startup. If an injected fault calls `kill` meanwhile, it blocks until the new controllers are
+        // stored.
         let mut running = self.running();
         *running = Some(self.second());
     }
 
-    /// Starts them again, with these flags for their credential store.
+    /// Restarts the controllers with these command-line flags, which configure the credential store.
     pub fn restart_with(&self, flags: Vec<String>) {
         self.kill();
         *self.flags.lock().unwrap() = flags;
@@ -114,7 +117,7 @@ impl World {
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts a second replica, without leader election.
+    /// Starts another replica of the controllers, without leader election. It runs until the returned value is dropped.
     pub fn second(&self) -> Running {
         controllers::start_with(&self.lab.rig.kubeconfig, |client| {
             let store = store(&client, &self.flags.lock().unwrap());
@@ -129,14 +132,14 @@ impl World {
         drop(running);
     }
 
-    /// The Secret with the administrator's credential.
+    /// Creates or updates a Secret in `covenant-system` for an Instance's `adminCredentialRef`.
     pub fn admin_secret(&self, name: &str, data: &Value) {
         let secret = json!({"apiVersion": "v1", "kind": "Secret", "stringData": data,
             "metadata": {"name": name, "namespace": "covenant-system"}});
         self.lab.kubectl(&["apply", "-f", "-"], Some(&secret.to_string()));
     }
 
-    /// An Instance for a server.
+    /// Creates an Instance for `server`, and the Secret with its administrator's credential.
     pub fn instance(&self, name: &str, server: &PostgreSql) {
         let data = json!({"username": server.administrator, "password": server.administrator_password,
             "ca.crt": server.authority});
@@ -144,7 +147,7 @@ impl World {
         self.lab.create(INSTANCE, name, &instance_spec(name, server.port));
     }
 
-    /// A Tenant that is Ready, with its Secret's content.
+    /// Creates a Tenant, waits until it is Ready, and returns its Secret's decoded data.
     #[track_caller]
     pub fn tenant(&self, name: &str, spec: &Value) -> Value {
         self.lab.create(TENANT, name, spec);
@@ -152,13 +155,13 @@ impl World {
         self.secret(name)
     }
 
-    /// The content of a Tenant's Secret.
+    /// Returns the decoded data of a Tenant's Secret. Panics if the Secret does not exist.
     #[track_caller]
     pub fn secret(&self, tenant: &str) -> Value {
         self.find_secret(tenant).expect("the Tenant's Secret")
     }
 
-    /// The content of a Tenant's Secret, if it exists.
+    /// Returns the decoded data of a Tenant's Secret, or `None` if the Secret does not exist.
     #[track_caller]
     pub fn find_secret(&self, tenant: &str) -> Option<Value> {
         let tenant = self.lab.get(TENANT, tenant);
@@ -179,7 +182,7 @@ impl World {
         tenant["status"]["databaseRef"]["name"].as_str().expect("a database").to_owned()
     }
 
-    /// Asks for a new password, and waits until it was delivered.
+    /// Sets the `rotate` annotation on the Tenant's Database, and waits until the Tenant's Secret has a new password.
     #[track_caller]
     pub fn rotate(&self, tenant: &str, request: &str) {
         let before = self.secret(tenant)["password"].clone();
@@ -195,14 +198,14 @@ impl World {
         self.server.psql(database, statements).success().trim().to_owned()
     }
 
-    /// Whether the login in a delivered Secret works.
+    /// Whether PostgreSQL accepts the username and password in this Secret data.
     pub fn logs_in(&self, secret: &Value) -> bool {
         let text = |key: &str| secret[key].as_str().unwrap();
         let (user, password) = (text("username"), text("password"));
         self.server.psql_as(user, password, text("database"), "SELECT 1").is_success()
     }
 
-    /// How many databases and roles of this name there are.
+    /// Counts the databases and the roles with this name on the server, in that order.
     pub fn count(&self, name: &str) -> (u32, u32) {
         let count = |table: &str, column: &str| {
             self.sql("postgres", &format!("SELECT count(*) FROM {table} WHERE {column} = '{name}'"))
@@ -224,7 +227,7 @@ pub fn instance_spec(secret: &str, port: u16) -> Value {
         "adminCredentialRef": {"name": secret}})
 }
 
-/// A new database on `main`.
+/// A Tenant spec that provisions a new database on the Instance `main`.
 pub fn new_database() -> Value {
     json!({"provision": {"instanceRef": {"name": "main"}}})
 }

@@ -1,4 +1,4 @@
-//! The delivered Secret, and what happens when a user edits or deletes it.
+//! Tests the contents of a Tenant's Secret, and that the controller restores it after a user edits or deletes it.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -65,7 +65,7 @@ fn edited_immutable_or_deleted_secret_is_restored() {
         team.edit(&edit);
         put_back(&edit.to_string());
     }
-    // Metadata that a team adds is preserved.
+    // Restoring the password must preserve a label that the team has added.
     team.edit(&json!({"metadata": {"labels": {"team": "shop"}}, "data": {"password": "eA=="}}));
     assert_eq!(put_back("beside a label")["metadata"]["labels"]["team"], "shop");
 
@@ -87,11 +87,11 @@ fn a_secret_that_is_not_ours_is_never_touched() {
     let remedy = format!("kubectl delete secret {SECRET} --namespace {}", team.namespace);
     assert!(why.contains("was not made by Covenant") && why.ends_with(&remedy), "{why}");
     assert_eq!(team.secret(), before);
-    // Follow the remedy in the message.
+    // Delete the conflicting Secret, as the error message suggests.
     kubectl(&["delete", "secret", SECRET, "--namespace", &team.namespace]).success();
     assert_eq!(team.deliver(&login), Ok(Delivered::Written));
 
-    // Another Tenant's Secret is not overwritten either.
+    // A second Tenant that uses the same Secret name must not overwrite the first Tenant's Secret.
     let mut delivery = team.delivery(&login);
     let other = tenant(&team.namespace, "other");
     (delivery.tenant, delivery.tenant_uid) = ("other", &other);

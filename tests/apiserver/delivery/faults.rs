@@ -1,4 +1,4 @@
-//! The errors of a failed delivery, and recovery on the next attempt.
+//! Tests the errors that writing a Tenant's Secret can return, and that the next attempt recovers.
 
 use std::sync::Arc;
 
@@ -32,7 +32,8 @@ fn transient_errors_are_distinguished_from_permanent_ones() {
         matches!(&quota, DeliveryError::Refused(why) if why.ends_with("exceeded quota: few")),
         "{quota:?}"
     );
-    // Admission mutates the Secret: report that instead of silently rewriting it forever.
+    // Simulate a webhook that mutates the Secret. The controller must report an error instead of rewriting the Secret
+    // forever.
     let fault = fault(Fault::Change(Arc::new(|body| body["data"]["added"] = json!("eA=="))));
     assert!(matches!(&fault, DeliveryError::Refused(why) if why.contains("admission webhook")), "{fault:?}");
     assert_eq!(team.deliver(&login), Ok(Delivered::Written));
@@ -68,7 +69,7 @@ fn concurrently_created_secret_is_not_overwritten() {
     assert!(matches!(fault, DeliveryError::NameTaken(_)), "{fault:?}");
 }
 
-/// Uses a service account without any role binding.
+/// With a service account that has no role bindings, the errors must name the ClusterRole to bind.
 #[test]
 fn missing_permissions_name_the_role_to_bind() {
     let team = Team::new("unbound");
@@ -79,14 +80,16 @@ fn missing_permissions_name_the_role_to_bind() {
     let deliver = || team.runtime.block_on(deliver(&client, &team.delivery(&login)));
     let fault = deliver().unwrap_err();
     assert!(matches!(&fault, DeliveryError::Refused(why) if why.contains(role)), "{fault:?}");
-    // Checking the policy needs the permission that the policy restricts.
+    // `check_guard` probes the admission policy by creating a namespace in a dry run. Without RBAC permission for that, it
+    // must report that it cannot tell whether the policy is active.
     let fault = team.runtime.block_on(check_guard(&client)).unwrap_err();
     assert!(
         matches!(&fault, DeliveryError::Refused(why) if why.contains("cannot be found out")),
         "{fault:?}"
     );
 
-    // An installation that grants Secret permissions per namespace.
+    // Now imitate an installation that grants access to Secrets per namespace. Reading the credential store must fail until
+    // the RoleBindings exist.
     let account = format!("{}:covenant-controller", team.namespace);
     User::new(&format!("system:serviceaccount:{account}")).with_cluster_role("covenant-controller");
     let store = CredentialStore::new(client.clone());

@@ -1,4 +1,4 @@
-//! The credential that an administrator provides for an imported database.
+//! Tests reading the Secret in which an administrator provides the login of an imported database.
 
 use covenant::controller::database::credentials::{Owner, StoreError};
 use serde_json::json;
@@ -19,7 +19,8 @@ fn an_import_names_a_secret_with_a_login_that_nobody_else_uses() {
         let fault = import(mount, path).unwrap_err();
         assert!(matches!(&fault, StoreError::Refused(text) if text.contains(why)), "{fault:?}");
     };
-    // The store creates the namespace with the first credential. This credential's Database still exists.
+    // Store a credential for an existing Database, which also creates the namespace `covenant-credentials`. Importing that
+    // credential must be refused until the Database is deleted.
     let name = format!("imported-{}", team.namespace);
     let database = json!({
         "apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLDatabase", "metadata": {"name": name},

@@ -1,4 +1,5 @@
-//! Storing and delivering database credentials, on a real API server with the controller's permissions.
+//! Tests the credential store and *delivery*, which is writing a database's login to the Tenant's Secret. The tests call
+//! that code directly, against a real API server and with the controller's permissions.
 
 mod delivered;
 mod faults;
@@ -35,14 +36,15 @@ static ENDPOINT: LazyLock<Endpoint> = LazyLock::new(|| Endpoint {
     authorities: Some("the authority".to_owned()),
 });
 
-/// Whether a delivery has sent a write to the API server.
+/// Whether a call to `deliver` wrote to the API server.
 #[derive(Debug, PartialEq, Eq)]
 enum Delivered {
     Unchanged,
     Written,
 }
 
-/// A team with a Tenant `orders`, and the controller's connection to the API server.
+/// A test namespace with the Tenant `orders`, and a client that has the controller's permissions. The client's requests go
+/// through the fault-injecting proxy `rig`.
 struct Team {
     namespace: String,
     tenant_uid: String,
@@ -97,14 +99,14 @@ impl Team {
         self.runtime.block_on(client::connect(Some(&kubeconfig), "covenant-controller")).unwrap()
     }
 
-    /// The Secret as it is stored.
+    /// Reads the Tenant's Secret from the API server.
     fn secret(&self) -> Value {
         let text =
             kubectl(&["get", "secret", SECRET, "--namespace", &self.namespace, "-o", "json"]).success();
         serde_json::from_str(&text).unwrap()
     }
 
-    /// Changes the Secret as one of the team's people would.
+    /// Applies a merge patch to the Tenant's Secret, as a user would.
     fn edit(&self, edit: &Value) {
         let namespace = self.namespace.as_str();
         let edit = edit.to_string();

@@ -1,5 +1,5 @@
-//! `covenant-secrets`: RBAC lets the controller write Secrets everywhere, but the policy limits it to its
-//! own.
+//! Tests the admission policy `covenant-secrets`. RBAC lets the controller write any Secret, and this policy restricts it to
+//! the Secrets that Covenant manages.
 
 use covenant::controller::database::delivery::{DeliveryError, check_guard};
 use serde_json::{Value, json};
@@ -55,14 +55,16 @@ fn the_controller_writes_its_own_secrets_and_no_others() {
     refused(&["delete", "secret", "theirs", "--namespace", namespace], "");
     refused(&["create", "namespace", "another"], "");
 
-    // It may update its own Secret, and still delete it after the owner reference was removed.
+    // The controller may update a Secret that it delivered. Without the owner reference, it may delete that Secret but not
+    // update it.
     team.deliver(&credential("first")).unwrap();
     controller.kubectl(&patch(namespace, SECRET), "").success();
     team.edit(&json!({"metadata": {"ownerReferences": null}}));
     refused(&patch(namespace, SECRET), "");
     controller.kubectl(&["delete", "secret", SECRET, "--namespace", namespace], "").success();
 
-    // The webhook's CA Secret, which the controller maintains with self-managed certificates.
+    // The controller may update the webhook's CA Secret, which it needs for self-managed certificates, but may not delete
+    // it.
     let certificate = secret("covenant-system", "covenant-webhook-ca", "Opaque", None);
     kubectl_with_input(&["apply", "-f", "-"], &certificate.to_string()).success();
     controller.kubectl(&patch("covenant-system", "covenant-webhook-ca"), "").success();
@@ -70,7 +72,8 @@ fn the_controller_writes_its_own_secrets_and_no_others() {
     kubectl(&["delete", "secret", "covenant-webhook-ca", "--namespace", "covenant-system"]).success();
 }
 
-/// The policy does not match a controller whose service account has another name.
+/// The policy matches the controller by its service account's name. A controller that runs under another name must notice
+/// that it is not restricted.
 #[test]
 fn controller_detects_that_the_policy_does_not_cover_it() {
     let team = Team::new("unguarded");
@@ -83,7 +86,8 @@ fn controller_detects_that_the_policy_does_not_cover_it() {
     assert!(!kubectl(&["get", "namespaces", "-o", "name"]).success().contains("covenant-forbidden"));
 }
 
-/// The API server names only one of the policies that refuse a request. For this account it is always the other one.
+/// If several admission policies refuse a request, the API server names only one. The controller's check for
+/// `covenant-secrets` must pass even when the refusal names an unrelated policy.
 #[test]
 #[ignore = "slow"]
 fn another_policy_on_namespaces_does_not_stop_delivery() {

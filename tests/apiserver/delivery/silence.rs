@@ -37,9 +37,10 @@ fn password_appears_in_no_error_or_log() {
         .with_writer(move || writer.clone())
         .finish();
     let mut said = Vec::new();
-    // Use one thread, so that the connection's log lines are captured too.
+    // The subscriber is thread-local, so use a single-threaded runtime to capture the HTTP client's log lines too.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    // While there is only one dispatcher, a thread of another test that reaches a log statement first turns it off for all.
+    // Register a second dispatcher. With only one, `tracing` disables a log statement globally if another test's thread,
+    // which has no subscriber, reaches it first.
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
     let guard = subscriber.set_default();
     runtime.block_on(async {
@@ -48,7 +49,7 @@ fn password_appears_in_no_error_or_log() {
         let store = covenant::controller::database::credentials::CredentialStore::new(client.clone());
         let login = Credential { next: Some(Password::new(CANARY.into())), ..credential(CANARY) };
         let owner = Owner { name: "orders", uid: &format!("silence-{}", team.tenant_uid) };
-        // Imitate an admission webhook that quotes the value in its denial.
+        // Imitate an admission webhook that quotes the password in its denial message.
         let encoded = STANDARD.encode(format!("postgresql://orders:{CANARY}@"));
         for quoted in [CANARY, &encoded] {
             let quote = Fault::Say(403, format!("denied the request: found {quoted}"));
@@ -70,7 +71,8 @@ fn password_appears_in_no_error_or_log() {
     let log = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
     assert!(log.contains("/secrets"), "the requests are in the log");
     said.push(log);
-    // Base64 encodes a text differently at each of three offsets; this range depends on the canary alone.
+    // Also search for the password in base64. Its encoding depends on its offset modulo three, so try all three offsets, and
+    // cut off the ends that depend on neighbouring bytes.
     let traces: Vec<String> = ["", "a", "ab"]
         .iter()
         .map(|before| STANDARD.encode(format!("{before}{CANARY}")).get(4..24).unwrap().to_owned())

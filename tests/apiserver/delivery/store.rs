@@ -1,4 +1,4 @@
-//! The in-cluster credential store.
+//! Tests the credential store that keeps passwords in Secrets in the namespace `covenant-credentials`.
 
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::api::postgresql_tenant::rotation::Requests;
@@ -41,7 +41,7 @@ fn credential_is_stored_with_its_identity_and_stale_writes_conflict() {
         let read = store.read(owner.uid).await.unwrap().unwrap();
         assert_eq!(read.credential, rotating);
 
-        // `created` is older than what is stored now.
+        // A write based on the outdated version `created` must conflict.
         assert_eq!(store.replace(&owner, &created, &first).await.unwrap_err(), StoreError::Conflict);
 
         let rotated = Credential { password: Password::new("second".into()), next: None, ..rotating };
@@ -54,7 +54,7 @@ fn credential_is_stored_with_its_identity_and_stale_writes_conflict() {
         assert!(store.read(owner.uid).await.unwrap().is_none());
         store.remove(owner.uid).await.unwrap();
     });
-    // The store created the namespace; no manifest contains it.
+    // No manifest contains this namespace, so the credential store must have created it.
     kubectl(&["get", "namespace", NAMESPACE]).success();
 }
 

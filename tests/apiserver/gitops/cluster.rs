@@ -1,5 +1,5 @@
-//! A control plane without Covenant, a PostgreSQL server, and the shipped manifests for a test to install. There is no node, so
-//! the webhook and the controller run as processes, under their service accounts.
+//! The environment for the GitOps tests: a control plane and a PostgreSQL server, on which a test installs Covenant's
+//! manifests. There is no node, so the webhook and the controller run as local processes under their service accounts.
 
 use std::process::Command;
 use std::sync::LazyLock;
@@ -29,16 +29,16 @@ impl Cluster {
         Self { plane, server, webhook_port: free_port() }
     }
 
-    /// The objects of the chart, with its default values.
+    /// Renders Covenant's Helm chart with its default values.
     pub fn chart(&self) -> Vec<Value> {
         let chart = shipped("chart");
         self.localized(&self.helm(&["template", "covenant", &chart, "-n", SYSTEM, "--skip-tests"]).success())
     }
 
-    /// The objects of a kustomization with these folders of `manifests/`.
+    /// Builds a kustomization from these folders of `manifests/`, and returns its objects.
     pub fn kustomize(&self, resources: &[&str], components: &[&str]) -> Vec<Value> {
         let folder = self.plane.folder().canonicalize().unwrap().join("overlay");
-        // kustomize refuses absolute paths.
+        // kustomize refuses absolute paths, so make them relative with enough `../` to reach the root directory.
         let root = "../".repeat(folder.components().count() - 1);
         let paths =
             |names: &[&str]| names.iter().map(|name| root.clone() + &shipped(name)).collect::<Vec<_>>();
@@ -62,7 +62,7 @@ impl Cluster {
         objects
     }
 
-    /// The administrator's Secret and the Instance `main`.
+    /// Returns the manifests of the Instance `main` and of the Secret with its administrator's credential.
     pub fn instance(&self) -> [Value; 2] {
         let PostgreSql { administrator, administrator_password, authority, port, .. } = &self.server;
         [
@@ -79,7 +79,8 @@ impl Cluster {
         self.start_program("webhook", env!("CARGO_BIN_EXE_covenant-webhook"), &[listen, secret]);
     }
 
-    /// Without leader election, unless `flags` turn it on: a killed leader would hold up its successor.
+    /// Starts the controller. Leader election is off unless `flags` enable it, because a restart would have to wait for the
+    /// killed leader's Lease to expire.
     pub fn start_controller(&self, flags: &[String]) {
         let mut all = vec!["--certificates=self-managed".to_owned()];
         if !flags.iter().any(|flag| flag.starts_with("--leader-elect")) {
@@ -100,7 +101,7 @@ impl Cluster {
         self.plane.processes().stop("controller", Signal::KILL, Duration::from_secs(10)).unwrap();
     }
 
-    /// Waits until the API server gets the webhook's answer about an invalid contract.
+    /// Waits until the webhook is reachable, by submitting an invalid contract until the webhook's error comes back.
     pub fn wait_for_webhook(&self) {
         let invalid = shipped("samples/refused/contract-five-faults.yaml");
         let create =
@@ -109,20 +110,20 @@ impl Cluster {
         eventually_or("the webhook answers", is_answered, create);
     }
 
-    /// Runs `kubectl` with the words of `line`. It must succeed.
+    /// Runs `kubectl` with `line` split at spaces as its arguments, and returns its output. Panics if it fails.
     #[track_caller]
     pub fn kubectl(&self, line: &str) -> String {
         kubectl_on(&self.plane, &line.split(' ').collect::<Vec<_>>(), None)
     }
 
-    /// The same with these objects as `-f`.
+    /// Like `kubectl`, but also passes `objects` on stdin with `-f=-`.
     #[track_caller]
     pub fn kubectl_with(&self, line: &str, objects: &[Value]) -> String {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
         kubectl_on(&self.plane, &line.split(' ').chain(["-f=-"]).collect::<Vec<_>>(), Some(&list.to_string()))
     }
 
-    /// The object that `kubectl get` finds with these words, or null.
+    /// Runs `kubectl get` with `words` as its arguments. Returns the object, or JSON null if it does not exist.
     #[track_caller]
     pub fn get(&self, words: &str) -> Value {
         serde_json::from_str(&self.kubectl(&format!("get {words} --ignore-not-found -o=json")))
@@ -135,7 +136,7 @@ impl Cluster {
         eventually_or(words, || Some(self.get(words)).filter(&check), || format!(": {:#}", self.get(words)))
     }
 
-    /// Runs Helm 4, whose `--wait` uses kstatus.
+    /// Runs Helm 4. The version matters, because its `--wait` uses kstatus to decide when custom resources are ready.
     pub fn helm(&self, arguments: &[&str]) -> Output {
         static FOLDER: LazyLock<String> = LazyLock::new(|| {
             let mut fetch = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fetch"));
@@ -147,7 +148,7 @@ impl Cluster {
         self.run(helm, "")
     }
 
-    /// Runs a client as the cluster's administrator.
+    /// Runs a command such as `helm` with the cluster administrator's kubeconfig.
     pub fn run(&self, mut client: Command, input: &str) -> Output {
         client.env("KUBECONFIG", self.plane.kubeconfig());
         client.env("KUBECACHEDIR", self.plane.folder().join("kubectl-cache"));
@@ -164,7 +165,7 @@ impl Cluster {
         self.server.psql_as(&user, &password, &database, "SELECT 1").is_success()
     }
 
-    /// Reports the pending Pod of a namespace as running since long ago.
+    /// Waits for a Pod in the namespace and patches its status to "running since 2020", as a kubelet would.
     pub fn fake_kubelet(&self, namespace: &str) {
         let pods = || self.kubectl(&format!("get pods -n {namespace} -o=name"));
         let pod = eventually("a Pod", || pods().lines().next().map(str::to_owned));

@@ -1,4 +1,5 @@
-//! No write of the controller takes a field from another field manager. Server-side apply could never remove such a field.
+//! Tests that the controller's writes do not take ownership of another field manager's fields. If they did, that manager
+//! could no longer remove those fields with server-side apply.
 
 use std::collections::BTreeSet;
 
@@ -14,14 +15,14 @@ const MANAGER: &str = "neighbour";
 const FINALIZER: &str = "example.com/hold";
 const DELIVERED: &str = "main-orders-postgresql";
 
-/// Another field manager, which remembers what it has applied.
+/// Acts as another field manager, such as a GitOps tool, and remembers the objects that it has applied.
 struct Neighbour<'a> {
     cluster: &'a Cluster,
     applied: Vec<Value>,
 }
 
 impl Neighbour<'_> {
-    /// Applies each object with a label and an annotation.
+    /// Adds a label and an annotation to each object, and applies it server-side as this field manager.
     fn apply(&mut self, mut objects: Vec<Value>) {
         for object in &mut objects {
             object["metadata"]["labels"]["example.com/team"] = json!("shop");
@@ -31,7 +32,7 @@ impl Neighbour<'_> {
         self.applied.extend(self.stored(&apply, &objects));
     }
 
-    /// Adds metadata to an object that the controller has created.
+    /// Waits for an object that the controller creates, then applies a label, an annotation and an owner reference to it.
     fn adopt(&mut self, words: &str) {
         let found = self.cluster.wait_for(words, Value::is_object);
         let owner = json!({"apiVersion": "v1", "kind": "Namespace", "name": "default",
@@ -46,7 +47,8 @@ impl Neighbour<'_> {
         output["items"].as_array().cloned().unwrap_or_else(|| vec![output])
     }
 
-    /// The fields that it has lost since it applied them. It forgets the objects, so that they may go afterwards.
+    /// Returns the fields that this manager has applied but no longer owns. It also stops tracking the objects, so that the
+    /// test may delete them.
     fn take_lost_fields(&mut self) -> Vec<String> {
         let applied = std::mem::take(&mut self.applied);
         let now = owned_fields(&self.stored("get", &applied));
@@ -54,7 +56,7 @@ impl Neighbour<'_> {
     }
 }
 
-/// The paths of all fields that the neighbour owns.
+/// Returns the paths of all fields that `MANAGER` owns in these objects, according to `managedFields`.
 fn owned_fields(objects: &[Value]) -> BTreeSet<String> {
     fn collect(path: String, fields: &Value, paths: &mut BTreeSet<String>) {
         for (name, below) in fields.as_object().unwrap() {
@@ -80,7 +82,7 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap()
 }
 
-/// The updates and patches that the controller's roles allow, such as `patch secrets`.
+/// Lists the update and patch permissions in the controller's roles, as strings such as `patch secrets`.
 fn permitted_writes(installation: &[Value]) -> BTreeSet<String> {
     let roles = installation
         .iter()
@@ -97,7 +99,7 @@ fn permitted_writes(installation: &[Value]) -> BTreeSet<String> {
     writes
 }
 
-/// The same for the writes that the controller has made.
+/// Lists the controller's writes in the audit log, as strings such as `patch secrets`.
 fn audited_writes(cluster: &Cluster) -> BTreeSet<String> {
     let events = audit(&cluster.plane).into_iter();
     let writes =
@@ -143,7 +145,7 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
     wait_for_definitions(&cluster.plane);
     neighbour.apply(team(&cluster));
 
-    // Certificates, the Lease, finalizers, the binding and every status.
+    // Let the controller write the certificates, the leader Lease, finalizers, the Database's `tenantRef` and every status.
     cluster.start_webhook();
     cluster.start_controller(&["--leader-elect=true".to_owned()]);
     cluster.fake_kubelet("shop");
@@ -152,7 +154,8 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
         it["webhooks"][0]["failurePolicy"] == "Fail"
     });
 
-    // The stored and the delivered Secret, and a restart.
+    // Revoke the password, so that the controller updates the stored credential and the Tenant's Secret, and restarts the
+    // Deployment.
     let uid = cluster.get("pgdb/orders")["metadata"]["uid"].take();
     neighbour.adopt(&format!("secret/{} -n covenant-credentials", text(&uid)));
     neighbour.adopt(&format!("secret/{DELIVERED} -n shop"));
@@ -167,7 +170,7 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
         "only a value that the controller must set changes its owner"
     );
 
-    // An ExternalSecret. No operator needs to sync it.
+    // Make the controller update an ExternalSecret. The test does not need External Secrets Operator to sync it.
     let vault = Vault::start(&cluster.plane, IN_MEMORY);
     cluster.stop_controller();
     cluster.start_controller(&vault.flags(&[]));
@@ -182,14 +185,15 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
     let tenant = neighbour.applied[0].clone();
     assert_eq!(neighbour.take_lost_fields(), [""; 0]);
 
-    // The removal of a finalizer.
+    // Delete the Tenant, so that the controller removes its finalizer.
     neighbour.applied.push(tenant);
     cluster.kubectl("delete pgt/vault -n shop --wait=false");
     cluster.wait_for("pgt/vault -n shop", |it| it["metadata"]["finalizers"] == json!([FINALIZER]));
     assert_eq!(neighbour.take_lost_fields(), [""; 0]);
 
-    // A new permission to write fails here until the steps above use it. The controller patches only its own Events, sends
-    // every workload the same patch, and never calls the subresource `finalizers`.
+    // Check that this test has exercised every update and patch permission of the controller. The exemptions are safe: the
+    // controller patches only its own Events, sends the same patch to every workload kind, and never calls the `finalizers`
+    // subresource.
     let untested = &permitted_writes(&installation) - &audited_writes(&cluster);
     let exempt = ["events", "statefulsets", "daemonsets", "/finalizers"];
     assert!(untested.iter().all(|write| exempt.iter().any(|end| write.ends_with(end))), "{untested:?}");

@@ -1,4 +1,5 @@
-//! Syncs by `tests/flux`, which applies, prunes and waits with Flux's own library. No health recipe is installed.
+//! Tests Covenant under Flux, without custom health checks. The Go program in `tests/flux` applies, prunes and waits using
+//! Flux's own library.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -10,7 +11,7 @@ use serde_json::{Value, json};
 use super::{Cluster, REVOKE, SYSTEM, contract, deployment, namespace, shared_cluster, tenant};
 use crate::support::{Finished as _, eventually, go};
 
-/// Reconciles the Kustomization `name` once, and waits for health for at most `wait`.
+/// Applies `objects` as the Flux Kustomization `name`, and waits up to `wait` for them to become healthy.
 fn reconcile(cluster: &Cluster, name: &str, objects: &[Value], wait: &str) -> Output {
     static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| go::build("flux"));
     let mut flux = Command::new(&*PROGRAM);
@@ -19,7 +20,7 @@ fn reconcile(cluster: &Cluster, name: &str, objects: &[Value], wait: &str) -> Ou
     cluster.run(flux, &objects.iter().map(Value::to_string).collect::<Vec<_>>().join("\n"))
 }
 
-/// Applies and prunes without waiting. Returns a line for each object that Flux did not leave unchanged.
+/// Applies and prunes without waiting for health. Returns Flux's report lines, except those for unchanged objects.
 #[track_caller]
 pub fn sync(cluster: &Cluster, name: &str, objects: &[Value]) -> Vec<String> {
     let report = reconcile(cluster, name, objects, "0").success();
@@ -32,10 +33,10 @@ fn sync_until_healthy(cluster: &Cluster, name: &str, objects: &[Value]) {
     reconcile(cluster, name, objects, "2m").success();
 }
 
-/// Asserts that Flux's wait times out, with these objects in progress.
+/// Asserts that Flux's health check times out and reports the `expected` objects as InProgress.
 #[track_caller]
 fn assert_in_progress(cluster: &Cluster, name: &str, objects: &[Value], expected: &[&str]) {
-    // On a busy machine, a short wait can end before Flux has read every object.
+    // Retry, because on a busy machine the two-second wait can expire before Flux has read every object.
     eventually("Flux reports the objects as in progress", || {
         let error = reconcile(cluster, name, objects, "2s").failure();
         expected.iter().all(|object| error.contains(&format!("{object} status: 'InProgress'"))).then_some(())
@@ -163,7 +164,7 @@ fn a_revocation_requested_as_in_the_manual_survives_a_sync() {
     let secret = || cluster.get("secret/main-leaked-postgresql -n leak");
     let leaked = secret();
 
-    // The sync comes before the controller has seen the request.
+    // Stop the controller, so that Flux syncs before the controller has seen the `revoke` annotation.
     cluster.stop_controller();
     cluster.kubectl(&format!(
         "annotate --overwrite pgt leaked -n leak {REVOKE}=1 --field-manager=covenant-request"

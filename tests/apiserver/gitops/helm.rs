@@ -1,4 +1,4 @@
-//! `helm install --wait` of a team's chart with a Tenant.
+//! Tests `helm install --wait` with an application chart that contains a Tenant.
 
 use covenant::controlplane::Output;
 

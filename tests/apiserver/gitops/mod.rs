@@ -1,4 +1,4 @@
-//! Covenant beside the tools that apply manifests for people: Flux's own library, Helm, and server-side apply in general.
+//! Tests that Covenant works with deployment tools: Flux, Helm, and any other client of server-side apply.
 
 mod cluster;
 mod field_ownership;
@@ -15,7 +15,8 @@ const SYSTEM: &str = "covenant-system";
 const DATABASE_API: &str = "database.ayatori.ddupan.top/v1alpha1";
 const REVOKE: &str = "database.ayatori.ddupan.top/revoke";
 
-/// A cluster in which Flux has installed the chart and the Instance `main`. Tests take turns, so each may stop the controller.
+/// Locks and returns the shared cluster, in which Flux has installed the chart and the Instance `main`. Only one test holds
+/// it at a time, so that test may stop the controller.
 fn shared_cluster() -> Taken<Cluster> {
     static POOL: Pool<Cluster> = Pool::new(1);
     let cluster = POOL.take(|| {
@@ -27,7 +28,7 @@ fn shared_cluster() -> Taken<Cluster> {
         flux::sync(&cluster, "platform", &cluster.instance());
         cluster
     });
-    // The previous test may have failed while the controller was stopped.
+    // Restart the controller if the previous test left it stopped.
     if cluster.plane.processes().exited("controller").is_some() {
         cluster.start_controller(&[]);
     }
@@ -38,13 +39,13 @@ fn namespace(name: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
 }
 
-/// A Tenant for a new database. Its Secret is `INSTANCE-NAME-postgresql`.
+/// Builds a Tenant that provisions a new database. Its Secret will be named `<instance>-<name>-postgresql`.
 fn tenant(namespace: &str, name: &str, instance: &str) -> Value {
     json!({"apiVersion": DATABASE_API, "kind": "PostgreSQLTenant", "metadata": {"namespace": namespace, "name": name},
         "spec": {"provision": {"instanceRef": {"name": instance}}}})
 }
 
-/// A contract for the Secret of the Deployment `web`.
+/// Builds the contract `web`, which requires a `password` key in `secret` and lists the Deployment `web` as its workload.
 fn contract(namespace: &str, secret: &str) -> Value {
     json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
         "metadata": {"namespace": namespace, "name": "web"},
@@ -52,7 +53,7 @@ fn contract(namespace: &str, secret: &str) -> Value {
             "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]}})
 }
 
-/// The Deployment `web`. There is no node, so it is healthy only without replicas.
+/// Builds the Deployment `web`. The cluster has no node, so the Deployment becomes healthy only if `replicas` is 0.
 fn deployment(namespace: &str, secret: &str, replicas: u32) -> Value {
     let labels = json!({"app": "web"});
     json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"namespace": namespace, "name": "web"},

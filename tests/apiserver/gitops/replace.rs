@@ -1,4 +1,5 @@
-//! Argo CD's `Replace=true` syncs with `kubectl replace`, which removes all that the controller has filled in.
+//! Tests recovery from `kubectl replace`, which Argo CD uses for `Replace=true`. Replacing the chart's objects erases the
+//! keys and certificates that the controller has written to them.
 
 use serde_json::{Value, json};
 
@@ -8,7 +9,8 @@ use super::{SYSTEM, contract, deployment, flux, namespace, shared_cluster};
 #[ignore = "slow"]
 fn the_certificates_and_the_fingerprint_key_recover_from_a_replace() {
     let cluster = shared_cluster();
-    // The controller loads the key for the first contract that has a Secret and a workload.
+    // The controller loads its key for Secret fingerprints lazily. Trigger that with a contract that has a Secret and a
+    // workload.
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": "replace", "name": "db"},
         "stringData": {"password": "any"}});
     let folder = [namespace("replace"), secret, contract("replace", "db"), deployment("replace", "db", 0)];
@@ -26,7 +28,7 @@ fn the_certificates_and_the_fingerprint_key_recover_from_a_replace() {
     for secret in [ca, leaf] {
         cluster.wait_for(&secret, |secret| secret["data"]["tls.key"].is_string());
     }
-    // The next test expects the objects to be Flux's again.
+    // Sync the chart again, because the next test on this shared cluster expects Flux to manage these objects.
     flux::sync(&cluster, "covenant", &[vec![namespace(SYSTEM)], chart].concat());
     cluster.wait_for_webhook();
 }

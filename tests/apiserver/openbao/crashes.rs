@@ -1,4 +1,5 @@
-//! Each write to either store or to the ExternalSecret fails in each possible way, and the result is always
+//! Crash tests with Vault. Each write to Vault, to the in-cluster credential store or to the ExternalSecret is interrupted
+//! in three ways: the controller is killed before it, is killed after it, or loses the reply. The final state must always be
 //! the same.
 
 use std::sync::Arc;
@@ -14,7 +15,8 @@ use crate::dataplane::world::new_database;
 use crate::fault::{self, Write};
 use crate::support::eventually_or;
 
-/// Creates a database with the first store, rotates it into each further one, and drops it.
+/// Runs a database's lifecycle. Provisions it with the first credential store in `places`, switches to each following store
+/// and rotates the password, and finally drops the database.
 fn live(platform: &Platform, proxy: &Proxy, tenant: &str, places: &[&str]) {
     let (world, lab) = (&platform.world, &platform.world.lab);
     let until = |holds: &dyn Fn() -> bool| {
@@ -59,8 +61,9 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
     platform.vault.post(neighbour, &json!({"data": {"password": "theirs"}}));
     let before = platform.vault.get(neighbour);
     let count = || proxy.count("POST /v1/secret/") + proxy.count("DELETE /v1/secret/");
-    // The writes: first password, server identity, next password, its confirmation, deletion. For a move
-    // there and back: copy, confirmation, next password, deletion.
+    // A credential that stays in Vault takes five writes: store the password, record the server's identity, store the next
+    // password, confirm it, and delete the entry. Moving one into Vault and back takes four: copy it, confirm it, store the
+    // next password, and delete the entry.
     for (life, places, writes) in
         [("stays", &["openbao"; 2][..], 5), ("moves", &["cluster", "openbao", "cluster"], 4)]
     {

@@ -1,4 +1,5 @@
-//! Credentials in a real Vault, delivered through ExternalSecrets.
+//! Tests the OpenBao credential store against a real Vault, which has the same API. Passwords are stored in Vault, and reach
+//! the Tenant's Secret through an ExternalSecret.
 
 mod crashes;
 pub mod operator;
@@ -22,7 +23,8 @@ use vault::{IN_MEMORY, Vault};
 /// The name of the ExternalSecret of the Tenant `shop`, and of its Secret.
 const DELIVERED: &str = "main-shop-postgresql";
 
-/// A world with the shipped component, whose controllers keep new passwords in Vault.
+/// A test environment with a Vault server, in which the controllers store new passwords. The RBAC rules and the admission
+/// policy from `manifests/openbao` are installed.
 struct Platform {
     world: Arc<World>,
     vault: Arc<Vault>,
@@ -45,7 +47,7 @@ impl Platform {
         Operator::start(&self.world.lab, &self.vault)
     }
 
-    /// An object in the lab's namespace; null if there is none.
+    /// Reads an object from the test's namespace. Returns JSON null if it does not exist.
     fn object(&self, kind: &str, name: &str) -> Value {
         let lab = &self.world.lab;
         let text =
@@ -57,7 +59,7 @@ impl Platform {
         uid(&self.world.lab.get(DATABASE, &self.world.database_of(tenant)))
     }
 
-    /// The stores that hold any part of the credential of the Database with this UID.
+    /// Lists the credential stores (`cluster`, `openbao`) that have an entry for the Database with this UID.
     fn places(&self, uid: &str) -> Vec<&'static str> {
         let secret = self
             .world
@@ -75,7 +77,7 @@ impl Platform {
 }
 
 impl Drop for Platform {
-    /// Restores the controller's usual permissions for the next lab on this control plane.
+    /// Revokes the controller's extra permissions for OpenBao, because the next test reuses this control plane.
     fn drop(&mut self) {
         let _ = self
             .world

@@ -1,4 +1,5 @@
-//! What syncs ExternalSecrets: the real External Secrets Operator in the folder `COVENANT_TEST_ESO`, else a stand-in.
+//! Syncs ExternalSecrets for the tests. If `COVENANT_TEST_ESO` names a folder, the real External Secrets Operator in it is
+//! used. Otherwise a fake operator runs in the test process.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -22,7 +23,8 @@ fn real() -> Option<PathBuf> {
     std::env::var_os("COVENANT_TEST_ESO").map(|folder| std::path::absolute(folder).unwrap())
 }
 
-/// Installs the CRDs and the store: the shipped store for the real operator, otherwise a fake Ready one.
+/// Installs the operator's CRDs and a ClusterSecretStore. The real operator gets `manifests/openbao/store.yaml`; the fake
+/// operator gets a stub that is marked Ready.
 pub fn install(lab: &Lab, vault: &Vault) {
     let Some(folder) = real() else {
         install_stand_in(lab.plane());
@@ -38,7 +40,7 @@ pub fn install(lab: &Lab, vault: &Vault) {
     lab.kubectl(&["apply", "-f", "-"], Some(&format!("{server}\n{store}")));
 }
 
-/// Installs stand-in CRDs, and a fake store that is Ready.
+/// Installs minimal CRDs for the fake operator, and a stub ClusterSecretStore that is marked Ready.
 pub fn install_stand_in(plane: &ControlPlane) {
     kubectl_on(plane, &["apply", "-f", "-"], Some(&definition([true, true])));
     let stores = json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
@@ -55,7 +57,7 @@ pub fn install_stand_in(plane: &ControlPlane) {
     eventually("stores are served", || apply().is_success().then_some(()));
 }
 
-/// Makes the store not Ready, until it is installed again.
+/// Makes the ClusterSecretStore not Ready. Call `install` again to repair it.
 pub fn break_store(lab: &Lab) {
     let patch = match real() {
         Some(_) => json!({"spec": {"provider": {"vault": {"auth": {"kubernetes": {"role": "mistyped"}}}}}}),
@@ -100,7 +102,8 @@ impl Operator {
     }
 }
 
-/// Imitates one sync of the operator. Supports only the three template expressions that Covenant uses.
+/// Syncs every ExternalSecret in the namespace once, as the real operator would. It supports only the three template
+/// expressions that Covenant uses.
 async fn stand_in(client: &Client, namespace: &str, vault: &Vault) {
     let path = objects::external_secrets("external-secrets.io/v1", namespace);
     let secrets = format!("/api/v1/namespaces/{namespace}/secrets");
@@ -110,7 +113,8 @@ async fn stand_in(client: &Client, namespace: &str, vault: &Vault) {
         let (name, target) = (text("/metadata/name"), text("/spec/target/name"));
         let [key, version, property] =
             ["key", "version", "property"].map(|field| text(&format!("/spec/data/0/remoteRef/{field}")));
-        // Read first, so that an old password is never written over a newer Secret.
+        // Read the Secret before Vault. If the Secret changes in between, the write below conflicts instead of restoring an
+        // old password.
         let found = objects::get(client, &secrets, &target).await.unwrap_or_default();
         let entry = vault.get(&format!("{key}?version={version}"));
         let password = entry["data"][property].as_str();

@@ -1,4 +1,4 @@
-//! A proxy in front of Vault that records requests, and fails at one write.
+//! An HTTP proxy in front of Vault that records requests and can inject a fault at a chosen write.
 
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -9,16 +9,16 @@ use crate::dataplane::wire::Fault;
 
 #[derive(Default)]
 struct Plan {
-    /// How many writes pass before the fault.
+    /// The planned fault, and the number of writes to let through before injecting it.
     fault: Option<(usize, Fault)>,
     header: &'static str,
     /// Method and path of each request.
     requests: Vec<String>,
 }
 
-/// Its threads end with the test program.
+/// A proxy in front of a Vault server. Its threads run until the test process exits.
 pub struct Proxy {
-    /// The controller flag that points at this proxy.
+    /// The `--openbao-address` flag that points the controller at this proxy.
     pub flag: String,
     plan: Arc<Mutex<Plan>>,
 }
@@ -47,12 +47,13 @@ impl Proxy {
         self.plan.lock().unwrap().fault.is_none()
     }
 
-    /// Makes a standby redirect requests instead of forwarding them.
+    /// Adds a header to each request that makes a standby Vault node redirect it, instead of forwarding it to the active
+    /// node.
     pub fn forbid_forwarding(&self) {
         self.plan.lock().unwrap().header = "X-Vault-No-Request-Forwarding: true\r\n";
     }
 
-    /// How many requests had this in their first line.
+    /// Counts the requests so far whose request line (method and path) contains `part`.
     pub fn count(&self, part: &str) -> usize {
         self.plan.lock().unwrap().requests.iter().filter(|request| request.contains(part)).count()
     }

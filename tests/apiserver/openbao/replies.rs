@@ -59,7 +59,8 @@ fn unavailable(result: Result<impl Debug, StoreError>, part: &str) {
 fn stale_writes_conflict_and_foreign_entries_are_protected() {
     let bench = Bench::new(IN_MEMORY);
     let (vault, store) = (&bench.vault, bench.store(&[]));
-    // This gives each version a deletion time in the future.
+    // With `delete_version_after`, Vault gives each version a `deletion_time` in the future. That must not be read as
+    // "deleted".
     vault.post("secret/config", &json!({"cas_required": true, "delete_version_after": "24h"}));
     assert_eq!(bench.read(&store), Ok(None));
     let first = bench.runtime.block_on(store.create(&OWNER, &credential("first"))).unwrap();
@@ -163,7 +164,7 @@ fn a_token_is_renewed_and_replaced_when_it_has_expired_or_was_revoked() {
         stored.filter(|_| proxy.count("/renew-self") > renewals && proxy.count("/login") == logins)
     });
 
-    // The token expires between the read and the write.
+    // Let the five-second token expire after the read above, so that the write below has to log in again.
     vault.post("auth/kubernetes/role/covenant-controller", &json!({"token_ttl": "1h"}));
     std::thread::sleep(Duration::from_secs(6));
     let logins = proxy.count("/login");

@@ -1,4 +1,4 @@
-//! Rotations of a credential in Vault.
+//! Tests rotating a password that is stored in Vault.
 
 use std::sync::Arc;
 

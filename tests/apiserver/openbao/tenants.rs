@@ -61,7 +61,7 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
         [("openbao", "cluster", &["citext"][..]), ("cluster", "openbao", &["citext", "hstore"])]
     {
         world.restart_with(vault.flags(&[&format!("--credential-store={to}")]));
-        // To add an extension, the new controller has to log in.
+        // Add an extension and wait for it. This shows that the restarted controller has read the password and logged in.
         lab.patch(TENANT, "shop", &json!({"spec": {"extensions": extensions}})).unwrap();
         lab.until(TENANT, "shop", "extended", |tenant| {
             tenant["status"]["installedExtensions"] == json!(extensions)
@@ -166,8 +166,8 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
         assert!(refusal.contains("needs the verb deliver"), "{refusal}");
     }
 
-    // A team can point its ExternalSecret at its own store. Fields that it adds must be removed when the
-    // controller points it back at ours.
+    // The team may point the ExternalSecret at its own store and add fields. When the controller points it back at
+    // Covenant's store, it must remove those fields, or they could read another team's password.
     let delivered = platform.object("externalsecret", DELIVERED)["spec"].clone();
     let edit =
         json!({"metadata": {"labels": {"team": "shop"}}, "spec": {"secretStoreRef": {"kind": "SecretStore"},
@@ -261,7 +261,8 @@ fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
         let before = uid_of(kind, name);
         platform.delete(kind, name);
         eventually(name, || uid_of(kind, name).filter(|uid| Some(uid) != before.as_ref()));
-        // The operator makes the Secret again, or takes it over before the garbage collector removes it.
+        // The operator either recreates the Secret, or adopts it before the garbage collector deletes it. Both outcomes are
+        // fine.
         eventually("the ExternalSecret owns the Secret", || {
             let owner = uid_of("externalsecret", DELIVERED)?;
             let secret = platform.object("secret", "login");

@@ -1,4 +1,5 @@
-//! A real Vault, prepared as docs/openbao.md says. Its licence (BUSL-1.1) allows tests; it is never shipped.
+//! Runs a real Vault server, configured as described in `docs/openbao.md`. Vault's licence (BUSL-1.1) permits use in tests,
+//! and Covenant never distributes it.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -15,7 +16,7 @@ use crate::support::{Finished as _, eventually, eventually_or};
 pub const IN_MEMORY: &str = r#"storage "inmem" {}"#;
 
 pub struct Vault {
-    /// The TLS address, with a certificate signed by `authority`.
+    /// The server's HTTPS URL. Its certificate is signed by the CA in `authority`.
     pub address: String,
     pub authority: String,
     /// The port without TLS, for the tests' own requests and for the proxy.
@@ -26,7 +27,8 @@ pub struct Vault {
 }
 
 impl Vault {
-    /// A server that is not initialised. `FOLDER` in `storage` stands for its folder.
+    /// Starts an uninitialised Vault. `storage` is its HCL storage block, in which `FOLDER` is replaced with its temporary
+    /// directory.
     pub fn launch(storage: &str) -> Self {
         let program = from_conda_forge("vault", "2.0").expect("Vault").join("vault");
         let processes = Processes::new().unwrap();
@@ -71,7 +73,7 @@ impl Vault {
                 }
             })
         };
-        // Another program may take a port first.
+        // Retry the start, because another process may take one of the free ports before Vault binds it.
         let (port, plain_port) = eventually_or("Vault starts", start, || processes.last_lines("vault"));
         Self {
             address: format!("https://127.0.0.1:{port}"),
@@ -83,7 +85,8 @@ impl Vault {
         }
     }
 
-    /// A server with the mount `secret` and the shipped policies, whose Kubernetes auth uses `plane`.
+    /// Starts and unseals a Vault with a KV engine at `secret`, the policies from `manifests/openbao`, and Kubernetes auth
+    /// for `plane`.
     pub fn start(plane: &ControlPlane, storage: &str) -> Self {
         let mut vault = Self::launch(storage);
         let keys = vault.post("sys/init", &json!({"secret_shares": 1, "secret_threshold": 1}));
@@ -124,7 +127,8 @@ impl Vault {
         self.processes.folder().join(name).display().to_string()
     }
 
-    /// The controller's flags for this server; `others` override and extend them.
+    /// Returns the flags that make the controller use this Vault. Flags in `others` are added, and override those of the
+    /// same name.
     pub fn flags(&self, others: &[&str]) -> Vec<String> {
         let own = [
             ("--credential-store", "openbao".to_owned()),
@@ -144,7 +148,8 @@ impl Vault {
         self.until(&format!("{path}/config"), 200);
     }
 
-    /// Writes a policy. Both roles have `more` beside the shipped one.
+    /// Writes an ACL policy. Both Kubernetes auth roles include a policy named `more`, which a test can write to grant extra
+    /// access.
     pub fn policy(&self, name: &str, text: &str) {
         self.post(&format!("sys/policies/acl/{name}"), &json!({"policy": text}));
     }
@@ -163,7 +168,7 @@ impl Vault {
         eventually(path, || (self.call("GET", path, &json!({})).0 == status).then_some(()));
     }
 
-    /// The `data` of what is at a path; null if there is nothing.
+    /// Reads a Vault path and returns the `data` field of the response, or JSON null if the path does not exist.
     pub fn get(&self, path: &str) -> Value {
         self.call("GET", path, &json!({})).1["data"].clone()
     }
@@ -175,7 +180,7 @@ impl Vault {
         reply
     }
 
-    /// A request with the root token.
+    /// Sends a request with the root token, and returns the HTTP status and the JSON body.
     pub fn call(&self, method: &str, path: &str, body: &Value) -> (u16, Value) {
         let (body, token) = (body.to_string(), &self.root_token);
         let length = body.len();
@@ -188,7 +193,7 @@ impl Vault {
     }
 }
 
-/// Sends a request in HTTP/1.0, whose reply ends with the connection.
+/// Sends a raw HTTP/1.0 request to a local port, and reads the response until the server closes the connection.
 pub fn exchange(port: u16, request: &str) -> std::io::Result<String> {
     let mut stream = TcpStream::connect(("127.0.0.1", port))?;
     stream.write_all(request.as_bytes())?;

@@ -1,4 +1,5 @@
-//! `covenant-contract-author`: only a person who may `get` what a contract names may declare it.
+//! Tests the admission policy `covenant-contract-author`. To create a contract, a user needs `get` permission on every
+//! object that the contract references.
 
 use serde_json::{Value, json};
 
@@ -17,7 +18,7 @@ fn resource(kind: &str) -> String {
     format!("{}s", kind.to_lowercase())
 }
 
-/// The sixteen workloads that a contract may name, of all kinds.
+/// Returns the kind and name of 16 workloads, the maximum for one contract. Every supported kind occurs.
 fn workloads() -> Vec<(&'static str, String)> {
     (0..16).map(|index| (KINDS[index % KINDS.len()], format!("workload-{index:02}"))).collect()
 }
@@ -57,8 +58,8 @@ fn get(group: &str, resource: &str, names: &[String]) -> Value {
     json!({"apiGroups": [group], "resources": [resource], "resourceNames": names, "verbs": ["get"]})
 }
 
-/// The RBAC rules needed to declare the full contract, except for the object at index `without`: 0 is the
-/// Secret, 1 the ExternalSecret, and the rest are workloads.
+/// Returns the RBAC rules that a user needs to create a contract with `full_spec()`. `without` omits `get` on one referenced
+/// object: 0 is the Secret, 1 is the ExternalSecret, and higher indexes are the workloads.
 fn rules(without: Option<usize>) -> Value {
     let mut rules = vec![contracts_rule()];
     let mut objects = vec![
@@ -74,7 +75,7 @@ fn rules(without: Option<usize>) -> Value {
     Value::Array(rules)
 }
 
-/// The complete text of a refusal of the full contract.
+/// The exact error that `user` gets when the policy denies a contract with `full_spec()`.
 fn full_refusal(user: &str, contract: &str) -> String {
     let mut asked =
         vec!["secrets \"web\"".to_owned(), "externalsecrets.external-secrets.io \"web-source\"".to_owned()];
@@ -96,7 +97,8 @@ fn largest_contract_is_allowed_with_get_on_each_object() {
     kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "admins", &full_spec()).to_string())
         .success();
 
-    // An edit of the keys and of every workload checks those permissions again.
+    // Change the required keys and every workload reference, which makes the policy check the Secret and all workloads
+    // again.
     let mut spec = full_spec();
     spec["requiredKeys"][0]["minLength"] = json!(8);
     spec["workloadRefs"] = workload_refs(&workloads())
@@ -148,7 +150,7 @@ fn the_answer_is_the_same_whether_or_not_the_secret_exists() {
     );
 }
 
-/// An edit of a stored contract as a merge patch.
+/// Applies a merge patch to the contract named `stored`, as `user`.
 fn patch(user: &User, namespace: &str, edit: &Value) -> covenant::controlplane::Output {
     let edit = edit.to_string();
     let arguments = [
@@ -207,7 +209,7 @@ fn update_checks_only_the_changed_references() {
         &json!({"spec": {"secretRef": {"name": "other"}, "workloadRefs": workload_refs(&three)}}),
         "secrets \"other\", daemonsets.apps \"c\"",
     );
-    // The same workload, read in another way.
+    // Changing only the `containers` of a workload reference also requires `get` on that workload.
     let mut changed = workload_refs(&three[..2]);
     changed[1]["containers"] = json!(["app"]);
     refused(&json!({"spec": {"workloadRefs": changed}}), "statefulsets.apps \"b\"");
@@ -262,7 +264,8 @@ fn status_update_needs_no_extra_permission() {
     controller.kubectl(&arguments, "").success();
 }
 
-/// A message above the API server's length limit falls back to a fixed text, and the request is still denied.
+/// Long names can push the denial message over the API server's length limit. The policy then falls back to a fixed message,
+/// and must still deny the request.
 #[test]
 fn names_of_any_length_are_refused_with_a_text() {
     install();
@@ -304,7 +307,7 @@ fn restarting_contract_needs_patch_on_each_workload() {
             "resources": ["deployments", "statefulsets", "daemonsets"]}));
         User::new(name).with_rules(&namespace, &rules)
     };
-    // Neither may patch a CronJob or Job, which are never restarted.
+    // Neither user may patch CronJobs or Jobs. That permission is not required, because Covenant never restarts those kinds.
     let (most, all) = (user("patches-most", 15), user("patches-all", 16));
     let apply = |user: &User, spec: &Value| {
         user.kubectl(&["apply", "-f", "-"], &contract(&namespace, "web", spec).to_string())

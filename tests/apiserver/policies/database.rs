@@ -1,4 +1,5 @@
-//! `covenant-database-bind`, `covenant-database-reopen` and `covenant-database-policy`, with the shipped roles.
+//! Tests the admission policies `covenant-database-bind`, `covenant-database-reopen` and `covenant-database-policy`, with
+//! users that have the ClusterRoles from `manifests/`.
 
 use serde_json::{Value, json};
 
@@ -48,8 +49,8 @@ fn patch(user: &User, name: &str, edit: &Value) -> covenant::controlplane::Outpu
     )
 }
 
-/// Waits until the edit is denied, and returns the error. A policy may take effect a moment after the others,
-/// so poll with a dry run.
+/// Repeats the patch as a dry run until it is denied, and returns the error. It polls because a newly installed policy takes
+/// a moment to become active.
 fn refusal(user: &User, name: &str, edit: &Value) -> String {
     let edit = edit.to_string();
     let databases = "postgresqldatabases.database.ayatori.ddupan.top";
@@ -60,7 +61,7 @@ fn refusal(user: &User, name: &str, edit: &Value) -> String {
     })
 }
 
-/// Writes the status as the controller would.
+/// Patches the Database's status, as the controller would.
 fn set_status(name: &str, status: &Value) {
     let edit = json!({"status": status}).to_string();
     kubectl(&[
@@ -75,7 +76,8 @@ fn set_status(name: &str, status: &Value) {
     .success();
 }
 
-/// Makes a bound database as the administrator, who may do everything.
+/// Creates a Database with `spec.tenantRef` set. It does so as the cluster administrator, who passes every policy's
+/// permission check.
 fn bound(name: &str) {
     kubectl_with_input(&["create", "-f", "-"], &database(name, Some(tenant_ref())).to_string()).success();
 }
@@ -129,7 +131,7 @@ fn setting_tenant_ref_requires_bind() {
     patch(&repair, "bind-update-1", &edit).success();
     patch(&admin, "bind-update-1", &json!({"metadata": {"labels": {"team": "shop"}}})).success();
     patch(&admin, "bind-update-1", &json!({"spec": {"reclaimPolicy": "Retain"}})).success();
-    // With resourceNames, the verb applies to one Database only.
+    // An RBAC rule with `resourceNames` grants `bind` for the named Database only.
     let named = User::new("bind-named").with_cluster_rules(&json!([
         {"apiGroups": [GROUP], "resources": ["postgresqldatabases"], "verbs": ["get", "create", "patch"]},
         {"apiGroups": [GROUP], "resources": ["postgresqldatabases"], "resourceNames": ["bind-named-1"], "verbs": ["bind"]},
@@ -156,7 +158,7 @@ fn removing_tenant_ref_requires_reopen() {
 
     let admin = resource_admin("reopen-admin");
     patch(&admin, "reopen-1", &edit).success();
-    // A replace that leaves the field out is the same.
+    // The resource admin may also remove `spec.tenantRef` with a `kubectl replace` that omits the field.
     admin.kubectl(&["replace", "-f", "-"], &database("reopen-2", None).to_string()).success();
 }
 
@@ -177,10 +179,10 @@ fn takeover_and_abandon_require_reopen() {
         patch(&admin, "annotate-1", &annotate(name, "one")).success();
         patch(&repair, "annotate-1", &annotate(name, "two")).failure();
     }
-    // The existing annotations do not block unrelated edits.
+    // A user without `reopen` may still make unrelated edits to a Database that already has these annotations.
     patch(&repair, "annotate-1", &annotate("rotate", "now")).success();
 
-    // Creating a Database with the annotation needs the verb too.
+    // Creating a Database that already has the `former-uid` annotation also requires `reopen`.
     let named = User::new("annotate-create").with_cluster_rules(&json!([
         {"apiGroups": [GROUP], "resources": ["postgresqldatabases"], "verbs": ["create"]},
     ]));
@@ -232,13 +234,13 @@ fn the_reclaim_policy_is_frozen_from_the_release_or_the_deletion_on() {
         &json!({"phase": "Released", "release": {"policy": "Retain", "tenantRef": tenant_ref()}}),
     );
     let answer = refusal(&admin, "policy-1", &to_delete);
-    // The CRD's own rule may reject it before the policy does.
+    // Check only the field name, because the CRD's CEL rule may reject the change before the admission policy does.
     assert!(answer.contains("spec.reclaimPolicy"), "{answer}");
-    // Not in the edit that re-opens it either.
+    // The reclaim policy cannot be changed in the same patch that removes `tenantRef` either.
     let both = json!({"spec": {"reclaimPolicy": "Delete", "tenantRef": null}});
     patch(&admin, "policy-1", &both).failure();
     patch(&admin, "policy-1", &json!({"metadata": {"labels": {"team": "shop"}}})).success();
-    // Omitted is Retain, so this changes nothing.
+    // Removing `reclaimPolicy` is allowed, because it defaults to Retain, which is the current value.
     patch(&admin, "policy-1", &json!({"spec": {"reclaimPolicy": null}})).success();
 
     patch(&admin, "policy-1", &json!({"spec": {"tenantRef": null}})).success();

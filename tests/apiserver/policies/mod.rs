@@ -1,5 +1,5 @@
-//! The admission policies on a real API server: who may declare a contract, who may bind and re-open a database, and when
-//! a reclaim policy is frozen.
+//! Tests Covenant's ValidatingAdmissionPolicies on a real API server. They decide, for example, who may create a contract,
+//! who may set or remove a Database's `tenantRef`, and when its reclaim policy may change.
 
 mod contract_author;
 mod database;

@@ -1,6 +1,7 @@
-//! `covenant-required-keys`: a Secret that lacks a required key is written, with a warning.
+//! Tests the admission policy `covenant-required-keys`. It admits a Secret that lacks a key required by a contract, but
+//! warns.
 //!
-//! The policy sees every Secret of its cluster, so each test has a control plane of its own.
+//! The policy applies to every Secret in the cluster, so each test starts a separate control plane.
 
 use std::time::{Duration, Instant};
 
@@ -27,7 +28,7 @@ fn contract(name: &str) -> Value {
             "requiredKeys": [{"name": "user"}, {"name": "password"}, {"name": "ca.crt", "required": false}]}})
 }
 
-/// A control plane with the CRDs and the contract `web`.
+/// Starts a control plane, installs the CRDs and creates the contract `web`.
 fn start() -> OwnControlPlane {
     let own = OwnControlPlane::start();
     let plane = own.as_static();
@@ -71,7 +72,7 @@ fn a_secret_without_a_required_key_is_written_with_a_warning() {
     warning(&secret("web", &json!({"user": "changed"})), &[]);
 }
 
-/// Prints the figures of docs/figures.md, and asserts nothing about time.
+/// Also prints how much the policy slows down Secret writes, for `docs/figures.md`. The timings are not asserted.
 #[test]
 #[ignore = "slow"]
 #[expect(clippy::print_stderr, reason = "the figures are for a person to read")]

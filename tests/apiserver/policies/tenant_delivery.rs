@@ -1,4 +1,5 @@
-//! `covenant-tenant-delivery`: labels and annotations for a Secret need the permissions to set them by hand.
+//! Tests the admission policy `covenant-tenant-delivery`. To set labels or annotations in a Tenant's `spec.delivery`, a user
+//! needs `get` and `patch` on the Tenant's Secret.
 
 use serde_json::{Value, json};
 

@@ -1,5 +1,6 @@
-//! `covenant-use`: a Tenant may name only what its namespace was granted. The policy sees every Tenant of its cluster, so the
-//! test has a control plane of its own.
+//! Tests the admission policy `covenant-use`. A Tenant may reference an Instance or Database only if its namespace was
+//! granted the verb `use` on it. The policy applies to every Tenant in the cluster, so the test starts a separate control
+//! plane.
 
 use serde_json::{Value, json};
 

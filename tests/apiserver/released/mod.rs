@@ -1,5 +1,5 @@
-//! Loads the etcd contents of an earlier release, and checks that today's manifests and controller work with
-//! them.
+//! Upgrade tests. Each loads an etcd dump from an earlier release, and checks that the current manifests and controller work
+//! with those objects. A *row* is one key and value of such a dump.
 
 mod rotations;
 mod store;
@@ -20,7 +20,7 @@ use crate::support::installation::shipped;
 use crate::support::{Finished as _, OwnControlPlane, eventually};
 use store::Row;
 
-/// A control plane on the rows of a release.
+/// A control plane whose etcd was loaded with the objects that an earlier release stored.
 struct Cluster {
     own: OwnControlPlane,
     rows: Vec<Row>,
@@ -50,7 +50,8 @@ impl Cluster {
         self.kubectl(&[&["patch", "--type=merge", "-p", &edit.to_string()], object].concat());
     }
 
-    /// Checks that every row still exists. Returns each custom resource as stored and as it is now.
+    /// Asserts that every object in the etcd dump still exists. Returns each Covenant object as a pair: as dumped, and as it
+    /// is now.
     #[track_caller]
     fn objects(&self) -> Vec<(Value, Value)> {
         let kinds = "crd,namespaces,leases,secrets,deployments,replicasets,cronjobs,pods,secretcontracts,\
@@ -65,7 +66,7 @@ impl Cluster {
         found.collect()
     }
 
-    /// The `data` of every Secret, by namespace and name.
+    /// Returns the `data` of every Secret in the cluster, keyed by `namespace/name`.
     fn secrets(&self) -> BTreeMap<String, Value> {
         let list: Value =
             serde_json::from_str(&self.kubectl(&["get", "secrets", "-A", "-o", "json"])).unwrap();
@@ -77,7 +78,8 @@ impl Cluster {
         list["items"].as_array().unwrap().iter().map(entry).collect()
     }
 
-    /// Points every Instance at a test server, so that the stored addresses are never dialled.
+    /// Points every Instance at a local test server, so that the controller never connects to the addresses in the etcd
+    /// dump.
     fn point_at(&self, servers: &[(&str, &PostgreSql)]) {
         for (name, server) in servers {
             let secret = &format!("{name}-admin");
@@ -92,7 +94,8 @@ impl Cluster {
         assert_eq!(addresses, vec!["127.0.0.1"; servers.len()].join(" "));
     }
 
-    /// Loads the dump that belongs to the rows, and confirms that this is the server of the Instance `main`.
+    /// Loads the earlier release's SQL dump into the test server. Then annotates the Instance `main` to accept that server,
+    /// whose system identifier differs from the recorded one.
     fn load(&self, dump: &str, main: &PostgreSql) {
         main.psql("postgres", &dump.replace("platform_admin", &main.administrator)).success();
         let identifier = main.psql("postgres", "SELECT system_identifier FROM pg_control_system()").success();
@@ -101,7 +104,7 @@ impl Cluster {
         self.edit(&["postgresqlinstance", "main"], &confirmed);
     }
 
-    /// Whether the login in a Tenant's delivered Secret works.
+    /// Whether `server` accepts the login in the Tenant's Secret.
     #[track_caller]
     fn logs_in(&self, tenant: &Value, server: &PostgreSql) -> bool {
         let namespace = tenant["metadata"]["namespace"].as_str().unwrap();
@@ -115,7 +118,8 @@ impl Cluster {
     }
 }
 
-/// Checks that the controller has not changed bindings, releases or contract conditions.
+/// Asserts that an object still references the same Tenant, Database and Instance as in the dump. Contracts and Released
+/// Databases must also keep their conditions and `status.release`.
 #[track_caller]
 fn assert_stands(stored: &Value, now: &Value) {
     let bindings = ["/spec/tenantRef", "/status/tenantRef", "/status/databaseRef", "/status/instanceUID"];
@@ -125,7 +129,7 @@ fn assert_stands(stored: &Value, now: &Value) {
     if stored["kind"] == "SecretContract" || stored["status"]["phase"] == "Released" {
         let verdicts = |object: &Value| -> Vec<[Value; 3]> {
             let conditions = object["status"]["conditions"].as_array().into_iter().flatten();
-            // That release did not have it, and it does not count in Ready.
+            // Ignore the PodsCurrent condition. The old release did not have it, and it does not affect Ready.
             let conditions = conditions.filter(|one| one["type"] != "PodsCurrent");
             conditions.map(|one| ["type", "status", "reason"].map(|field| one[field].clone())).collect()
         };
@@ -143,7 +147,7 @@ fn state_stored_by_597d864_loads_and_reconciles() {
     let server = server(majors()[0]);
     cluster.point_at(&[("main", &server), ("spare", &server)]);
 
-    // Leader election would only wait for the former leader's Lease to expire.
+    // Disable leader election, or the controller would first wait for the Lease from the etcd dump to expire.
     let arguments = ["--leader-elect=false"];
     let controller = Controller::start_as(cluster.plane(), "covenant-controller", "released", &arguments);
     let is_done = |(stored, now): &(Value, Value)| match stored["kind"].as_str() {
@@ -163,7 +167,7 @@ fn state_stored_by_597d864_loads_and_reconciles() {
     assert_eq!(server.psql("postgres", released).success().trim(), "0", "nobody asks for it any more");
     assert_eq!(controller.stop(), Some(0));
 
-    // Check every written version, not only the final state.
+    // Use the audit log to check every intermediate write, not only the final state.
     for event in audit(cluster.plane()) {
         let is_ours = event.user.username.ends_with(":covenant-controller");
         assert!(!(is_ours && event.verb.starts_with("delete")), "{}", event.request_uri);
@@ -183,7 +187,8 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
     for (stored, now) in cluster.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }
-    // The dump is of version 15. The server of the Instance `spare` never answered.
+    // The SQL dump is from PostgreSQL 15, so load it into the newest version under test. Stop the server for the Instance
+    // `spare`, which was also unreachable when the dump was taken.
     let (main, spare) = (server(*majors().last().unwrap()), server(majors()[0]));
     spare.stop().unwrap();
     cluster.point_at(&[("main", &main), ("spare", &spare)]);
@@ -219,7 +224,7 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
         for field in bindings.into_iter().chain(["/status/release", "/status/rotation"]) {
             assert_eq!(now.pointer(field), stored.pointer(field), "{field} of {now:#}");
         }
-        // The `uri` that this contract names has the port.
+        // Skip the contract `checkout-database`. Its fingerprint covers the key `uri`, which now has the test server's port.
         if stored["metadata"]["name"] != "checkout-database" {
             let fingerprint = "/status/content/fingerprint";
             assert_eq!(now.pointer(fingerprint), stored.pointer(fingerprint), "{now:#}");

@@ -1,9 +1,10 @@
-//! The release 54e7fb5 has stored rotations in every stage. Each Tenant of the namespace `shop` is named for its stage:
+//! Upgrade test for the rotation state stored by release 54e7fb5. A rotation switches a Tenant's Secret between the
+//! database's owner and a second login role, the *twin*. The Tenants in the namespace `shop` cover each stage:
 //!
 //! - `plain` has no `spec.rotation`.
-//! - `once` uses the twin, and `twice` the owner again.
+//! - `once` was rotated once and uses the twin. `twice` was rotated twice and uses the owner again.
 //! - `revoked` was rotated and then revoked.
-//! - `midway` has both logins open, because a Pod holds the overlap.
+//! - `midway` has two working logins, because a Pod keeps its rotation from completing.
 //! - `released` was deleted while it used the twin.
 
 use base64::Engine as _;
@@ -30,7 +31,7 @@ fn login_in(data: &Value) -> Login {
         .map(|key| String::from_utf8(STANDARD.decode(data[key].as_str().unwrap()).unwrap()).unwrap())
 }
 
-/// Whether a login reads the marker row of a database.
+/// Whether this login can connect to `database` and read the table `marker`, which contains the database's name.
 fn reads(server: &PostgreSql, [username, password]: &Login, database: &str) -> bool {
     server.psql_as(username, password, database, "TABLE marker").stdout.trim() == database
 }
@@ -49,7 +50,8 @@ impl Cluster {
     }
 }
 
-/// Runs the controller until it has verified every bound database on the new server, and checks that nothing else changed.
+/// Runs the controller until it has verified every Bound Database on the test server. Asserts that no binding or password
+/// changed.
 fn assert_opens_unchanged(cluster: &Cluster, main: &PostgreSql) {
     let verifiers = "SELECT rolname, rolpassword FROM pg_authid WHERE rolpassword IS NOT NULL ORDER BY 1";
     let (secrets, passwords) = (cluster.secrets(), main.psql("postgres", verifiers).success());
@@ -80,7 +82,7 @@ fn assert_opens_unchanged(cluster: &Cluster, main: &PostgreSql) {
             assert_eq!(now["status"][field], stored["status"][field], "{field} of {now:#}");
         }
     }
-    // A request that was replayed would have changed a password.
+    // Unchanged passwords show that the controller has not repeated an old `rotate` or `revoke` request.
     assert_eq!(main.psql("postgres", verifiers).success(), passwords);
     let secrets_now = cluster.secrets();
     for (name, data) in &secrets {
@@ -141,7 +143,7 @@ fn what_54e7fb5_stored_opens_without_a_replayed_request_and_rotates_on() {
     for (stored, now) in cluster.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }
-    // The dump is of version 15.
+    // The SQL dump is from PostgreSQL 15, so load it into the newest version under test.
     let main = server(*majors().last().unwrap());
     cluster.point_at(&[("main", &main)]);
     cluster.load(include_str!("54e7fb5.sql"), &main);

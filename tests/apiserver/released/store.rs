@@ -1,4 +1,4 @@
-//! Loads rows into etcd exactly as another API server stored them.
+//! Loads a dump of raw keys and values into a control plane's etcd, bypassing the API server.
 
 use std::process::Command;
 use std::time::Duration;
@@ -18,7 +18,8 @@ pub struct Row {
 }
 
 impl Row {
-    /// Whether this is the row of an object: the key is its own, and the value has its UID.
+    /// Whether this etcd entry stores `object`: its key must match the object's kind, namespace and name, and its value must
+    /// contain the object's UID.
     pub fn is(&self, object: &Value) -> bool {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let metadata = &object["metadata"];
@@ -28,14 +29,14 @@ impl Row {
             && String::from_utf8_lossy(&self.value).contains(&text(&metadata["uid"]))
     }
 
-    /// The object, if it is one of Covenant's kinds.
+    /// Parses the value if it is one of Covenant's custom resources. Returns `None` for built-in kinds, including CRDs.
     pub fn custom_resource(&self) -> Option<Value> {
         let object: Value = serde_json::from_slice(&self.value).ok()?;
         (object["kind"] != "CustomResourceDefinition").then_some(object)
     }
 }
 
-/// An object without managedFields and resourceVersion.
+/// Removes `managedFields` and `resourceVersion`, so that a dumped object can be compared with the live one.
 pub fn content(mut object: Value) -> Value {
     let metadata = object["metadata"].as_object_mut().expect("metadata");
     metadata.remove("managedFields");
@@ -43,7 +44,7 @@ pub fn content(mut object: Value) -> Value {
     object
 }
 
-/// Reads rows, one a line: `key` and either `json` or `base64`.
+/// Parses an etcd dump in JSON Lines format. Each line has a `key`, and the value in either `json` or `base64`.
 pub fn read(lines: &str) -> Vec<Row> {
     let row = |line| {
         let row: Value = serde_json::from_str(line).expect("a row");
@@ -56,7 +57,7 @@ pub fn read(lines: &str) -> Vec<Row> {
     lines.lines().map(row).collect()
 }
 
-/// Starts a control plane again with nothing but these rows in its store.
+/// Stops the control plane, replaces the contents of its etcd with `rows`, and starts it again.
 pub fn replace(plane: &ControlPlane, rows: &[Row]) {
     for part in [KUBE_CONTROLLER_MANAGER, KUBE_APISERVER, ETCD] {
         plane.processes().stop(part, Signal::TERM, Duration::ZERO).expect("it ends");
@@ -70,7 +71,8 @@ pub fn replace(plane: &ControlPlane, rows: &[Row]) {
     plane.processes().start_again(KUBE_CONTROLLER_MANAGER).expect("it starts");
 }
 
-/// Fills an empty store through an etcd without TLS: with client certificates, etcd's JSON gateway does not reach etcd itself.
+/// Writes `rows` to an empty etcd data directory. It starts a temporary etcd without TLS, because etcd's JSON gateway does
+/// not work when client certificates are required.
 fn fill(plane: &ControlPlane, rows: &[Row]) {
     const FILLED: &str = "etcd-filled";
     let port = free_port();

@@ -1,4 +1,5 @@
-//! What a client can find out: which logins were ever delivered, and which of them the server accepts.
+//! Observes Covenant as an application would: records every login that appears in a Tenant's Secret, and tests which of them
+//! PostgreSQL accepts.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -14,10 +15,10 @@ use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
 use crate::dataplane::world::World;
 use crate::support::{admin_client, eventually};
 
-/// The Secret whose changes show how far the watch has come.
+/// The name of a helper Secret. `catch_up` writes it and waits for the event, to make sure that the watch is up to date.
 const BOOKMARK: &str = "bookmark";
 
-/// The login in a delivered Secret.
+/// A username and password, and the name of the Tenant's Secret that contained them.
 #[derive(Clone, Debug)]
 pub struct Login {
     pub secret: String,
@@ -38,14 +39,14 @@ impl Login {
 
 #[derive(Default)]
 struct Watched {
-    /// One for each password, in the order of their first delivery.
+    /// Every login seen in a Secret, oldest first, with one entry per password.
     logins: Vec<Login>,
     bookmark: Option<String>,
 }
 
-/// The roles and databases of the server at one moment.
+/// A snapshot of the PostgreSQL server's roles and databases.
 pub struct Catalog {
-    /// The roles with LOGIN, apart from the administrators, each with the version of its row.
+    /// The name and row version (`xmin`) of every role that has LOGIN, except administrators.
     roles: Vec<(String, String)>,
     /// The OIDs of all roles and databases.
     pub oids: Vec<String>,
@@ -55,7 +56,8 @@ pub struct Clients {
     port: u16,
     superuser_password: String,
     superuser: Option<Client>,
-    /// The result of each login by role, version of the role and password. It is tried again when the role changes.
+    /// Caches whether a login succeeded, by role, role version and password. Altering the role changes its version, which
+    /// forces a new attempt.
     attempts: HashMap<(String, String, String), bool>,
     watched: Arc<Mutex<Watched>>,
     secrets: Api<Secret>,
@@ -98,7 +100,7 @@ impl Clients {
         clients
     }
 
-    /// Waits until [`Self::delivered`] has everything that was written before this call.
+    /// Waits until the watch has seen all Secret writes made before this call, so that [`Self::delivered`] is up to date.
     pub fn catch_up(&self) {
         let now = covenant::process::clock::now().to_string();
         let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": BOOKMARK}, "stringData": {"time": now}});
@@ -109,13 +111,13 @@ impl Clients {
         });
     }
 
-    /// Every login that one of these Secrets ever had, the oldest first.
+    /// Returns every login that the named Secrets have ever contained, oldest first.
     pub fn delivered(&self, secrets: &[String]) -> Vec<Login> {
         let watched = self.watched.lock().unwrap();
         watched.logins.iter().filter(|login| secrets.contains(&login.secret)).cloned().collect()
     }
 
-    /// The login that a Secret has now.
+    /// Reads the Secret from the API server and returns its current login.
     pub fn login_in(&self, secret: &str) -> Option<Login> {
         Login::of(&self.runtime.block_on(self.secrets.get_opt(secret)).unwrap()?)
     }
@@ -124,11 +126,12 @@ impl Clients {
         self.runtime.block_on(self.pods.delete(name, &DeleteParams::default())).unwrap();
     }
 
-    /// A session, or `None` if the server refuses the login.
+    /// Opens a PostgreSQL session. Returns `None` if the server refuses the login.
     pub fn connect(&self, user: &str, password: &str, database: &str) -> Option<Client> {
         let mut config = tokio_postgres::Config::new();
         config.host("127.0.0.1").port(self.port).user(user).password(password).dbname(database);
-        // Any other error, such as a session that is ended while it starts, says nothing about the password.
+        // Only authentication, permission and unknown-database errors count as a refusal. Retry on any other error, such as
+        // a session that is terminated during startup.
         eventually("the server accepts or refuses a login", || {
             match self.runtime.block_on(config.connect(NoTls)) {
                 Ok((client, connection)) => {
@@ -144,7 +147,7 @@ impl Clients {
         })
     }
 
-    /// The first column of the rows that statements return.
+    /// Runs the statements and returns the first column of each result row.
     pub fn query(&self, session: &Client, statements: &str) -> Result<Vec<String>, tokio_postgres::Error> {
         let first_column = |message| match message {
             SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
@@ -181,7 +184,8 @@ impl Clients {
         catalog
     }
 
-    /// The roles that log in with a password. They connect to `postgres`, so that a dropped database hides nothing.
+    /// Returns the roles that accept this password. It connects to the database `postgres`, so that a valid password is
+    /// detected even if the team's database was dropped.
     pub fn roles_with(&mut self, password: &str, catalog: &Catalog) -> Vec<String> {
         let mut roles = Vec::new();
         for (role, version) in &catalog.roles {

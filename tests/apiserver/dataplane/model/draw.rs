@@ -1,15 +1,15 @@
-//! Draws steps from a seed. The weights favour one database and the steps that change its stage, so that a short run
-//! reaches states with a long history.
+//! Generates a random sequence of test steps from a seed. The weights favour one of the two databases, and steps that
+//! advance its lifecycle, so that even a short run reaches deep states.
 
 use super::state::{Database, Stage, State};
 use super::steps::{Action, Annotation, Name, Outage, Policy, Rotation, Step};
 
-/// At least `count` steps. The last leaves no outage and no lost credential behind.
+/// Generates at least `count` steps. Extra steps are appended until no outage is active and no credential is missing.
 pub fn steps(seed: u64, count: usize) -> Vec<Step> {
     let (mut random, mut state, mut steps) = (Random(seed), State::default(), Vec::new());
     loop {
         let step = match Name::ALL.into_iter().find(|name| state[*name].lacks_credential) {
-            // The manual's remedy for a lost credential.
+            // The credential was lost, so request a revocation next, as the manual recommends.
             Some(name) => {
                 let annotation =
                     random.pick(&[(1, Annotation::TenantRevoke), (1, Annotation::DatabaseRevoke)]);
@@ -24,7 +24,7 @@ pub fn steps(seed: u64, count: usize) -> Vec<Step> {
     }
 }
 
-/// SplitMix64. Unlike a library's generator, it gives the same numbers for a seed after every update.
+/// A SplitMix64 generator. It is implemented here so that a dependency update cannot change the steps that a seed produces.
 struct Random(u64);
 
 impl Random {
@@ -62,7 +62,7 @@ fn next(state: &State, random: &mut Random) -> Step {
         choices.extend(actions.map(|(weight, action)| (weight * factor, Step::On(name, action))));
     }
     let (is_healthy, is_running) = (state.outage.is_none(), state.outage != Some(Outage::Controller));
-    // A restored Database without a Tenant takes another repair than the hand-back.
+    // Restore only if every Database has a Tenant. The test recovers with `hand-back`, which needs a Tenant to bind to.
     let can_restore = state[Name::Shop].stage == Stage::Bound
         && matches!(state[Name::Blog].stage, Stage::Bound | Stage::Absent);
     let is_in_use = state[Name::Shop].stage != Stage::Absent;
@@ -126,7 +126,8 @@ fn actions(state: &State, name: Name, random: &mut Random) -> Vec<(u32, Action)>
     actions
 }
 
-/// A new request. Values are small, so that most were used before: on this object, on the other, or by a former team.
+/// Picks a value for a new `rotate` or `revoke` request. It picks small numbers on purpose, so that most values repeat an
+/// earlier request on this object, on its Tenant or Database, or by a former Tenant.
 fn request(database: &Database, annotation: Annotation, random: &mut Random) -> Action {
     let recent = &database.values(annotation).recent;
     let skipped = usize::from(random.below(4) == 0);

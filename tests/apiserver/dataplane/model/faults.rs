@@ -1,4 +1,4 @@
-//! Failures at one of the controller's next requests: of the credential store, and of the controller itself.
+//! Injects two kinds of fault into the controller's API requests: an outage of the credential store, and a controller crash.
 
 use std::sync::{Arc, Mutex};
 
@@ -8,9 +8,9 @@ use crate::fault::{Fault, Write};
 
 #[derive(Default)]
 struct Plan {
-    /// How many more writes the store takes; `None` while it is healthy.
+    /// How many more writes the credential store accepts before it starts failing. `None` means that no outage is planned.
     store_writes: Option<u32>,
-    /// How many writes are left until the crash, and whether the last one reaches the API server.
+    /// The planned crash: the number of writes until it happens, and whether the last write still reaches the API server.
     crash: Option<(u32, bool)>,
 }
 

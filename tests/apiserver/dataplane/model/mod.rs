@@ -1,9 +1,14 @@
-//! Searches for sequences of steps that break one of the five promises on access and data.
+//! A model-based test. It runs random sequences of user actions and outages, and checks the five promises under "What
+//! Covenant promises" in `docs/postgresql.md`.
 //!
-//! It knows Covenant only from the manual: it reads objects and Secrets, runs `covenant status`, and logs in. `draw` makes
-//! `steps` from a seed, by the `state` that the manual predicts. `run` carries them out, with `faults` for the accidents, and
-//! keeps a `record` of what each step asks for. `promises` has what must always hold and `waiting` what must come about; both
-//! look through `clients`.
+//! It treats Covenant as a black box: it reads objects and Secrets, runs `covenant status`, and logs in to PostgreSQL.
+//!
+//! - `steps` defines the actions and outages, and `draw` generates a sequence of them from a seed.
+//! - `state` predicts their result according to the manual.
+//! - `run` executes them, and `faults` injects the failures.
+//! - `record` tracks *obligations*: effects that a step has requested and that Covenant has yet to produce.
+//! - `promises` checks what must always hold, and `waiting` checks what must eventually happen.
+//! - `clients` observes the Secrets and the server for those checks.
 
 mod clients;
 mod draw;
@@ -23,13 +28,19 @@ use crate::binding::lab::{DATABASE, TENANT};
 use run::Run;
 use steps::Step;
 
-/// With the weights in `draw`, these reach the errors of the release 54e7fb5: a request that is taken back (1), a former team's
-/// value (2), a re-opening with an unused twin (5), a revocation without the store (6), and a drop that a grant blocks (13).
-/// Seed 3 restores the cluster.
+/// The default seeds. With the current weights in `draw`, most reproduce a bug of release 54e7fb5:
+///
+/// - 1: a `rotate` or `revoke` annotation is removed before it is carried out.
+/// - 2: a Tenant reuses an annotation value of a former Tenant.
+/// - 5: a Database is reopened while its second login role is unused.
+/// - 6: a password is revoked while the credential store is down.
+/// - 13: a grant blocks a drop.
+///
+/// Seed 3 covers a restore of the cluster.
 const SEEDS: &str = "1-3,5,6,13";
 const STEPS: usize = 30;
 
-/// The seeds that `COVENANT_TEST_SEEDS` names, as in `7` or `7,100-139`.
+/// Parses the seeds in `COVENANT_TEST_SEEDS`, such as `7` or `7,100-139`. Defaults to `SEEDS`.
 fn seeds() -> Vec<u64> {
     let asked = std::env::var("COVENANT_TEST_SEEDS").unwrap_or_else(|_| SEEDS.to_owned());
     let range = |part: &str| {
@@ -40,7 +51,8 @@ fn seeds() -> Vec<u64> {
     asked.split(',').flat_map(range).collect()
 }
 
-/// Carries out steps on a new server. The error has the broken promise, the steps up to there, and the objects.
+/// Runs the steps against a new PostgreSQL server. On failure, returns the failed assertion, the steps so far, and the
+/// annotations and status of every Tenant and Database.
 fn run(steps: &[Step], major: u32) -> Result<(), String> {
     let mut run = Run::start(major);
     let Err(panic) = catch_unwind(AssertUnwindSafe(|| steps.iter().for_each(|step| run.take(*step)))) else {
@@ -55,7 +67,7 @@ fn run(steps: &[Step], major: u32) -> Result<(), String> {
     Err(lines.join("\n"))
 }
 
-/// Runs a seed, and prints the result.
+/// Runs the steps generated from `seed`, prints the result, and returns whether they passed.
 #[expect(clippy::print_stdout, reason = "shown when it fails")]
 fn passes(seed: u64, major: u32) -> bool {
     let count = std::env::var("COVENANT_TEST_STEPS")
@@ -76,7 +88,7 @@ fn passes(seed: u64, major: u32) -> bool {
 #[test]
 #[ignore = "slow"]
 fn the_promises_hold_for_random_sequences() {
-    // The seeds take the versions in turn. Two run at a time, because most of a run is waiting.
+    // Assign the PostgreSQL versions to the seeds round-robin. Run two seeds at a time, because a run mostly waits.
     let runs = std::sync::Mutex::new(seeds().into_iter().zip(majors().into_iter().cycle()));
     let failures = || -> Vec<u64> {
         let runs = std::iter::from_fn(|| runs.lock().unwrap().next());

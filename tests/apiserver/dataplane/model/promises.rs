@@ -1,7 +1,7 @@
-//! The five promises, as they must hold at every moment.
+//! Checks the invariants that must hold at every moment, listed under "What Covenant promises" in `docs/postgresql.md`.
 //!
-//! A check reads the deliveries first, then the objects, then the server. So whatever the objects report has happened before
-//! the logins are tried, and a check cannot fail because the controller is working meanwhile.
+//! The controller keeps running during a check, so the order of reads matters: first the Secrets, then the Tenants and
+//! Databases, then PostgreSQL. Anything that a status reports has therefore happened before the logins are tried.
 
 use std::process::Command;
 
@@ -16,10 +16,10 @@ use crate::binding::lab::{DATABASE, TENANT};
 use crate::dataplane::team::rotation;
 use crate::support::{COVENANT, program};
 
-/// What one check has seen.
+/// The Tenants, Databases and PostgreSQL catalog as one call to `Run::check` read them.
 pub struct Snapshot {
     objects: [Objects; 2],
-    /// `None` while the server is stopped.
+    /// The server's roles and databases, or `None` while PostgreSQL is stopped.
     pub catalog: Option<Catalog>,
 }
 
@@ -30,7 +30,7 @@ impl Snapshot {
 }
 
 impl Run {
-    /// Fails the run if a promise is broken now.
+    /// Reads the current state, panics if it violates an invariant, and returns it.
     pub fn check(&mut self) -> Snapshot {
         let delivered = Name::ALL.map(|name| self.clients.delivered(&self[name].tenants));
         let (tenants, databases) = (self.world.lab.all(TENANT), self.world.lab.all(DATABASE));
@@ -66,7 +66,7 @@ impl Run {
         (self.state.outage != Some(Outage::Server)).then(|| self.clients.catalog())
     }
 
-    /// Whatever is reported as done has happened.
+    /// Asserts that every request that Covenant reports as done has really taken effect.
     fn check_reports(&mut self, name: Name, snapshot: &Snapshot) {
         let objects = snapshot.of(name);
         let data = self[name].data.as_ref().zip(snapshot.catalog.as_ref());
@@ -92,7 +92,7 @@ impl Run {
         }
     }
 
-    /// `covenant status --wait` does not succeed while something is owed.
+    /// Asserts that `covenant status --wait` does not succeed before all pending requests have taken effect.
     pub fn check_exit_code(&mut self, name: Name) {
         let lab = &self.world.lab;
         let mut command = Command::new(COVENANT);
@@ -112,7 +112,8 @@ impl Run {
         }
     }
 
-    /// What has not happened yet of an obligation.
+    /// Returns `None` if the requested effect has happened. Otherwise describes what is missing, such as an old password
+    /// that still works.
     pub fn missing(&mut self, name: Name, owed: &Obligation, catalog: Option<&Catalog>) -> Option<String> {
         if owed.effect == Effect::NewPassword {
             let login = self.clients.login_in(self[name].tenant());
@@ -141,7 +142,8 @@ impl Run {
         })
     }
 
-    /// Takes an obligation off the record. The passwords that it has ended must never work again.
+    /// Removes a fulfilled obligation. If it invalidated passwords, remembers them, so that later checks assert they never
+    /// work again.
     pub fn discharge(&mut self, name: Name, owed: Obligation) {
         self[name].owed.retain(|other| other.step != owed.step);
         self[name].owed_after_hand_back.retain(|other| other.step != owed.step);
@@ -160,7 +162,8 @@ impl Run {
         }
     }
 
-    /// `RotationComplete` says that the logins before the one in the status are closed.
+    /// If the RotationComplete condition is True, asserts that all logins older than the one in the Tenant's status are
+    /// refused.
     fn check_complete_rotation(
         &mut self,
         name: Name,
@@ -177,7 +180,8 @@ impl Run {
         }
     }
 
-    /// The latest login works, also while the Database is Released, and so do the logins and sessions of Pods.
+    /// Asserts that the team is not locked out. The most recently delivered login must work, even while the Database is
+    /// Released. So must the logins and sessions of running Pods.
     fn check_no_lock_out(&mut self, name: Name, latest: Option<&Login>, catalog: &Catalog) {
         let (record, clients) = (&self.records[name as usize], &mut self.clients);
         if let Some(latest) = latest.filter(|_| !record.may_lock_out)

@@ -1,4 +1,5 @@
-//! What a run remembers of one database, and what Covenant still owes for it.
+//! The test's bookkeeping for each database: its Tenants, Pods and data, and its *obligations*. An obligation is an effect
+//! that a test step has requested and that Covenant has yet to produce.
 
 use serde_json::Value;
 use tokio_postgres::Client;
@@ -6,42 +7,43 @@ use tokio_postgres::Client;
 use super::clients::Login;
 use super::steps::Annotation;
 
-/// What Covenant has to bring about.
+/// The observable result that a test step requires from Covenant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// The Secret has none of the earlier passwords.
+    /// The Tenant's Secret contains a password that it never contained before.
     NewPassword,
-    /// None of the earlier passwords logs in.
+    /// PostgreSQL refuses all passwords that were delivered before the step.
     PasswordsEnd,
-    /// The same, and the earlier sessions are ended.
+    /// PostgreSQL refuses all earlier passwords, and the sessions opened before the step are terminated.
     AccessEnds,
 }
 
-/// How Covenant says that it is done.
+/// The signal by which Covenant reports that it has completed a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Report {
-    /// The status has the annotation's value.
+    /// The object's status echoes this value of the `rotate` or `revoke` annotation.
     Answer(Annotation, u32),
-    /// The re-opened Database is Available or Bound.
+    /// After its `spec.tenantRef` was removed, the Database has reached the phase Available or Bound.
     Reopened,
-    /// The Database is gone, or its data is.
+    /// The PostgreSQLDatabase object or the database on the server no longer exists.
     Dropped,
 }
 
-/// The effect that a step has asked for.
+/// An effect that a test step has requested and that Covenant has yet to produce.
 #[derive(Clone, Debug)]
 pub struct Obligation {
-    /// The number of the step.
+    /// The number of the test step that requested the effect.
     pub step: usize,
     pub effect: Effect,
-    /// `None` once a later step has made the report pointless. The effect is still owed.
+    /// How Covenant must report completion. `None` if no report is expected any more, for example because a later step
+    /// overwrote the annotation. The effect itself is still required.
     pub report: Option<Report>,
-    /// The logins that were delivered before the step.
+    /// The logins that the Tenant's Secret contained before the step.
     pub earlier: Vec<Login>,
 }
 
 impl Obligation {
-    /// The annotation whose answer is expected.
+    /// The annotation whose value the status must echo, if completion is reported that way.
     pub fn annotation(&self) -> Option<Annotation> {
         match self.report? {
             Report::Answer(annotation, _) => Some(annotation),
@@ -51,15 +53,15 @@ impl Obligation {
 }
 
 pub struct Pod {
-    /// The number of the step that started it.
+    /// The number of the test step that started this Pod.
     pub step: usize,
     pub login: Login,
     pub session: Option<Client>,
-    /// Whether its login and its session must still work.
+    /// Whether the Pod's login and session must still work. It is cleared when a step, such as a revocation, may end them.
     pub is_protected: bool,
 }
 
-/// The database on the server, once a team has written its marker row.
+/// Identifies a database on the server by its OIDs and a marker row that the test wrote to it. Used to detect data loss.
 pub struct Data {
     pub marker: String,
     pub database_oid: String,
@@ -70,16 +72,20 @@ pub struct Data {
 pub struct Record {
     /// The name of the PostgreSQLDatabase.
     pub database: String,
-    /// The names of its Tenants and their Secrets, the latest last.
+    /// The names of all Tenants that have used this database, oldest first. Each Tenant's Secret has the same name as the
+    /// Tenant.
     pub tenants: Vec<String>,
     pub data: Option<Data>,
     pub pods: Vec<Pod>,
     pub owed: Vec<Obligation>,
-    /// The unanswered annotations of a deleted Tenant. A hand-back brings them back with its manifest.
+    /// The `rotate` and `revoke` requests that were pending when the Tenant was deleted. They apply again if the `HandBack`
+    /// step recreates the Tenant with the same annotations.
     pub owed_after_hand_back: Vec<Obligation>,
-    /// Whether a step has allowed Covenant to end the delivered login, and no new one has been seen to work since.
+    /// Whether the login in the Secret is allowed to fail. It is set by steps such as a revocation, and cleared when a new
+    /// login works.
     pub may_lock_out: bool,
-    /// Whether the annotations no longer show every request, so that a status can look complete too early.
+    /// Whether a request may be pending although its annotation was removed or reverted, or its Tenant deleted. The status
+    /// can then look complete before the controller has finished.
     pub has_hidden_request: bool,
 }
 
@@ -99,7 +105,7 @@ impl Record {
         }
     }
 
-    /// Stops expecting the answers to these annotations.
+    /// Stops expecting the status to echo the annotations that match `is_waived`. Their effects are still required.
     pub fn waive_answers(&mut self, is_waived: impl Fn(Annotation) -> bool) {
         for owed in &mut self.owed {
             if owed.annotation().is_some_and(&is_waived) {
@@ -108,13 +114,13 @@ impl Record {
         }
     }
 
-    /// A rotation with overlap needs a Tenant with `spec.rotation`, so it is not owed without one.
+    /// Stops expecting the Tenant's pending `rotate` requests to take effect. They need a Tenant with `spec.rotation`.
     pub fn waive_rotations(&mut self) {
         self.owed.retain(|owed| owed.effect != Effect::NewPassword);
     }
 }
 
-/// The latest Tenant and the Database of a record; null where there is none.
+/// A database's most recent PostgreSQLTenant and its PostgreSQLDatabase. Each is JSON null if it does not exist.
 pub struct Objects {
     pub tenant: Value,
     pub database: Value,

@@ -1,4 +1,4 @@
-//! Carries out steps on a real API server and a real PostgreSQL server, and records what each one asks of Covenant.
+//! Executes test steps against a real API server and PostgreSQL server, and records the effects that each step requires.
 
 use std::ops::{Index, IndexMut};
 use std::sync::Arc;
@@ -18,11 +18,11 @@ use crate::dataplane::world::{World, instance_spec, plain_server};
 use crate::support::eventually;
 
 pub struct Run {
-    /// The number of the step that is being carried out, from 1.
+    /// The number of the current test step, counted from 1.
     pub step: usize,
     pub state: State,
     pub records: [Record; 2],
-    /// The logins that must never work again, each with the step that ended it.
+    /// Logins that must never work again, each with the number of the step that invalidated it.
     pub ended: Vec<(usize, Login)>,
     pub clients: Clients,
     faults: Faults,
@@ -30,11 +30,12 @@ pub struct Run {
 }
 
 impl Run {
-    /// A running controller, and an empty server that is inspected every second. It has no TLS, which keeps logins cheap.
+    /// Starts the controller and an empty PostgreSQL server, which the controller inspects every second. TLS is off, to make
+    /// the test's many logins fast.
     pub fn start(major: u32) -> Self {
         let world = Arc::new(World::inspected_every(Duration::from_secs(1), "model", plain_server(major)));
         let (lab, server) = (&world.lab, &world.server);
-        // Earlier tests have left their credentials, and each restore would copy them.
+        // Delete the credentials left by earlier tests. Otherwise every `Restore` step would back them up and recreate them.
         lab.kubectl(&["delete", "--raw", &format!("/api/v1/namespaces/{CREDENTIALS}/secrets")], None);
         world.admin_secret(
             "main",
@@ -57,7 +58,7 @@ impl Run {
         }
     }
 
-    /// Carries out a step, and waits for all that can come of it.
+    /// Executes one step, then waits until the controller has done as much as the current outage, if any, allows.
     pub fn take(&mut self, step: Step) {
         self.step += 1;
         let writes = self.world.lab.rig.writes().len();
@@ -188,7 +189,8 @@ impl Run {
         self.create_tenant(name, rotation, Map::new())
     }
 
-    /// Creates the latest Tenant. The first of a database provisions it, and later ones name it.
+    /// Creates the last Tenant in `Record::tenants`. A database's first Tenant uses `spec.provision`; later ones use
+    /// `spec.databaseRef`.
     fn create_tenant(&self, name: Name, rotation: Rotation, annotations: Map<String, Value>) -> Value {
         let (lab, record) = (&self.world.lab, &self[name]);
         let mut spec = match record.tenants.len() {
@@ -229,7 +231,7 @@ impl Run {
         let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": format!("pod-{}", self.step)},
             "spec": {"serviceAccountName": "app", "containers": [container]}});
         lab.post("", "v1", "Pod", Some(&lab.namespace), &pod);
-        // Like the kubelet, this reads the Secret after the Pod was created.
+        // Read the Secret after creating the Pod, as the kubelet would.
         let login = self.clients.login_in(secret).expect("the Tenant has a Secret");
         let connects = with_session && self.state.outage != Some(Outage::Server);
         let session =
@@ -238,7 +240,8 @@ impl Run {
         self[name].pods.push(pod);
     }
 
-    /// Sets the reclaim policy just before a deletion. With Delete, the drop is owed from here on.
+    /// Sets the Database's reclaim policy just before a deletion. With `Delete`, the test now expects the database to be
+    /// dropped.
     fn set_policy(&mut self, name: Name, policy: Policy) {
         if policy == Policy::Delete {
             self[name].waive_answers(|_| true);
@@ -254,14 +257,15 @@ impl Run {
         self[name].owed_after_hand_back = self.unanswered_annotations(name);
         self[name].has_hidden_request |= !self[name].owed.is_empty();
         if self.state.outage == Some(Outage::Controller) {
-            // The controller never sees these requests on a living Tenant.
+            // The controller is down, so it will first see the Tenant after its deletion. Do not expect it to act on the
+            // Tenant's annotations.
             self[name].owed.retain(|owed| !owed.annotation().is_some_and(Annotation::is_on_tenant));
         }
         self[name].waive_rotations();
         self[name].waive_answers(Annotation::is_on_tenant);
     }
 
-    /// What is owed for the values that the Tenant's annotations have now.
+    /// Returns the pending obligations whose `rotate` or `revoke` value is still in the Tenant's annotations.
     fn unanswered_annotations(&self, name: Name) -> Vec<Obligation> {
         let is_shown = |owed: &&Obligation| {
             matches!(owed.report, Some(Report::Answer(annotation, value))
@@ -319,11 +323,13 @@ impl Run {
             Name::ALL.into_iter().filter(|name| self.state[*name].stage == Stage::Bound).collect();
         for name in bound.iter().copied() {
             if !credentials {
-                // Without the credential, old annotations cannot be told from new requests.
+                // Without the stored credential, the controller cannot tell completed requests from new ones, and may
+                // replace the password.
                 self[name].allow_lock_out();
             }
             if !status {
-                // A request that was taken back is recorded only in the status.
+                // A pending request whose annotation was removed exists only in the status, so a restore without status
+                // loses it.
                 self[name].owed = self.unanswered_annotations(name);
             }
         }
@@ -333,7 +339,7 @@ impl Run {
     }
 }
 
-/// `spec.rotation`, also as a merge patch.
+/// The JSON for a Tenant's `spec.rotation`. It has explicit nulls, so that it also works as a merge patch.
 fn spec_of(rotation: Rotation) -> Value {
     match rotation {
         Rotation::Off => Value::Null,

@@ -1,4 +1,5 @@
-//! The state that steps lead to according to the manual. It depends on the steps alone, so a seed always draws the same ones.
+//! The model: predicts the state after each test step according to the manual. It never reads the cluster, so a seed always
+//! generates the same steps.
 
 use std::ops::{Index, IndexMut};
 
@@ -11,18 +12,19 @@ pub enum Stage {
     Bound,
     Released,
     Available,
-    /// The drop waits for the end of an outage, or for the removal of a grant.
+    /// The database is due to be dropped, but an outage or a grant to its role may be blocking the drop.
     Dropping,
 }
 
-/// The values of one annotation.
+/// The current and earlier values of one `rotate` or `revoke` annotation.
 #[derive(Clone, Debug, Default)]
 pub struct Values {
     pub current: Option<u32>,
     pub previous: Option<u32>,
-    /// The values that may be the last one answered. Setting one of them need not be a new request.
+    /// Values that the controller may have recorded as the last completed request. Setting one again might have no effect,
+    /// so new requests avoid them.
     pub recent: Vec<u32>,
-    /// Whether the controller has seen a request that it may not have finished.
+    /// Whether the controller has seen the current value but may not have completed the request yet.
     pub may_be_waiting: bool,
 }
 
@@ -30,15 +32,16 @@ pub struct Values {
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Database {
     pub stage: Stage,
-    /// Whether an outage keeps the objects from reaching `stage`.
+    /// Whether `stage` is only the target so far, because an outage keeps the controller from reaching it.
     pub is_delayed: bool,
     pub rotation: Rotation,
     had_max_overlap: bool,
     annotations: [Values; 4],
     pub pods: usize,
-    /// Whether its role has a grant in the other database.
+    /// Whether this database's role was granted privileges in the test's other database. That blocks dropping the role.
     pub has_grant: bool,
-    /// Whether it was restored without its credential, and nobody has asked for a new one yet.
+    /// Whether the Database was restored from a backup without its stored credential, and no new password was requested
+    /// since.
     pub lacks_credential: bool,
 }
 
@@ -47,12 +50,13 @@ impl Database {
         &self.annotations[annotation as usize]
     }
 
-    /// Whether a rotation may close a login that is in use. Without `spec.rotation`, earlier limits apply.
+    /// Whether `maxOverlap` allows a rotation to disable a login that is still in use. After `spec.rotation` is removed, its
+    /// last `maxOverlap` still applies.
     pub fn may_cut_overlap(&self) -> bool {
         self.rotation == Rotation::WithMaxOverlap || (self.rotation == Rotation::Off && self.had_max_overlap)
     }
 
-    /// Whether a Pod or its session may keep an overlap open.
+    /// Whether a running Pod may keep a rotation from completing, because it could still be using the old login.
     pub fn may_hold_overlap(&self) -> bool {
         self.pods > 0 && self.rotation != Rotation::WithMaxOverlap
     }
@@ -108,7 +112,7 @@ impl Database {
         }
     }
 
-    /// The controller has done all that it can.
+    /// Advances the model to the state in which the controller has finished all work that is not blocked.
     fn settle(&mut self) {
         self.is_delayed = false;
         if self.stage == Stage::Dropping && !self.has_grant {
@@ -150,7 +154,7 @@ impl State {
             Step::Restart | Step::Crash { .. } => {}
         }
         if self.outage.is_none() {
-            // A grant goes with the database that it is in.
+            // Dropping a database also removes the grants in it, including the one to the other database's role.
             for name in Name::ALL {
                 self[name].has_grant &= self[name.other()].stage != Stage::Dropping;
             }

@@ -1,6 +1,6 @@
-//! What teams, administrators and accidents do.
+//! The steps of the model-based test: actions of teams and administrators, outages and crashes.
 
-/// One of the two databases of a run. The name is used again after a drop.
+/// Selects one of the test's two databases. After a database is dropped, a later step may create another with the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Name {
     Shop,
@@ -10,7 +10,7 @@ pub enum Name {
 impl Name {
     pub const ALL: [Self; 2] = [Self::Shop, Self::Blog];
 
-    /// The name of the database on the server, and of its owner.
+    /// The name of the PostgreSQL database, which is also the name of the role that owns it.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Shop => "shop",
@@ -26,7 +26,7 @@ impl Name {
     }
 }
 
-/// An annotation that asks for a new password, with the object that it is on.
+/// A way to request a new password: the `rotate` or `revoke` annotation, on either the Tenant or the Database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Annotation {
     TenantRotate,
@@ -55,7 +55,7 @@ impl Annotation {
         }
     }
 
-    /// The field that has the annotation's value once the request is done.
+    /// JSON pointer to the status field that echoes the annotation's value when the request is complete.
     pub const fn answer(self) -> &'static str {
         match self {
             Self::TenantRotate => "/status/login/request",
@@ -66,7 +66,8 @@ impl Annotation {
     }
 }
 
-/// A Tenant's `spec.rotation`. The overlap has no minimum, and a maximum of zero if it has one.
+/// The settings of a Tenant's `spec.rotation`. `Off` omits it, `On` sets `minOverlap: 0s`, and `WithMaxOverlap` also sets
+/// `maxOverlap: 0s`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Rotation {
     #[default]
@@ -83,7 +84,7 @@ pub enum Policy {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outage {
-    /// The credential store takes so many more writes, and then fails every request.
+    /// The credential store accepts `after_writes` more writes, and then fails every request.
     Store {
         after_writes: u32,
     },
@@ -91,43 +92,45 @@ pub enum Outage {
     Controller,
 }
 
-/// What is done to one database.
+/// A test step that affects only one of the two databases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// A new team asks for a new database.
+    /// Creates a Tenant that provisions a new database.
     Create(Rotation),
     SetRotation(Rotation),
     Request(Annotation, u32),
-    /// A GitOps tool removes a request or sets the value before it, perhaps while the controller restarts.
+    /// Removes an annotation or resets it to the value `to`, as a GitOps sync would. With `restart`, the controller is
+    /// killed first.
     TakeBack {
         annotation: Annotation,
         to: Option<u32>,
         restart: bool,
     },
-    /// A Pod keeps the login that the Secret has at its start.
+    /// Starts a Pod, which keeps using the login that the Secret contains at this moment.
     StartPod {
         with_session: bool,
     },
-    /// The oldest Pod ends.
+    /// Deletes the oldest Pod.
     StopPod,
-    /// The owner of the other database lets this one's role read its table.
+    /// The owner of the other database grants this database's role read access to a table.
     ReceiveGrant,
-    /// An administrator removes that grant, which holds up the drop.
+    /// An administrator runs `DROP OWNED` to remove the grant from `ReceiveGrant`, which blocks dropping the role.
     DropOwned,
     DeleteTenant(Policy),
     Reopen,
-    /// A new team names the re-opened Database.
+    /// Creates a new Tenant that references the Available Database in `spec.databaseRef`.
     Bind(Rotation),
-    /// The former Tenant is created again from its manifest, and gets its Database back.
+    /// Recreates the deleted Tenant from its manifest, and binds it to its old Database with the `hand-back` annotation.
     HandBack,
-    /// The re-opened Database is deleted with the policy Delete.
+    /// Deletes the Available Database with `reclaimPolicy: Delete`.
     DeleteDatabase,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     On(Name, Action),
-    /// The cluster is restored from a fresh backup, and the Databases are handed back.
+    /// Backs up, deletes and restores all objects, then rebinds the Tenants with the `hand-back` annotation. The fields
+    /// choose whether the backup includes statuses and stored credentials.
     Restore {
         status: bool,
         credentials: bool,
@@ -135,7 +138,8 @@ pub enum Step {
     Lose(Outage),
     Recover,
     Restart,
-    /// The controller is killed at one of its next writes, counted from 1, and started again.
+    /// Kills the controller at its `at_write`-th write from now, and restarts it. `is_applied` says whether that write
+    /// reaches the API server.
     Crash {
         at_write: u32,
         is_applied: bool,

@@ -1,4 +1,4 @@
-//! What must come about after a step. The promises are checked all the while.
+//! Waits for the expected outcome of a test step. The invariants in `promises` are checked on every poll.
 
 use std::time::{Duration, Instant};
 
@@ -16,10 +16,11 @@ use crate::support::PATIENCE;
 const POLL: Duration = Duration::from_millis(80);
 /// The controller counts as idle after this time without a request to the API server.
 const IDLE: Duration = Duration::from_millis(400);
-/// After this time, a running controller has seen a request even if it has written nothing.
+/// How long to wait for the controller to react to an annotation. If it writes nothing for this long, assume that it has
+/// seen it.
 const SEEN: Duration = Duration::from_secs(10);
 
-/// `Err` says what is still missing.
+/// The result of one poll: `Ok` if the awaited condition holds, otherwise a description of that condition.
 pub type Progress = Result<(), String>;
 
 pub fn require(holds: bool, what: &str) -> Progress {
@@ -32,7 +33,8 @@ fn is_ready(object: &Value) -> bool {
 }
 
 impl Run {
-    /// Waits for a condition, and starts the controller again whenever it has crashed.
+    /// Polls until `progress` returns `Ok`. Each poll checks the invariants, and restarts the controller if a fault has
+    /// killed it.
     pub fn until(&mut self, mut progress: impl FnMut(&mut Self, &Snapshot) -> Progress) {
         let begun = Instant::now();
         loop {
@@ -58,7 +60,8 @@ impl Run {
         });
     }
 
-    /// Waits until the controller has seen a request that it cannot finish yet. It had made `writes` writes before.
+    /// Waits until the controller has noticed a new annotation and gone idle. `writes` is the number of API writes that it
+    /// had made before the annotation was set.
     pub fn until_seen(&mut self, writes: usize) {
         let begun = Instant::now();
         self.until(|run, _| {
@@ -67,7 +70,8 @@ impl Run {
         self.until_idle();
     }
 
-    /// A revocation needs no store to end the access, and the Tenant is not Ready with a login that is closed.
+    /// Waits until a revocation has ended all access although the credential store is down. The Tenant must then either not
+    /// be Ready or have a login that works.
     pub fn until_revoked_without_store(&mut self, name: Name) {
         let step = self.step;
         self.until(|run, snapshot| {
@@ -80,7 +84,7 @@ impl Run {
         });
     }
 
-    /// Waits until the controller has done everything that nothing holds up.
+    /// Waits until the cluster and PostgreSQL match the model's prediction for both databases.
     pub fn until_settled(&mut self) {
         let all = |run: &mut Self, snapshot: &Snapshot| {
             Name::ALL
@@ -88,7 +92,8 @@ impl Run {
                 .try_for_each(|name| run.settled(name, snapshot).map_err(|what| format!("{name:?}: {what}")))
         };
         self.until(all);
-        // An older value that has come back is one more request, which may follow the first at once.
+        // Reverting an annotation to an older value counts as another request, which the controller may start right after
+        // the first. So wait until the controller is idle, and check again.
         if self.records.iter().any(|record| record.has_hidden_request) {
             self.until_idle();
             self.until(all);
@@ -136,7 +141,8 @@ impl Run {
         }
     }
 
-    /// Logs in with the Tenant's Secret as the owner, and reads the marker row. The first team writes it.
+    /// Logs in with the Tenant's Secret, and checks that the session acts as the database's owner and that the marker row is
+    /// intact. The first call for a database writes that row.
     fn use_database(&mut self, name: Name) -> Progress {
         let login = self.clients.login_in(self[name].tenant()).ok_or("the Tenant has a Secret")?;
         let marker = format!("{} of step {}", name.as_str(), self.step);
@@ -152,7 +158,7 @@ impl Run {
         let session = self.clients.connect(&login.username, &login.password, name.as_str());
         let rows = session.map(|session| self.clients.query(&session, &query));
         let Some(Ok([marker, database_oid, role_oid])) = rows.as_ref().map(|rows| rows.as_deref()) else {
-            // A rotation that a Pod has held up may have finished in between.
+            // Retry if the password has changed meanwhile: a rotation that was waiting for a Pod may have just finished.
             if self.clients.login_in(&login.secret).is_some_and(|now| now.password != login.password) {
                 return self.use_database(name);
             }
@@ -174,7 +180,8 @@ fn is_overlap_held(expected: &Database, tenant: &Value) -> bool {
         && matches!(condition["reason"].as_str(), Some("PodsOutdated" | "SessionsOpen"))
 }
 
-/// Whether the objects report the expected stage, and answer their annotations.
+/// Checks that the Tenant and Database are in the phase that the model predicts, and that their statuses report the current
+/// `rotate` and `revoke` values as complete.
 fn reached(expected: &Database, objects: &Objects) -> Progress {
     let Objects { tenant, database } = objects;
     let is_bound = expected.stage == Stage::Bound;
