@@ -88,7 +88,7 @@ async fn lists_have_the_expected_columns() {
 }
 
 #[tokio::test]
-async fn defaults_are_written_for_the_database_kinds_alone() {
+async fn only_instances_and_databases_get_defaults() {
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "defaults.test", false).await;
     let contract = json!({
@@ -163,7 +163,7 @@ async fn contract_schema_checks_only_bounds() {
 
 /// Creates the test case's object. If the case has an edit, also writes its status and applies the edit. Returns the API
 /// server's response to the last request.
-async fn play(rest: &Rest, copies: &Copies, case: &Case, place: usize, space: &str) -> Answer {
+async fn run_case(rest: &Rest, copies: &Copies, case: &Case, place: usize, space: &str) -> Answer {
     let collection = copies.collection(case.kind, space);
     let name = case.object_name(place);
     let created = rest.post(&collection, &copies.object(case.kind, &name, &case.spec)).await;
@@ -183,14 +183,14 @@ fn rules() -> BTreeSet<(Kind, String, String)> {
         for rule in node["x-kubernetes-validations"].as_array().into_iter().flatten() {
             let field = format!("{path}{}", rule["fieldPath"].as_str().unwrap_or_default());
             let field = field.strip_prefix('.').unwrap_or(&field).to_owned();
-            let said = if let Some(message) = rule["message"].as_str() {
+            let prefix = if let Some(message) = rule["message"].as_str() {
                 message.to_owned()
             } else {
                 let expression = rule["messageExpression"].as_str().unwrap();
                 let literal = expression.split('\'').nth(1).unwrap();
                 literal.split('%').next().unwrap().to_owned()
             };
-            found.insert((kind, field, said));
+            found.insert((kind, field, prefix));
         }
         for (name, child) in node["properties"].as_object().into_iter().flatten() {
             collect(kind, child, &format!("{path}.{name}"), found);
@@ -212,10 +212,10 @@ async fn every_rule_refuses_and_accepts_what_it_should() {
     let space = tokio::task::spawn_blocking(|| namespace("rules")).await.unwrap();
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "rules.test", false).await;
-    let mut silent = rules();
+    let mut untested = rules();
     let mut wrong = Vec::new();
     for (place, case) in cases().iter().enumerate() {
-        let answer = play(&rest, &copies, case, place, &space).await;
+        let answer = run_case(&rest, &copies, case, place, &space).await;
         let causes: Vec<Cause> =
             if (200..300).contains(&answer.code) { Vec::new() } else { answer.causes(case.what) };
         let expected = case.faults.len() == causes.len()
@@ -227,13 +227,13 @@ async fn every_rule_refuses_and_accepts_what_it_should() {
         }
         for (field, message) in causes {
             let field: String = field.chars().filter(|letter| !letter.is_ascii_digit()).collect();
-            silent.retain(|(kind, place, said)| {
-                !(*kind == case.kind && *place == field && message.contains(said.as_str()))
+            untested.retain(|(kind, place, prefix)| {
+                !(*kind == case.kind && *place == field && message.contains(prefix.as_str()))
             });
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    assert!(silent.is_empty(), "no line of the table makes these rules refuse: {silent:#?}");
+    assert!(untested.is_empty(), "no line of the table makes these rules refuse: {untested:#?}");
 }
 
 #[tokio::test]
@@ -243,7 +243,7 @@ async fn no_rule_blocks_updating_or_deleting_a_stored_object() {
     let copies = Copies::install(&rest, "stored.test", true).await;
     let cases = cases();
     for (place, case) in cases.iter().enumerate() {
-        play(&rest, &copies, case, place, &space).await.success(case.what);
+        run_case(&rest, &copies, case, place, &space).await.success(case.what);
     }
     copies.tighten(&rest).await;
     for (place, case) in cases.iter().enumerate() {

@@ -86,7 +86,7 @@ fn until_bound(plane: &ControlPlane, count: usize, leader: &Controller) {
 }
 
 /// Deletes all Tenants and their Databases, so that every round has the same load.
-fn empty(plane: &ControlPlane) {
+fn delete_all_tenants(plane: &ControlPlane) {
     let patch = ["patch", "-f", "-", "--type=merge", "-p", r#"{"spec": {"reclaimPolicy": "Delete"}}"#];
     let databases = kubectl_on(plane, &["get", "postgresqldatabases", "-o", "json"], None);
     kubectl_on(plane, &patch, Some(&databases));
@@ -152,7 +152,7 @@ fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
         tenants.dedup();
         assert_eq!((tenants.len(), databases.split(' ').count()), (40, 40), "one each");
         println!("round {round}: {} writes were on their way", late.len());
-        empty(plane);
+        delete_all_tenants(plane);
         leader = next;
     }
     assert_eq!(leader.stop(), Some(0));

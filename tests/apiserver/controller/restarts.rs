@@ -110,14 +110,14 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
 
     app.set("password", "second");
     app.until("False", "PodsOutdated");
-    let told = app.status(&[]);
-    assert_eq!((told.code, app.status(&["--wait=0s"]).code), (0, 1), "{}", told.out);
+    let report = app.status(&[]);
+    assert_eq!((report.code, app.status(&["--wait=0s"]).code), (0, 1), "{}", report.out);
     assert!(
-        told.out.contains("Deployment \"web\": 1 of 1 Pods started before the Secret changed"),
+        report.out.contains("Deployment \"web\": 1 of 1 Pods started before the Secret changed"),
         "{}",
-        told.out
+        report.out
     );
-    let command = told.out.lines().find_map(|line| line.trim().strip_prefix("kubectl ")).unwrap();
+    let command = report.out.lines().find_map(|line| line.trim().strip_prefix("kubectl ")).unwrap();
     assert_eq!(app.kubectl(command), "deployment.apps/web restarted\n");
     app.fake_kubelet("2100-01-01T00:00:00Z");
     assert_eq!(app.status(&["--wait=2m"]).code, 0);
@@ -132,7 +132,7 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
 }
 
 #[test]
-fn the_wait_goes_on_while_pods_need_a_key_that_the_secret_lacks() {
+fn status_keeps_waiting_while_pods_need_a_missing_key() {
     let app = Application::new(false);
     let variable = json!({"name": "TOKEN", "valueFrom": {"secretKeyRef": {"name": "web", "key": "token"}}});
     let template = json!({"spec": {"containers": [{"name": "web", "env": [variable]}]}});
@@ -176,7 +176,7 @@ fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
 
 #[test]
 #[ignore = "slow"]
-fn a_revocation_restarts_at_once_and_once_and_a_later_change_waits() {
+fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
     let app = Application::new(true);
     app.allow_restarts();
     let flags =
@@ -215,26 +215,26 @@ fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
     let app = Application::new(true);
     app.kubectl("scale deployment/web --replicas=0");
     eventually("the old Pod is gone", || app.kubectl("get pods -o name").is_empty().then_some(()));
-    let told = || {
+    let report = || {
         let run = app.status(&["--wait=2m"]);
         assert_eq!(run.code, 0, "{}", run.err);
         run.out.split_whitespace().collect::<Vec<_>>().join(" ")
     };
     let first = Controller::start(&app.0, &app.flags());
     assert!(
-        told().contains("restartOnChange has no effect") && told().contains("restarts.enabled"),
+        report().contains("restartOnChange has no effect") && report().contains("restarts.enabled"),
         "{}",
-        told()
+        report()
     );
     app.allow_restarts();
     app.touch("1");
-    assert!(!told().contains("restartOnChange"), "{}", told());
+    assert!(!report().contains("restartOnChange"), "{}", report());
 
     first.kill();
     let second =
         Controller::start(&format!("{}-2", app.0), &[&app.flags()[..], &["--restarts-at-once=0"]].concat());
     app.touch("2");
-    assert!(told().contains("--restarts-at-once=0"), "{}", told());
+    assert!(report().contains("--restarts-at-once=0"), "{}", report());
     second.kill();
 }
 

@@ -81,7 +81,7 @@ fn custom_resources_are_scanned_as_far_as_they_can_be_listed() {
         kubectl_on(plane, &["create", "namespace", namespace], None);
     }
     references_are_compared_with_stored_secrets(plane);
-    a_failed_maker_counts_until_the_input_changes_it(plane);
+    failed_sealed_secret_is_an_error_until_the_input_changes_it(plane);
     unreadable_kinds_are_counted_in_one_note(plane);
 }
 
@@ -167,7 +167,7 @@ fn references_are_compared_with_stored_secrets(plane: &ControlPlane) {
     assert!(has("/apps?limit=") && !has("/quotas") && !has("hunter2"));
 }
 
-fn a_failed_maker_counts_until_the_input_changes_it(plane: &ControlPlane) {
+fn failed_sealed_secret_is_an_error_until_the_input_changes_it(plane: &ControlPlane) {
     let sealed = |text| {
         object("bitnami.com/v1", "SealedSecret", "keys", json!({"spec": {"encryptedData": {"a": text}}}))
     };

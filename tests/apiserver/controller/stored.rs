@@ -123,9 +123,9 @@ fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
     let schema = &strict["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
     let back = json!([{"op": "replace", "path": "/spec/versions/0/schema/openAPIV3Schema", "value": schema}]);
     run(&["patch", "crd", definition, "--type=json", "-p", &back.to_string()], None);
-    let mended = contract("default", "pattern", &simple("web"));
+    let fixed = contract("default", "pattern", &simple("web"));
     eventually("a contract is mended", || {
-        let output = plane.kubectl(&["replace", "-f", "-"], Some(&mended)).ok()?;
+        let output = plane.kubectl(&["replace", "-f", "-"], Some(&fixed)).ok()?;
         output.stderr.is_empty().then_some(())
     });
     expect("pattern", ["True", "ContractSatisfied", "satisfied"]);

@@ -212,8 +212,8 @@ fn forbidden_workload_makes_the_status_unknown() {
     assert_eq!(condition(&found, "KeysValid"), Some(("True".into(), "RulesSatisfied".into())));
     assert_eq!(found["status"]["workloadFindingCount"], 0);
     let conditions = found["status"]["conditions"].as_array().unwrap();
-    let told = conditions.iter().find(|condition| condition["type"] == "WorkloadsConfigured").unwrap();
-    let message = told["message"].as_str().unwrap();
+    let configured = conditions.iter().find(|condition| condition["type"] == "WorkloadsConfigured").unwrap();
+    let message = configured["message"].as_str().unwrap();
     for workload in ["Deployment \"web\"", "DaemonSet \"none\""] {
         assert!(message.contains(&format!("Covenant may not read {workload}")), "{message}");
     }

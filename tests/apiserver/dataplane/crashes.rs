@@ -36,7 +36,7 @@ const SECRETS: [(&str, &str); 5] = [
 ];
 
 /// Runs a database's lifecycle: create, log in, rotate, drop.
-fn live(world: &World, case: &str, restart: &dyn Fn()) {
+fn run_lifecycle(world: &World, case: &str, restart: &dyn Fn()) {
     let neighbours = "SELECT oid, datname FROM pg_database WHERE datname NOT LIKE 'shop%' ORDER BY 1";
     let before = world.sql("postgres", neighbours);
     world.lab.create(TENANT, "shop", &new_database());
@@ -44,7 +44,7 @@ fn live(world: &World, case: &str, restart: &dyn Fn()) {
         let all = [TENANT, DATABASE, INSTANCE].iter().flat_map(|kind| world.lab.all(kind));
         all.fold(String::new(), |text, object| format!("{text}\n{:#}", object["status"]))
     };
-    let eventually = |look: &dyn Fn() -> Option<()>| eventually_or(case, look, seen);
+    let eventually = |check: &dyn Fn() -> Option<()>| eventually_or(case, check, seen);
     let ready = || {
         eventually(&|| {
             restart();
@@ -120,7 +120,7 @@ fn lifecycle_survives_a_crash_at_any_statement() {
                 ("reply lost", Fault::LoseReply),
             ] {
                 wire.fail(statement, fault);
-                live(&world, &format!("{statement}, {word}, on PostgreSQL {major}"), &restart);
+                run_lifecycle(&world, &format!("{statement}, {word}, on PostgreSQL {major}"), &restart);
                 assert!(wire.is_over(), "{statement} was never sent");
             }
         }
@@ -140,7 +140,7 @@ fn lifecycle_survives_a_crash_at_any_secret_write() {
         ] {
             let is_it = move |write: &Write| write.method == method && names(write, path);
             let rule = world.lab.rig.on(1, fault, is_it);
-            live(&world, &format!("{method} {path}, {word}"), &restart);
+            run_lifecycle(&world, &format!("{method} {path}, {word}"), &restart);
             assert_eq!(world.lab.rig.hits(rule), 1, "{method} {path} was never sent");
         }
     }
@@ -159,7 +159,7 @@ fn a_second_leader_does_no_harm() {
         let (world, _wire) = world(&format!("two-leaders-{major}"), major);
         let _second = world.second();
         for round in 0..3 {
-            live(&world, &format!("two leaders, round {round}, on PostgreSQL {major}"), &|| {});
+            run_lifecycle(&world, &format!("two leaders, round {round}, on PostgreSQL {major}"), &|| {});
         }
         let errors = world.server.psql("postgres", "SELECT 1").success();
         assert_eq!(errors.trim(), "1");

@@ -72,7 +72,7 @@ fn a_blocked_drop_closes_both_logins_and_says_what_is_left() {
 
 #[test]
 #[ignore = "slow"]
-fn a_drop_that_leaves_the_database_says_so() {
+fn database_that_cannot_be_dropped_is_reported() {
     let world = world("left");
     let lab = &world.lab;
     world.tenant("unmarked", &new_database());

@@ -10,7 +10,7 @@ use crate::binding::lab::{TENANT, message};
 
 #[test]
 #[ignore = "slow"]
-fn a_note_counts_the_tables_of_other_roles_and_its_statement_hands_them_over() {
+fn tables_of_other_roles_are_reported_with_sql_to_transfer_them() {
     on_each("foreign-tables", |world| {
         let follow_note = |tenant: &str, database: &str, count: &str| {
             let secret = world.secret(tenant);

@@ -127,7 +127,7 @@ fn a_schedule_rotates_once_for_each_due_time() {
 
 #[test]
 #[ignore = "slow"]
-fn the_field_can_be_added_and_removed() {
+fn spec_rotation_can_be_added_and_removed() {
     let world = World::new("opt-out", *majors().last().unwrap());
     let (lab, first) = (&world.lab, world.tenant("shop", &new_database()));
     let plain = lab.get(TENANT, "shop");

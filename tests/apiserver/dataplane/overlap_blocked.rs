@@ -17,12 +17,12 @@ fn until_blocked(world: &World, request: &str, part: &str) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn every_blocker_is_named_and_the_rotation_goes_on_without_it() {
+fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
     on_each("blocked", |world| {
         let mut spec = rotating_database();
         spec["delivery"] = json!({"keys": {"URL": "postgres://shop:${password}@db/shop"}});
         let first = world.tenant("shop", &spec);
-        let stands = || assert!(world.secret("shop") == first && world.logs_in(&first));
+        let assert_login_unchanged = || assert!(world.secret("shop") == first && world.logs_in(&first));
 
         world.sql("postgres", "CREATE ROLE _shop LOGIN PASSWORD 'theirs'");
         until_blocked(world, "1", "which another role has");
@@ -49,7 +49,7 @@ fn every_blocker_is_named_and_the_rotation_goes_on_without_it() {
             assert!(message.contains(part), "{part}: {message}");
         }
         assert_eq!(world.open_logins(), "shop");
-        stands();
+        assert_login_unchanged();
         world.delete_pod("chart");
         world.delete_pod("url");
         world.delete_pod("file");
@@ -63,7 +63,7 @@ fn every_blocker_is_named_and_the_rotation_goes_on_without_it() {
         admit("shop");
         world.sql("postgres", "ALTER ROLE _shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01'");
         until_blocked(world, "3", "with the user +shop");
-        stands();
+        assert_login_unchanged();
 
         // Removing the annotation's value and `spec.rotation` cancels the pending rotation. The second login role must be
         // disabled again.

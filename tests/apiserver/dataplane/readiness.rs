@@ -80,8 +80,8 @@ fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
     world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
     until_usable(&world);
     world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace], None);
-    let told = world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
-    assert_eq!(ready(&told).unwrap().0, "False");
+    let tenant = world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
+    assert_eq!(ready(&tenant).unwrap().0, "False");
     world.ask(TENANT, "shop", "revoke", "1");
     until_usable(&world);
 }

@@ -84,8 +84,8 @@ fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
             None => world.take_back(kind, name, annotation),
         }
         world.kill();
-        let told = world.wait_for_shop("0s");
-        assert!(told.code == 1 && told.err.contains(&format!("{annotation}=\"leak\"")), "{}", told.err);
+        let output = world.wait_for_shop("0s");
+        assert!(output.code == 1 && output.err.contains(&format!("{annotation}=\"leak\"")), "{}", output.err);
         world.server.restart().unwrap();
         world.start();
         assert_eq!(world.wait_for_shop("2m").code, 0, "{kind} {annotation}");
@@ -122,13 +122,13 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
     // annotation.
     let is_read = |read: &Write| read.target.contains("/postgresqldatabases/");
     let rule = world.lab.rig.on_reads(1, Fault::Delay(Duration::ZERO), is_read);
-    let told = std::thread::scope(|scope| {
+    let output = std::thread::scope(|scope| {
         let waiting = scope.spawn(|| world.wait_for_shop("2m"));
         eventually("the command has seen the request", || (world.lab.rig.hits(rule) == 1).then_some(()));
         world.take_back(TENANT, "shop", "revoke");
         waiting.join().unwrap()
     });
-    assert!(told.code == 1 && told.err.contains("has vanished unanswered"), "{}", told.err);
+    assert!(output.code == 1 && output.err.contains("has vanished unanswered"), "{}", output.err);
     assert!(world.logs_in(&secret));
 }
 
@@ -190,7 +190,7 @@ fn reopening_without_a_twin_has_a_note_until_its_command_is_run() {
 
 #[test]
 #[ignore = "slow"]
-fn another_tenant_can_use_the_same_value() {
+fn next_tenant_can_reuse_a_revoke_value() {
     let world = world("same-value");
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");

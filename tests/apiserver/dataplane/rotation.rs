@@ -56,9 +56,9 @@ fn a_rotation_that_is_not_done_says_why() {
             "",
         )
     };
-    let told = status("old");
-    assert!(told.code == 1 && told.err.contains("is not carried out"), "{}", told.err);
-    assert!(told.out.contains("ddupan.top/rotate"), "{}", told.out);
+    let output = status("old");
+    assert!(output.code == 1 && output.err.contains("is not carried out"), "{}", output.err);
+    assert!(output.out.contains("ddupan.top/rotate"), "{}", output.out);
     ask("old", Value::Null);
     lab.until(DATABASE, "old", "without the note", |database| !message(database).contains("no effect"));
 
@@ -78,8 +78,8 @@ fn a_rotation_that_is_not_done_says_why() {
         ask(name, json!("1"));
         assert_eq!(until_says(name, "Note: the new password is not verified yet"), reason);
     }
-    let told = status("free");
-    assert!(told.code == 1 && told.err.contains("the new password"), "{}", told.err);
+    let output = status("free");
+    assert!(output.code == 1 && output.err.contains("the new password"), "{}", output.err);
     world.server.restart().unwrap();
     for (name, _) in databases {
         let rotated = lab.until(DATABASE, name, "rotated", |database| database["status"]["rotation"] == "1");
@@ -104,11 +104,11 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
     lab.until(TENANT, "shop", "has the note", |tenant| message(tenant).contains("no effect on a tenant"));
     let mut status = Command::new(COVENANT);
     status.args(["status", "pgt", "shop", "-n", &lab.namespace]).env("KUBECONFIG", lab.plane().kubeconfig());
-    let told = run(&mut status, "");
+    let output = run(&mut status, "");
     let command = format!("kubectl annotate --overwrite pgdb {}", world.database_of("shop"));
-    assert!(told.code == 0 && told.out.contains(&command), "{}", told.out);
-    let told = world.wait_for_shop("2m");
-    assert!(told.code == 1 && told.err.contains("has no spec.rotation"), "{}", told.err);
+    assert!(output.code == 0 && output.out.contains(&command), "{}", output.out);
+    let output = world.wait_for_shop("2m");
+    assert!(output.code == 1 && output.err.contains("has no spec.rotation"), "{}", output.err);
     ask(Value::Null);
     lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));
     assert!(world.logs_in(&secret));
@@ -130,8 +130,8 @@ fn waiting_ends_when_the_object_is_deleted() {
     let waiting = std::thread::spawn(move || run(&mut status, ""));
     eventually("the command has seen the Tenant", || (lab.rig.hits(rule) == 2).then_some(()));
     lab.delete(TENANT, "shop");
-    let told = waiting.join().unwrap();
-    assert!(told.code == 1 && told.err.contains("shop was deleted during the wait"), "{}", told.err);
+    let output = waiting.join().unwrap();
+    assert!(output.code == 1 && output.err.contains("shop was deleted during the wait"), "{}", output.err);
 }
 
 #[test]
@@ -183,8 +183,8 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
 
     world.server.stop().unwrap();
     kubectl(&format!("annotate pgdb {database} database.ayatori.ddupan.top/rotate=1"), None);
-    let told = wait(lab.plane().kubeconfig());
-    assert!(told.code == 1 && told.err.contains("the new password"), "{}", told.err);
+    let output = wait(lab.plane().kubeconfig());
+    assert!(output.code == 1 && output.err.contains("the new password"), "{}", output.err);
     assert_eq!(wait(&team).code, 0, "rights on the PostgreSQL kinds are optional");
 
     let is_delivery = |write: &Write| write.target.contains("/secrets/main-shop-postgresql");
@@ -192,18 +192,18 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     world.server.restart().unwrap();
     lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
     lab.until_reason(TENANT, "shop", "DeliveryPending");
-    let told = wait(lab.plane().kubeconfig());
-    assert!(told.code == 1 && told.err.contains("is not delivered"), "{}", told.err);
+    let output = wait(lab.plane().kubeconfig());
+    assert!(output.code == 1 && output.err.contains("is not delivered"), "{}", output.err);
     let wait_for_tenant = |limit: &str| {
         let arguments = ["status", "pgt/shop", "-n", &lab.namespace, "--wait", limit];
         run(Command::new(COVENANT).args(arguments).env("KUBECONFIG", lab.plane().kubeconfig()), "")
     };
-    let told = wait_for_tenant("0s");
-    assert!(told.code == 1 && told.err.contains("is not Ready"), "{}", told.err);
+    let output = wait_for_tenant("0s");
+    assert!(output.code == 1 && output.err.contains("is not Ready"), "{}", output.err);
     lab.rig.clear();
     assert_eq!(wait_for_tenant("2m").code, 0);
     assert!(world.logs_in(&world.secret("shop")));
-    let told = wait(lab.plane().kubeconfig());
-    assert!(told.code == 1 && told.err.contains("has not seen the latest Secret"), "{}", told.err);
+    let output = wait(lab.plane().kubeconfig());
+    assert!(output.code == 1 && output.err.contains("has not seen the latest Secret"), "{}", output.err);
     kubectl("delete sctr/shop", None);
 }

@@ -7,10 +7,10 @@ use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
 use crate::support::postgresql::Frozen;
 use crate::support::{Finished as _, eventually};
 
-const REOPEN: &str = "database.ayatori.ddupan.top";
+const GROUP: &str = "database.ayatori.ddupan.top";
 
 fn annotate(name: &str, value: &str) -> Value {
-    json!({"metadata": {"annotations": {format!("{REOPEN}/{name}"): value}}})
+    json!({"metadata": {"annotations": {format!("{GROUP}/{name}"): value}}})
 }
 
 #[test]

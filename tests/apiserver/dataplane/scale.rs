@@ -84,13 +84,13 @@ fn many_tenants_beside_a_dead_and_a_slow_server() {
 }
 
 /// The `covenant-controller` binary, running with `--log-level=trace`. The process is killed on drop.
-struct Talkative {
+struct TracedController {
     process: Child,
     port: u16,
     log: PathBuf,
 }
 
-impl Talkative {
+impl TracedController {
     fn start(world: &World) -> Self {
         let (port, kubeconfig) = (free_port(), &world.lab.rig.kubeconfig);
         let log = kubeconfig.with_extension("trace.log");
@@ -106,12 +106,12 @@ impl Talkative {
     }
 
     /// Returns the controller's log so far, followed by its current metrics.
-    fn said(&self) -> String {
+    fn output(&self) -> String {
         std::fs::read_to_string(&self.log).unwrap() + &ask(self.port, "/metrics").expect("the metrics").1
     }
 }
 
-impl Drop for Talkative {
+impl Drop for TracedController {
     fn drop(&mut self) {
         let _ = self.process.kill();
         let _ = self.process.wait();
@@ -123,7 +123,7 @@ impl Drop for Talkative {
 fn no_output_contains_a_password() {
     on_each("canary", |world| {
         world.kill();
-        let controller = Talkative::start(world);
+        let controller = TracedController::start(world);
         let first = world.tenant("shop", &new_database());
         world.rotate("shop", "1");
         let second = world.secret("shop");
@@ -143,12 +143,15 @@ fn no_output_contains_a_password() {
         let objects = [TENANT, DATABASE, INSTANCE].iter().flat_map(|kind| world.lab.all(kind));
         let events = [world.lab.events(), world.lab.events_in("default")].concat();
         assert!(!events.is_empty());
-        let said =
-            objects.chain(events).collect::<Value>().to_string() + &controller.said() + &world.server.log();
-        assert!(said.contains("CREATE ROLE") && said.contains("CreateDatabase done"), "both logs are there");
+        let output =
+            objects.chain(events).collect::<Value>().to_string() + &controller.output() + &world.server.log();
+        assert!(
+            output.contains("CREATE ROLE") && output.contains("CreateDatabase done"),
+            "both logs are there"
+        );
         for secret in [&first["password"], &second["password"], &json!(world.server.administrator_password)] {
             let secret = secret.as_str().unwrap();
-            assert!(!said.contains(secret) && !said.contains(&STANDARD.encode(secret)));
+            assert!(!output.contains(secret) && !output.contains(&STANDARD.encode(secret)));
         }
     });
 }

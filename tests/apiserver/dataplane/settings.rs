@@ -142,7 +142,7 @@ fn pgx_logs_in_with_the_uri_alone() {
 }
 
 #[test]
-fn a_name_that_does_not_resolve_is_the_cause() {
+fn unresolvable_host_is_reported() {
     let world = World::new("unresolved", *majors().last().unwrap());
     let edit =
         json!({"spec": {"endpoint": {"host": "db.invalid", "addressPolicy": "Resolve", "hostaddr": null}}});

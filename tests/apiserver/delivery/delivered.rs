@@ -95,10 +95,10 @@ fn a_secret_that_is_not_ours_is_never_touched() {
     let mut delivery = team.delivery(&login);
     let other = tenant(&team.namespace, "other");
     (delivery.tenant, delivery.tenant_uid) = ("other", &other);
-    let fault = team
+    let error = team
         .runtime
         .block_on(covenant::controller::database::delivery::deliver(&team.client, &delivery))
         .unwrap_err();
-    assert!(fault.to_string().contains("was delivered to another PostgreSQLTenant"), "{fault}");
+    assert!(error.to_string().contains("was delivered to another PostgreSQLTenant"), "{error}");
     assert_eq!(team.deliver(&login), Ok(Delivered::Unchanged));
 }

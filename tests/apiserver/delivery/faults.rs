@@ -19,28 +19,28 @@ fn creates(write: &Write) -> bool {
 fn transient_errors_are_distinguished_from_permanent_ones() {
     let team = Team::new("undelivered");
     let login = credential("first");
-    let fault = |fault: Fault| {
+    let deliver_with = |fault: Fault| {
         team.rig.on(1, fault, creates);
         team.deliver(&login).unwrap_err()
     };
-    for passing in [Fault::FailBefore, Fault::Answer(503), Fault::Answer(429)] {
-        let fault = fault(passing);
-        assert!(matches!(fault, DeliveryError::Unavailable(_)), "{fault:?}");
+    for transient in [Fault::FailBefore, Fault::Answer(503), Fault::Answer(429)] {
+        let error = deliver_with(transient);
+        assert!(matches!(error, DeliveryError::Unavailable(_)), "{error:?}");
     }
-    let quota = fault(Fault::Say(403, "exceeded quota: few".to_owned()));
+    let quota = deliver_with(Fault::Say(403, "exceeded quota: few".to_owned()));
     assert!(
         matches!(&quota, DeliveryError::Refused(why) if why.ends_with("exceeded quota: few")),
         "{quota:?}"
     );
     // Simulate a webhook that mutates the Secret. The controller must report an error instead of rewriting the Secret
     // forever.
-    let fault = fault(Fault::Change(Arc::new(|body| body["data"]["added"] = json!("eA=="))));
-    assert!(matches!(&fault, DeliveryError::Refused(why) if why.contains("admission webhook")), "{fault:?}");
+    let error = deliver_with(Fault::Change(Arc::new(|body| body["data"]["added"] = json!("eA=="))));
+    assert!(matches!(&error, DeliveryError::Refused(why) if why.contains("admission webhook")), "{error:?}");
     assert_eq!(team.deliver(&login), Ok(Delivered::Written));
 
     team.rig.on_reads(1, Fault::Answer(500), |read| read.resource().first() == Some(&"secrets"));
-    let fault = team.deliver(&login).unwrap_err();
-    assert!(matches!(fault, DeliveryError::Unavailable(_)), "{fault:?}");
+    let error = team.deliver(&login).unwrap_err();
+    assert!(matches!(error, DeliveryError::Unavailable(_)), "{error:?}");
 }
 
 #[test]
@@ -48,8 +48,8 @@ fn a_lost_answer_does_no_harm() {
     let team = Team::new("lost-answer");
     let login = credential("first");
     team.rig.on(1, Fault::LoseReply, creates);
-    let fault = team.deliver(&login).unwrap_err();
-    assert!(matches!(fault, DeliveryError::Unavailable(_)), "{fault:?}");
+    let error = team.deliver(&login).unwrap_err();
+    assert!(matches!(error, DeliveryError::Unavailable(_)), "{error:?}");
     assert_eq!(team.deliver(&login), Ok(Delivered::Unchanged));
 }
 
@@ -63,10 +63,10 @@ fn concurrently_created_secret_is_not_overwritten() {
         kubectl_with_input(&["create", "-f", "-"], &theirs.to_string()).success();
     });
     team.rig.on(1, Fault::First(create), creates);
-    let fault = team.deliver(&login).unwrap_err();
-    assert!(matches!(fault, DeliveryError::Unavailable(_)), "{fault:?}");
-    let fault = team.deliver(&login).unwrap_err();
-    assert!(matches!(fault, DeliveryError::NameTaken(_)), "{fault:?}");
+    let error = team.deliver(&login).unwrap_err();
+    assert!(matches!(error, DeliveryError::Unavailable(_)), "{error:?}");
+    let error = team.deliver(&login).unwrap_err();
+    assert!(matches!(error, DeliveryError::NameTaken(_)), "{error:?}");
 }
 
 /// With a service account that has no role bindings, the errors must name the ClusterRole to bind.
@@ -78,14 +78,14 @@ fn missing_permissions_name_the_role_to_bind() {
     let role =
         "bind the ClusterRole covenant-controller-delivery to the controller: kubectl create rolebinding";
     let deliver = || team.runtime.block_on(deliver(&client, &team.delivery(&login)));
-    let fault = deliver().unwrap_err();
-    assert!(matches!(&fault, DeliveryError::Refused(why) if why.contains(role)), "{fault:?}");
+    let error = deliver().unwrap_err();
+    assert!(matches!(&error, DeliveryError::Refused(why) if why.contains(role)), "{error:?}");
     // `check_guard` probes the admission policy by creating a namespace in a dry run. Without RBAC permission for that, it
     // must report that it cannot tell whether the policy is active.
-    let fault = team.runtime.block_on(check_guard(&client)).unwrap_err();
+    let error = team.runtime.block_on(check_guard(&client)).unwrap_err();
     assert!(
-        matches!(&fault, DeliveryError::Refused(why) if why.contains("cannot be found out")),
-        "{fault:?}"
+        matches!(&error, DeliveryError::Refused(why) if why.contains("cannot be found out")),
+        "{error:?}"
     );
 
     // Now imitate an installation that grants access to Secrets per namespace. Reading the credential store must fail until
@@ -94,8 +94,8 @@ fn missing_permissions_name_the_role_to_bind() {
     User::new(&format!("system:serviceaccount:{account}")).with_cluster_role("covenant-controller");
     let store = CredentialStore::new(client.clone());
     let read = || team.runtime.block_on(store.read("nobody"));
-    let fault = read().unwrap_err();
-    assert!(matches!(&fault, StoreError::Refused(why) if why.contains(role)), "{fault:?}");
+    let error = read().unwrap_err();
+    assert!(matches!(&error, StoreError::Refused(why) if why.contains(role)), "{error:?}");
     for namespace in [team.namespace.as_str(), "covenant-credentials"] {
         let name = format!("delivery-{}", team.namespace);
         let account = format!("--serviceaccount={account}");

@@ -16,8 +16,8 @@ fn an_import_names_a_secret_with_a_login_that_nobody_else_uses() {
         team.runtime.block_on(store.imported(mount, path)).map(|stored| stored.credential)
     };
     let refused = |mount: &str, path: &str, why: &str| {
-        let fault = import(mount, path).unwrap_err();
-        assert!(matches!(&fault, StoreError::Refused(text) if text.contains(why)), "{fault:?}");
+        let error = import(mount, path).unwrap_err();
+        assert!(matches!(&error, StoreError::Refused(text) if text.contains(why)), "{error:?}");
     };
     // Store a credential for an existing Database, which also creates the namespace `covenant-credentials`. Importing that
     // credential must be refused until the Database is deleted.

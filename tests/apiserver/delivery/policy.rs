@@ -81,8 +81,8 @@ fn controller_detects_that_the_policy_does_not_cover_it() {
     let client = team.account("renamed");
     let name = format!("system:serviceaccount:{}:renamed", team.namespace);
     User::new(&name).with_cluster_role("covenant-controller");
-    let fault = team.runtime.block_on(check_guard(&client)).unwrap_err();
-    assert!(fault.to_string().contains("covenant-secrets is not in force"), "{fault}");
+    let error = team.runtime.block_on(check_guard(&client)).unwrap_err();
+    assert!(error.to_string().contains("covenant-secrets is not in force"), "{error}");
     assert!(!kubectl(&["get", "namespaces", "-o", "name"]).success().contains("covenant-forbidden"));
 }
 

@@ -36,7 +36,7 @@ fn password_appears_in_no_error_or_log() {
         .with_max_level(tracing::Level::TRACE)
         .with_writer(move || writer.clone())
         .finish();
-    let mut said = Vec::new();
+    let mut outputs = Vec::new();
     // The subscriber is thread-local, so use a single-threaded runtime to capture the HTTP client's log lines too.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     // Register a second dispatcher. With only one, `tracing` disables a log statement globally if another test's thread,
@@ -54,23 +54,23 @@ fn password_appears_in_no_error_or_log() {
         for quoted in [CANARY, &encoded] {
             let quote = Fault::Say(403, format!("denied the request: found {quoted}"));
             team.rig.on(1, quote.clone(), |write: &Request| write.method == "POST");
-            said.push(format!("{:?}", store.create(&owner, &login).await.unwrap_err()));
+            outputs.push(format!("{:?}", store.create(&owner, &login).await.unwrap_err()));
             team.rig.on(1, quote, |write: &Request| write.method == "POST");
-            let fault = covenant::controller::database::delivery::deliver(&client, &team.delivery(&login))
+            let error = covenant::controller::database::delivery::deliver(&client, &team.delivery(&login))
                 .await
                 .unwrap_err();
-            said.push(format!("{fault:?} {fault}"));
+            outputs.push(format!("{error:?} {error}"));
         }
         let stored = store.create(&owner, &login).await.unwrap();
-        said.push(format!("{stored:?}"));
+        outputs.push(format!("{stored:?}"));
         store.replace(&owner, &stored, &credential(CANARY)).await.unwrap();
         covenant::controller::database::delivery::deliver(&client, &team.delivery(&login)).await.unwrap();
-        said.push(format!("{:?}", team.delivery(&login)));
+        outputs.push(format!("{:?}", team.delivery(&login)));
     });
     drop(guard);
     let log = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
     assert!(log.contains("/secrets"), "the requests are in the log");
-    said.push(log);
+    outputs.push(log);
     // Also search for the password in base64. Its encoding depends on its offset modulo three, so try all three offsets, and
     // cut off the ends that depend on neighbouring bytes.
     let traces: Vec<String> = ["", "a", "ab"]
@@ -78,7 +78,7 @@ fn password_appears_in_no_error_or_log() {
         .map(|before| STANDARD.encode(format!("{before}{CANARY}")).get(4..24).unwrap().to_owned())
         .chain([CANARY.to_owned()])
         .collect();
-    for text in said {
+    for text in outputs {
         for trace in &traces {
             assert!(!text.contains(trace), "{trace} in {text}");
         }

@@ -67,7 +67,7 @@ fn damaged_credential_is_not_treated_as_missing() {
     let edit = r#"{"data": {"password": null}}"#;
     kubectl(&["patch", "secret", owner.uid, "--namespace", NAMESPACE, "--type=merge", "--patch", edit])
         .success();
-    let fault = team.runtime.block_on(store.read(owner.uid)).unwrap_err();
+    let error = team.runtime.block_on(store.read(owner.uid)).unwrap_err();
     let expected = format!("Secret {NAMESPACE}/{} has no key password; restore it from a backup", owner.uid);
-    assert_eq!(fault, StoreError::Refused(expected));
+    assert_eq!(error, StoreError::Refused(expected));
 }

@@ -17,14 +17,14 @@ use crate::support::eventually_or;
 
 /// Runs a database's lifecycle. Provisions it with the first credential store in `places`, switches to each following store
 /// and rotates the password, and finally drops the database.
-fn live(platform: &Platform, proxy: &Proxy, tenant: &str, places: &[&str]) {
+fn run_lifecycle(platform: &Platform, proxy: &Proxy, tenant: &str, places: &[&str]) {
     let (world, lab) = (&platform.world, &platform.world.lab);
     let until = |holds: &dyn Fn() -> bool| {
-        let look = || {
+        let check = || {
             world.start_if_killed();
             holds().then_some(())
         };
-        eventually_or(tenant, look, || format!("{:#}", json!([lab.all(TENANT), lab.all(DATABASE)])));
+        eventually_or(tenant, check, || format!("{:#}", json!([lab.all(TENANT), lab.all(DATABASE)])));
     };
     let mut secret = Value::Null;
     for (round, place) in places.iter().enumerate() {
@@ -68,7 +68,7 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
         [("stays", &["openbao"; 2][..], 5), ("moves", &["cluster", "openbao", "cluster"], 4)]
     {
         let earlier = count();
-        live(&platform, &proxy, life, places);
+        run_lifecycle(&platform, &proxy, life, places);
         assert_eq!(count() - earlier, writes, "{life}");
         for write in 0..writes {
             for (word, fault) in [
@@ -77,7 +77,7 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
                 ("lost", Fault::LoseReply),
             ] {
                 proxy.fail_after(write, fault);
-                live(&platform, &proxy, &format!("{life}{write}{word}"), places);
+                run_lifecycle(&platform, &proxy, &format!("{life}{write}{word}"), places);
                 assert!(proxy.has_failed(), "{life}: write {write} was never sent");
             }
         }
@@ -105,7 +105,7 @@ fn lifecycle_survives_a_crash_at_any_api_write() {
             };
             rig.on(1, fault.clone(), is_it)
         });
-        live(&platform, &proxy, word, &["openbao", "openbao", "cluster", "openbao"]);
+        run_lifecycle(&platform, &proxy, word, &["openbao", "openbao", "cluster", "openbao"]);
         assert_eq!(rules.map(|rule| rig.hits(rule)), [1; 5], "{word}");
     }
 }

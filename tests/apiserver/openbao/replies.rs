@@ -45,9 +45,9 @@ impl Bench {
 
 #[track_caller]
 fn refused(result: Result<impl Debug, StoreError>, part: &str) {
-    let is_so =
+    let is_refused =
         matches!(&result, Err(StoreError::Refused(text)) if text.contains(part) && !text.contains("canary"));
-    assert!(is_so, "{result:?}");
+    assert!(is_refused, "{result:?}");
 }
 
 #[track_caller]
@@ -175,7 +175,7 @@ fn a_token_is_renewed_and_replaced_when_it_has_expired_or_was_revoked() {
 
 #[test]
 #[ignore = "slow"]
-fn a_standby_forwards_or_is_named_as_the_cause() {
+fn standby_forwards_requests_or_the_error_says_it_does_not() {
     let raft = r#"storage "raft" { path = "FOLDER" }"#;
     let (bench, standby) = (Bench::new(raft), Vault::launch(raft));
     let proxy = Proxy::start(&standby);

@@ -285,11 +285,11 @@ fn names_of_any_length_are_refused_with_a_text() {
     let answer =
         author.kubectl(&["create", "-f", "-"], &contract(&namespace, "c", &spec).to_string()).failure();
     assert!(answer.contains(POLICY), "{answer}");
-    let said = answer.split(POLICY).nth(1).unwrap().trim_end();
+    let message = answer.split(POLICY).nth(1).unwrap().trim_end();
     let fixed = "the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names";
     assert!(
-        said == fixed || said.starts_with("user \"author-long\" must be allowed to get each of: "),
-        "{said}"
+        message == fixed || message.starts_with("user \"author-long\" must be allowed to get each of: "),
+        "{message}"
     );
 }
 

@@ -121,7 +121,7 @@ impl Cluster {
 /// Asserts that an object still references the same Tenant, Database and Instance as in the dump. Contracts and Released
 /// Databases must also keep their conditions and `status.release`.
 #[track_caller]
-fn assert_stands(stored: &Value, now: &Value) {
+fn assert_unchanged(stored: &Value, now: &Value) {
     let bindings = ["/spec/tenantRef", "/status/tenantRef", "/status/databaseRef", "/status/instanceUID"];
     for field in bindings.into_iter().filter(|field| stored.pointer(field).is_some()) {
         assert_eq!(now.pointer(field), stored.pointer(field), "{field} of {now:#}");
@@ -176,7 +176,7 @@ fn state_stored_by_597d864_loads_and_reconciles() {
         let Some(now) = event.response_object else { continue };
         let same = |(stored, _): &&(Value, Value)| stored["metadata"]["uid"] == now["metadata"]["uid"];
         if let Some((stored, _)) = objects.iter().find(same) {
-            assert_stands(stored, &now);
+            assert_unchanged(stored, &now);
         }
     }
 }

@@ -52,7 +52,7 @@ impl Cluster {
 
 /// Runs the controller until it has verified every Bound Database on the test server. Asserts that no binding or password
 /// changed.
-fn assert_opens_unchanged(cluster: &Cluster, main: &PostgreSql) {
+fn assert_loads_unchanged(cluster: &Cluster, main: &PostgreSql) {
     let verifiers = "SELECT rolname, rolpassword FROM pg_authid WHERE rolpassword IS NOT NULL ORDER BY 1";
     let (secrets, passwords) = (cluster.secrets(), main.psql("postgres", verifiers).success());
     let controller =
@@ -93,7 +93,7 @@ fn assert_opens_unchanged(cluster: &Cluster, main: &PostgreSql) {
     }
 }
 
-fn assert_rotates_on(cluster: &Cluster, main: &PostgreSql) {
+fn assert_rotation_still_works(cluster: &Cluster, main: &PostgreSql) {
     let before = TENANTS.map(|tenant| cluster.delivered(tenant));
     cluster.kubectl(&["delete", "pod", "midway", "-n", "shop"]);
     let edit = json!({"metadata": {"annotations": {ROTATE_ANNOTATION: "next"}}, "spec": {"rotation": {"minOverlap": "0s"}}});
@@ -137,7 +137,7 @@ fn assert_reopening_ends_the_access(cluster: &Cluster, main: &PostgreSql) {
 
 #[test]
 #[ignore = "slow"]
-fn what_54e7fb5_stored_opens_without_a_replayed_request_and_rotates_on() {
+fn state_stored_by_54e7fb5_replays_no_request_and_still_rotates() {
     let cluster = Cluster::start(include_str!("54e7fb5.jsonl"));
     cluster.kubectl(&["apply", "-k", &shipped("injection")]);
     for (stored, now) in cluster.objects() {
@@ -148,9 +148,9 @@ fn what_54e7fb5_stored_opens_without_a_replayed_request_and_rotates_on() {
     cluster.point_at(&[("main", &main)]);
     cluster.load(include_str!("54e7fb5.sql"), &main);
 
-    assert_opens_unchanged(&cluster, &main);
+    assert_loads_unchanged(&cluster, &main);
     let _controller =
         Controller::start_as(cluster.plane(), "covenant-controller", "rotating", &["--leader-elect=false"]);
     assert_reopening_ends_the_access(&cluster, &main);
-    assert_rotates_on(&cluster, &main);
+    assert_rotation_still_works(&cluster, &main);
 }
