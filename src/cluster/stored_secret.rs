@@ -197,7 +197,7 @@ type Data<'a> = [(&'a str, Option<&'a [u8]>)];
 pub async fn replace(client: &Client, secret: &StoredSecret, changes: &Data<'_>) -> Result<(), RequestError> {
     let data = replaced(secret, changes);
     let place = (secret.namespace.as_str(), secret.name.as_str());
-    write(client, Method::PUT, place, &secret.metadata, &secret.type_, &data).await.map(drop)
+    write(client, Method::PUT, place, &secret.metadata, &secret.type_, &data, Some(secret)).await.map(drop)
 }
 
 fn replaced<'a>(secret: &'a StoredSecret, changes: &Data<'a>) -> Vec<(&'a str, Option<&'a [u8]>)> {
@@ -217,7 +217,7 @@ pub async fn merge(
 ) -> Result<StoredSecret, RequestError> {
     let metadata = with(metadata, [("uid", &secret.uid), ("resourceVersion", &secret.resource_version)]);
     let place = (secret.namespace.as_str(), secret.name.as_str());
-    write(client, Method::PATCH, place, &metadata, &secret.type_, changes).await
+    write(client, Method::PATCH, place, &metadata, &secret.type_, changes, Some(secret)).await
 }
 
 /// Creates the Secret `namespace/name`, and returns the stored Secret.
@@ -229,7 +229,7 @@ pub async fn create(
     data: &Data<'_>,
 ) -> Result<StoredSecret, RequestError> {
     let metadata = with(metadata, [("name", name)]);
-    write(client, Method::POST, (namespace, name), &metadata, type_, data).await
+    write(client, Method::POST, (namespace, name), &metadata, type_, data, None).await
 }
 
 fn with<const N: usize>(mut metadata: Value, fields: [(&str, &str); N]) -> String {
@@ -246,13 +246,14 @@ async fn write(
     metadata: &str,
     type_: &str,
     data: &Data<'_>,
+    stored: Option<&StoredSecret>,
 ) -> Result<StoredSecret, RequestError> {
     let path = if method == Method::POST { collection(namespace) } else { path(namespace, name) };
     let media_type = if method == Method::PATCH { MERGE } else { OBJECT };
     let body = encode(metadata, type_, data).map_err(|_| RequestError::malformed())?;
     let (code, answer) = send(client, method, &with_query(&path, false), media_type, Some(body)).await?;
     if !(200..300).contains(&code) {
-        return Err(refused(code, &answer, data));
+        return Err(refused(code, &answer, data, stored));
     }
     StoredSecret::of_json(&answer, namespace, name).ok_or_else(RequestError::malformed)
 }
@@ -261,12 +262,13 @@ async fn write(
 const CONFIDENTIAL: [&str; 3] = ["password", "next-password", "tls.key"];
 
 /// The error for a rejected write. Hides the message if an admission webhook or policy quoted a confidential
-/// value in it.
-fn refused(code: u16, body: &[u8], data: &Data<'_>) -> RequestError {
+/// value in it. Admission sees the `stored` values too, also those that a patch does not mention.
+fn refused(code: u16, body: &[u8], data: &Data<'_>, stored: Option<&StoredSecret>) -> RequestError {
     let status: Status = serde_json::from_slice(body).unwrap_or_default();
-    let mut confidential = data.iter().filter(|(key, _)| CONFIDENTIAL.contains(key));
+    let written = data.iter().filter(|(key, _)| CONFIDENTIAL.contains(key)).map(|(_, value)| *value);
+    let mut confidential = written.chain(CONFIDENTIAL.map(|key| stored?.value(key))).flatten();
     let error = RequestError::of_response(code, &status);
-    if confidential.any(|(_, value)| value.is_some_and(|value| quotes(&status.message, value))) {
+    if confidential.any(|value| quotes(&status.message, value)) {
         let message =
             format!("refused with HTTP status {code}; the reason is not shown, for it quotes the Secret");
         return RequestError { message, ..error };

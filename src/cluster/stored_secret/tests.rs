@@ -62,7 +62,7 @@ fn replace_preserves_other_keys_and_metadata() {
 fn error_that_quotes_the_secret_is_redacted() {
     let data: &Data<'_> = &[("username", Some(b"shop")), ("password", Some(b"canary-bird"))];
     let message = |message: &str| {
-        let error = refused(403, json!({"message": message}).to_string().as_bytes(), data);
+        let error = refused(403, json!({"message": message}).to_string().as_bytes(), data, None);
         assert_eq!(error.code(), Some(403));
         error.message
     };
@@ -72,6 +72,16 @@ fn error_that_quotes_the_secret_is_redacted() {
         assert!(!message(&format!("no {quoted}")).contains(&quoted), "{before}");
     }
     assert!(!message(&format!("{}canary-bird", "long ".repeat(300))).contains("long"));
+}
+
+#[test]
+fn error_that_quotes_a_stored_value_is_redacted() {
+    let stored = json!({"metadata": {"uid": "u", "resourceVersion": "1"}, "data": {"password": STANDARD.encode("canary")}});
+    let stored = StoredSecret::of_json(stored.to_string().as_bytes(), "n", "s").unwrap();
+    let status = json!({"message": "the password canary is too short"}).to_string();
+    for patch in [&[][..], &[("password", None)], &[("password", Some(&b"next"[..]))]] {
+        assert!(!refused(403, status.as_bytes(), patch, Some(&stored)).message.contains("canary"));
+    }
 }
 
 #[test]
