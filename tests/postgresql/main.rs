@@ -6,6 +6,7 @@
 
 mod blocked_drops;
 mod certificates;
+mod deprecated;
 mod dropping;
 mod extensions;
 mod logins;

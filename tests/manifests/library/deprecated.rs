@@ -1,9 +1,11 @@
-//! What only the first release's callers use.
+//! Deprecated items, which only callers of earlier releases use.
 #![expect(deprecated, reason = "that is what is tested")]
 
 use covenant::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
 use covenant::api::names;
+use covenant::api::postgresql_tenant::rotation::Requests;
 use covenant::api::secret_contract::EffectiveContract;
+use covenant::controller::database::provision::{Method, Reset, Rotation, RotationPlanner, switch_blockers};
 use covenant::rules::facts::{ContractFacts, Lookup, SecretBytes, SecretFacts};
 use covenant::rules::field::FieldPath;
 use covenant::rules::finding::Finding;
@@ -55,4 +57,31 @@ fn judge_cheaply_gives_up_when_the_patterns_cost_more_than_its_steps() {
     let whole = evaluator.judge(&contract, &facts, now);
     assert_eq!(evaluator.judge_cheaply(&contract, &facts, now, 100_000), Some(whole));
     assert_eq!(evaluator.judge_cheaply(&contract, &facts, now, 10), None);
+}
+
+#[test]
+fn the_rotation_planner_still_plans_a_reset() {
+    let revoke = Requests { rotate: None, revoke: Some("leak".to_owned()) };
+    let planner = RotationPlanner {
+        database: &revoke,
+        tenant: None,
+        tenant_uid: None,
+        policy: None,
+        is_taken: true,
+        stored: &Rotation::default(),
+        has_next: false,
+        uses_twin: false,
+    };
+    assert_eq!(planner.reset(), Reset::Requested);
+    assert_eq!(RotationPlanner { database: &Requests::default(), ..planner }.reset(), Reset::NotRequested);
+    let begun = planner.begin_reset(false);
+    assert_eq!(begun.method, Method::Reset { ends_sessions: true, opens_owner: false });
+    assert_eq!(begun.database, revoke);
+}
+
+#[test]
+fn switch_blockers_takes_the_names_of_settings() {
+    assert_eq!(switch_blockers("shop", "db", &[], &[]), [""; 0]);
+    let blockers = switch_blockers("shop", "db", &["jit".to_owned()], &[]);
+    assert_eq!(blockers, [r#"The roles "shop" and "_shop" differ in jit."#]);
 }

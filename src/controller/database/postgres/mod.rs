@@ -5,6 +5,7 @@
 //! aborted if the server asks for a cleartext password or requires no password.
 
 mod certificate;
+mod deprecated;
 mod drop;
 mod error;
 mod inspect;

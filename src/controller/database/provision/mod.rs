@@ -30,7 +30,10 @@ pub use server::{server_faults, server_notes};
 pub use settings::{Locale, needs_connection_limit, roles_without_admin_option};
 
 #[doc(hidden)]
+#[expect(deprecated, reason = "the released path")]
+pub use super::rotation::deprecated::switch_blockers;
+#[doc(hidden)]
 pub use super::rotation::{
     Consumer, Method, Overlap, OverlapStep, Reset, Retirement, Rotation, RotationPlanner, Waiting,
-    name_blocker, switch_blockers, twin_name,
+    name_blocker, twin_name,
 };

@@ -21,16 +21,7 @@ pub fn name_blocker(owner: &str) -> Option<String> {
 /// Returns a message for each problem that would break or change the application's logins after switching to the other role.
 /// `logins` is `None` if an unrelated role already has the name of the twin (second login role).
 pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer]) -> Vec<String> {
-    let mut blockers = Vec::new();
-    let lacking: Vec<&str> =
-        pods.iter().filter(|pod| pod.lacks_username).map(|pod| pod.name.as_str()).collect();
-    if !lacking.is_empty() {
-        blockers.push(format!(
-            "The user name changes with each rotation, and Pods take the password without it: {}. Give them the key username \
-             or uri too, or ${{username}} in spec.delivery.keys. Then replace them, also those that have finished.",
-            listed(lacking.into_iter(), MAX_LISTED)
-        ));
-    }
+    let mut blockers = Vec::from_iter(username_blocker(pods));
     if let Some(logins) = logins {
         blockers.extend(replication_blocker(&logins));
         blockers.extend(logins.blocker(Waiting::room_after(&blockers)));
@@ -42,6 +33,18 @@ pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer
         ));
     }
     blockers
+}
+
+pub(super) fn username_blocker(pods: &[Consumer]) -> Option<String> {
+    let lacking: Vec<&str> =
+        pods.iter().filter(|pod| pod.lacks_username).map(|pod| pod.name.as_str()).collect();
+    (!lacking.is_empty()).then(|| {
+        format!(
+            "The user name changes with each rotation, and Pods take the password without it: {}. Give them the key username \
+             or uri too, or ${{username}} in spec.delivery.keys. Then replace them, also those that have finished.",
+            listed(lacking.into_iter(), MAX_LISTED)
+        )
+    })
 }
 
 fn replication_blocker(logins: &Logins<'_>) -> Option<String> {

@@ -96,6 +96,11 @@ impl Logins<'_> {
         })
     }
 
+    /// The names of the settings that differ, without quotes.
+    pub(crate) fn differing_names(&self) -> Vec<String> {
+        self.parameters().chain(self.attributes()).map(|it| it.name.trim_matches('"').to_owned()).collect()
+    }
+
     fn parameters(&self) -> impl Iterator<Item = Difference> {
         let all = self.current.parameters.iter().chain(&self.next.parameters);
         let names: BTreeSet<&str> = all.map(|parameter| parameter.name.as_str()).collect();

@@ -24,6 +24,7 @@
 
 mod blockers;
 mod consumers;
+pub(super) mod deprecated;
 mod differences;
 #[cfg(feature = "controller")]
 mod execute;

@@ -1,0 +1,29 @@
+//! Functions that Covenant no longer uses, kept for callers of earlier releases.
+
+use super::{PgError, Session};
+use crate::controller::database::provision::marker;
+use crate::controller::database::rotation::{Logins, twin_name};
+
+impl Session {
+    /// Disables the second login role of `owner`, and drops it if `drops` is set. Does nothing unless that role belongs to
+    /// the PostgreSQLDatabase with this UID.
+    #[deprecated(note = "use `close_for_drop` or `drop_marked_role`")]
+    pub async fn remove_twin(&self, owner: &str, uid: &str, drops: bool) -> Result<(), PgError> {
+        let twin = twin_name(owner);
+        match self.inspect("", owner, uid).await?.twin {
+            Some(found) if found.comment == Some(marker(uid)) && drops => {
+                self.drop_marked_role(&twin, uid).await
+            }
+            Some(found) if found.comment == Some(marker(uid)) => self.close_for_drop(&[&twin], uid).await,
+            _ => Ok(()),
+        }
+    }
+
+    /// The names of the settings in which `owner` and its second login role differ.
+    #[deprecated(note = "use `role_settings`")]
+    pub async fn twin_differences(&self, owner: &str, database: &str) -> Result<Vec<String>, PgError> {
+        let current = &self.role_settings(owner, database).await?;
+        let next = &self.role_settings(&twin_name(owner), database).await?;
+        Ok(Logins { database, owner, current, next }.differing_names())
+    }
+}

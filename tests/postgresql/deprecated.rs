@@ -1,0 +1,23 @@
+//! Deprecated methods of `Session`, which only callers of earlier releases use.
+#![expect(deprecated, reason = "that is what is tested")]
+
+use covenant::controller::database::provision::marker;
+
+use crate::server::{Names, servers};
+
+#[tokio::test]
+async fn the_second_login_role_is_compared_and_removed() {
+    for server in servers() {
+        let administrator = server.administrator().await;
+        let names @ Names { database, role, uid, .. } = &Names::of("deprecated");
+        server.provision(&administrator, names).await;
+        administrator.create_twin(role, &marker(uid)).await.unwrap();
+        server.sql("postgres", &format!("ALTER ROLE \"{}\" SET jit = off", role.replace('"', "\"\"")));
+        assert_eq!(administrator.twin_differences(role, database).await.unwrap(), ["jit"]);
+
+        for (caller, drops, remains) in [("uid-other", true, true), (uid, false, true), (uid, true, false)] {
+            administrator.remove_twin(role, caller, drops).await.unwrap();
+            assert_eq!(administrator.inspect(database, role, uid).await.unwrap().twin.is_some(), remains);
+        }
+    }
+}
