@@ -75,6 +75,16 @@ fn the_report_of_check_has_every_field() {
     }
 }
 
+#[test]
+fn the_report_of_scan_has_every_field() {
+    let schema: Value = serde_json::from_slice(&run("covenant scan", &["--print-schema"]).stdout).unwrap();
+    for (name, fields) in released("scan report") {
+        let form = if name.is_empty() { &schema } else { &schema["$defs"][name] };
+        let today: Vec<String> = serde_json::from_value(form["required"].clone()).unwrap();
+        keeps(name, &fields, &today.into_iter().collect());
+    }
+}
+
 /// The paths of all leaf fields of a schema.
 fn paths(schema: &Value, path: &str, found: &mut BTreeSet<String>) {
     let (schema, path) = match &schema["items"] {

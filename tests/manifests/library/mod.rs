@@ -54,6 +54,7 @@ macro_rules! open_words {
     };
 }
 
+mod added;
 mod api;
 mod deprecated;
 mod kinds;
