@@ -20,6 +20,28 @@ fn overlays_do_not_see_each_others_makers() {
 }
 
 #[test]
+fn an_overlay_with_its_own_role_for_creating_secrets_may_leave_a_maker_out() {
+    let repository = Repository::with_overlays("creator", &[]);
+    let role = |verb| {
+        let rules = format!("[{{apiGroups: [''], resources: [secrets], verbs: [{verb}]}}]");
+        format!(
+            "apiVersion: rbac.authorization.k8s.io/v1\nkind: Role\nmetadata: {{name: issuer}}\nrules: {rules}\n"
+        )
+    };
+    let (maker, creator) = (external("mail", "token"), role("create"));
+    let left_out = expected(0, "warning MakerLeftOut base/web.yaml:10 [prod]");
+    repository.overlay("dev", "", &[("mail.yaml", &maker)]);
+    repository.overlay("prod", "", &[("role.yaml", &role("get"))]);
+    assert_eq!(repository.scan(&[]), left_out);
+    repository.overlay("prod", "", &[("role.yaml", &creator)]);
+    assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
+    assert_eq!(repository.scan(&["--complete"]), expected(1, "error SecretNotMade base/web.yaml:10 [prod]"));
+    // A Role that both overlays have does not explain why only one of them has the maker.
+    repository.overlay("dev", "", &[("mail.yaml", &maker), ("role.yaml", &creator)]);
+    assert_eq!(repository.scan(&[]), left_out);
+}
+
+#[test]
 fn makers_in_other_roots_count_unless_the_root_has_its_own() {
     let repository = Repository::with_overlays("borrow", &[]);
     repository.kustomization("secrets/dev", "", &[("mail.yaml", &external("mail", "login"))]);

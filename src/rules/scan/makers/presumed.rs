@@ -24,6 +24,8 @@ const OTHER_KINDS: [&str; 5] = ["*Monitor", "*Route", "*Rule", "*Policy", "Probe
 pub(in crate::rules::scan) struct Presumptions {
     objects: Vec<ObjectRef>,
     by_secret: HashMap<SecretName, usize>,
+    /// The namespace and name of each Role that allows creating Secrets.
+    creating_roles: BTreeSet<SecretName>,
 }
 
 impl Presumptions {
@@ -36,7 +38,13 @@ impl Presumptions {
     ) {
         let names = match (reference.group(), reference.kind.as_str()) {
             ("batch", "Job" | "CronJob") => named_by_job(object, &reference.kind),
-            ("rbac.authorization.k8s.io", "Role") => named_by_role(object),
+            ("rbac.authorization.k8s.io", "Role") if may_create_secrets(object) => {
+                self.creating_roles.insert(SecretName::new(&reference.namespace, &reference.name));
+                let names = secret_rules(object).flat_map(|rule| items_at(rule, "/resourceNames"));
+                // `create` cannot be limited by name, so the names come from the Role's other rules.
+                names.filter_map(Value::as_str).collect()
+            }
+            ("rbac.authorization.k8s.io", "Role") => return,
             (group, kind)
                 if group.contains('.') && !has_row(group, kind) && !is_skipped_kind(group, kind) =>
             {
@@ -59,6 +67,11 @@ impl Presumptions {
 
     pub(in crate::rules::scan) fn of_secret(&self, secret: &SecretName) -> Option<&ObjectRef> {
         self.objects.get(*self.by_secret.get(secret)?)
+    }
+
+    /// Whether a Role in `namespace` allows creating Secrets, and `other` does not have that Role.
+    pub(in crate::rules::scan) fn has_extra_creator(&self, other: &Self, namespace: &str) -> bool {
+        self.creating_roles.difference(&other.creating_roles).any(|role| role.namespace == namespace)
     }
 }
 
@@ -85,13 +98,14 @@ fn named_by_job<'a>(job: &'a Value, kind: &str) -> BTreeSet<&'a str> {
     texts.into_iter().flat_map(|text| text.split(is_separator)).collect()
 }
 
-/// If a Role allows creating Secrets, returns the Secret names in any of its rules. RBAC cannot restrict `create` by name,
-/// so the names usually appear in another rule, such as one for `update`.
-fn named_by_role(role: &Value) -> BTreeSet<&str> {
-    let has = |rule, list, word| items_at(rule, list).any(|item| item == word || item == "*");
-    let rules = || items_at(role, "/rules").filter(|rule| has(rule, "/resources", "secrets"));
-    if !rules().any(|rule| has(rule, "/verbs", "create")) {
-        return BTreeSet::new();
-    }
-    rules().flat_map(|rule| items_at(rule, "/resourceNames")).filter_map(Value::as_str).collect()
+fn may_create_secrets(role: &Value) -> bool {
+    secret_rules(role).any(|rule| allows(rule, "/verbs", "create"))
+}
+
+fn secret_rules(role: &Value) -> impl Iterator<Item = &Value> {
+    items_at(role, "/rules").filter(|rule| allows(rule, "/resources", "secrets"))
+}
+
+fn allows(rule: &Value, list: &str, word: &str) -> bool {
+    items_at(rule, list).any(|item| item == word || item == "*")
 }

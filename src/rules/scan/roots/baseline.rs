@@ -5,7 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use super::{Evaluated, Holdings, Root, Roots, Skipped, is_about_maker, lacks_maker, lower, replace, unmade};
+use super::{
+    Evaluated, Holdings, Root, Roots, Skipped, downgrade_to_warning, is_about_maker, lacks_maker, replace,
+    unmade,
+};
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
 use crate::rules::scan::makers::{Maker, Reach};
@@ -223,7 +226,7 @@ impl<'a> Changes<'a> {
             // deleted.
             finding.severity = Severity::Warning;
         } else if self.current.get(holder.as_str()).is_some_and(|holder| holder.has_skipped(Skipped::Step)) {
-            lower(&mut finding);
+            downgrade_to_warning(&mut finding);
         }
         Some(finding)
     }

@@ -76,6 +76,14 @@ impl Root {
         self.skipped >= skipped && !self.estate.is_complete()
     }
 
+    /// Whether a program in this root may create `secret` at run time, in place of the maker in its alternative `holder`.
+    /// An overlay for cert-manager, for example, removes the program that otherwise issues the certificate.
+    fn may_create_instead_of(&self, holder: &Self, secret: &SecretName) -> bool {
+        !self.estate.is_complete()
+            && self.holdings.is_alternative_to(&holder.holdings)
+            && self.estate.presumptions.has_extra_creator(&holder.estate.presumptions, &secret.namespace)
+    }
+
     fn borrows_from(&self, lender: &Self) -> bool {
         !std::ptr::eq(self, lender)
             && (lender.role != Role::Stray || self.role != Role::Applied)
@@ -168,7 +176,11 @@ impl Roots {
         for row in rows.iter().filter(|row| lacks_maker(row) && !may_be_made(row)) {
             let in_other_root = || {
                 let maker = foreign.get(row.secret)?;
-                left_out(row, &maker.object, self.all.get(maker.root)?, root.estate.is_complete())
+                let holder = self
+                    .all
+                    .get(maker.root)
+                    .filter(|holder| !root.may_create_instead_of(holder, row.secret))?;
+                left_out(row, &maker.object, holder, root.estate.is_complete())
             };
             if let Some(finding) = not_listed(row, root).or_else(in_other_root) {
                 replace(&mut findings, finding);
