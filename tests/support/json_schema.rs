@@ -64,8 +64,9 @@ impl Validator<'_> {
                     self.expect(above, at, &format!("is below {wanted}: {value}"));
                 }
                 "minLength" => {
-                    let enough =
-                        value.as_str().is_none_or(|text| text.len() as u64 >= wanted.as_u64().unwrap());
+                    let enough = value
+                        .as_str()
+                        .is_none_or(|text| text.chars().count() as u64 >= wanted.as_u64().unwrap());
                     self.expect(enough, at, &format!("is shorter than {wanted}"));
                 }
                 "minItems" => {

@@ -204,7 +204,7 @@ fn another_instance_of_that_name_is_not_trusted() {
 
 #[test]
 #[ignore = "slow"]
-fn released_databases_cause_no_requests() {
+fn released_databases_cause_no_writes() {
     let (lab, _) = released("released-idle");
     lab.check();
     let before = lab.rig.writes().len();

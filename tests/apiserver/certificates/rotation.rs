@@ -111,7 +111,7 @@ fn late_renewal_fails_readiness_and_recovers() {
 
 #[test]
 #[ignore = "slow"]
-fn a_damaged_foreign_or_expired_leaf_is_replaced() {
+fn a_damaged_or_foreign_leaf_is_replaced() {
     let lab = Lab::new();
     lab.apply_configuration();
     lab.start_webhook(&[]);

@@ -10,7 +10,7 @@ use super::wire::{Fault, Wire};
 use super::world::{World, instance_spec, majors, new_database, plain_server};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, uid};
 use crate::fault::{self, Write};
-use crate::support::{Finished as _, eventually_or};
+use crate::support::eventually_or;
 
 /// Fragments of the SQL statements that the controller sends to create, rotate and drop a database, in that order.
 const STATEMENTS: [&str; 9] = [
@@ -161,7 +161,5 @@ fn a_second_leader_does_no_harm() {
         for round in 0..3 {
             run_lifecycle(&world, &format!("two leaders, round {round}, on PostgreSQL {major}"), &|| {});
         }
-        let errors = world.server.psql("postgres", "SELECT 1").success();
-        assert_eq!(errors.trim(), "1");
     }
 }

@@ -270,7 +270,7 @@ fn extensions_are_installed_as_the_teams_role() {
         // A team can shadow built-in functions and catalogs through its database's `search_path`. Set such a trap, and check
         // that the controller still installs the extension, as the team's role.
         let (user, password) = (secret["username"].as_str().unwrap(), secret["password"].as_str().unwrap());
-        let trap = "CREATE SCHEMA trap; CREATE TABLE trap.ran (who text);
+        let trap = "CREATE SCHEMA trap;
             CREATE FUNCTION trap.count(bigint) RETURNS bigint LANGUAGE sql AS $$ SELECT 1::bigint $$;
             CREATE VIEW trap.pg_extension AS SELECT 'none'::name AS extname;
             ALTER DATABASE shop SET search_path = trap, pg_catalog, public;";

@@ -28,7 +28,7 @@ pub(super) fn rows() -> Vec<Row> {
             name: "tls-versions",
             id: "C8",
             class: Class::Quick,
-            pass_line: "TLS 1.2 and 1.3 alone, AEAD suites alone, no renegotiation",
+            pass_line: "TLS 1.2 and 1.3 alone, AEAD suites alone",
             check: tls,
         },
         Row {

@@ -71,11 +71,12 @@ fn a_foreign_entry_keeps_its_policy() {
     let observed = settled().with(|observed| {
         let mut foreign = observed.entries()[0].clone();
         foreign.name = "other.example.com".to_owned();
+        foreign.failure_policy = "Ignore".to_owned();
         observed.entries()[0].set_bundle("");
         observed.entries().push(foreign);
     });
     let mut expected = all("a;", "Fail");
-    expected.push(("a;".into(), "Fail".into()));
+    expected.push(("a;".into(), "Ignore".into()));
     assert_eq!(applied(&observed), expected);
 }
 
