@@ -25,8 +25,8 @@ use covenant::rules::schema;
 const CONTRACTS: usize = 10_000;
 /// The number of times each measurement is repeated. The fastest run is reported.
 const ROUNDS: usize = 5;
-/// The number of output bytes to leave unread while sampling the child process's memory. They do not fit into the pipe and
-/// the child's buffer, so the child blocks on writing and cannot exit yet.
+/// The number of output bytes to leave unread while sampling the child process's memory. This is more than the pipe and the
+/// child's buffer hold, so the child blocks and cannot exit yet.
 const UNREAD_BYTES: u64 = 256 << 10;
 /// The benchmark fails if peak memory exceeds this multiple of the input size.
 const MAX_MEMORY_RATIO: f64 = 40.0;

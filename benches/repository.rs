@@ -16,8 +16,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
-/// The default number of applications. Each has six overlays, which gives about as many overlays as the largest public
-/// repositories have.
+/// The default number of applications. With six overlays each, the total matches the largest public repositories.
 const APPLICATIONS: usize = 106;
 const ENVIRONMENTS: [&str; 6] = ["dev", "test", "stage", "prod-eu", "prod-us", "prod-asia"];
 /// The number of times each scan is repeated. The fastest run is reported.

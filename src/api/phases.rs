@@ -31,8 +31,8 @@ closed_words! {
         Bound,
         /// The Tenant is being deleted, and Covenant has begun to release the database from it.
         Releasing,
-        /// The Tenant was deleted and the database was retained. An administrator can re-open it, so that another Tenant can
-        /// request it.
+        /// The Tenant was deleted and the database was retained. An administrator can re-open the database, which lets
+        /// another Tenant request it.
         Released,
         /// The Database is being deleted.
         Deleting,

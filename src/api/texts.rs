@@ -107,13 +107,14 @@ pub const DATABASE_IS_TAKEN: Message =
 /// Reported when another Tenant or Database already uses the role name on the same Instance.
 pub const ROLE_IS_TAKEN: Message =
     Message::new("is taken on this Instance by another claim", "choose another role");
-/// Reported when the database name is still reserved for a Tenant or Database that is deleted or being deleted.
+/// Reported when a deleted or terminating Tenant or Database still reserves the database name.
 pub const DATABASE_IS_STILL_HELD: Message =
     Message::new("is still held by a former claim", "choose another name or have that one deleted");
-/// Reported when the role name is still reserved for a Tenant or Database that is deleted or being deleted.
+/// Reported when a deleted or terminating Tenant or Database still reserves the role name.
 pub const ROLE_IS_STILL_HELD: Message =
     Message::new("is still held by a former claim", "choose another role or have that one deleted");
-/// Reported when a database or role name is used by the Database of an earlier Tenant with the same namespace and name.
+/// Reported when a database or role name still belongs to a Database from an earlier Tenant. That Tenant had the same
+/// namespace and name as the new one.
 pub const KEPT_FROM_FORMER_TENANT: Message = Message::new(
     "belongs to the PostgreSQLDatabase of a former tenant of this name",
     "the tenant's status will show how to get the database back or to free the name",

@@ -3,8 +3,8 @@
 //! A *closed* enum has a fixed set of values, and is for values that Covenant writes. An *open* enum also accepts unknown
 //! values, and is for values that Covenant reads.
 
-/// Defines a string enum with a fixed set of values, whose doc comments are available at run time. A variant may be followed
-/// by `= "spelling"`, and by `=> "remedy"`, which tells the user what to do.
+/// Defines a string enum with a fixed set of values. The variants' doc comments are available at run time. A variant may be
+/// followed by `= "spelling"`, and by `=> "remedy"`, which tells the user what to do.
 macro_rules! closed_words {
     ($(#[$attribute:meta])* $vis:vis enum $name:ident {
         $($(#[doc = $doc:literal])+ $variant:ident $(= $word:literal)? $(=> $next_step:literal)?,)+

@@ -12,8 +12,8 @@ const FIRST_PAUSE: Duration = Duration::from_millis(500);
 /// The maximum delay between retries of a watch. It bounds how long it takes to notice a newly installed CRD.
 const LONGEST_PAUSE: Duration = Duration::from_secs(8);
 
-/// The retry delays of a watch. They reset after a period without failures, not after a success, because the list request
-/// may succeed every time while the watch request keeps failing.
+/// The retry delay of a watch. The delay resets after a period without failures. One success is not enough, because the list
+/// request may succeed every time while the watch request keeps failing.
 pub(super) struct Backoff {
     pub(super) first: Duration,
     failures: u32,

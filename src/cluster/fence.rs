@@ -13,12 +13,12 @@ use http::{Method, Request};
 use parking_lot::{Mutex, MutexGuard};
 use tower::{BoxError, Layer, Service};
 
-/// How long a write in flight may continue past the deadline. The deadline is 5 s before another leader may
-/// start.
+/// How long a write in flight may continue past the fence's deadline. It must be under 5 s, because another leader may start
+/// then.
 const GRACE: Duration = Duration::from_secs(4);
 
-/// The deadline after which this process may no longer write to the API server, if any. Clones share the deadline. It also
-/// expires while the process is suspended.
+/// An optional deadline after which this process may no longer write to the API server. The deadline passes even while the
+/// process is suspended. Clones share the same deadline.
 #[derive(Clone, Debug)]
 pub struct Fence(Arc<Mutex<Option<Instant>>>);
 
@@ -40,7 +40,7 @@ impl Fence {
 
     /// Rejects all further writes.
     pub fn close(&self) {
-        // If the deadline has already passed, leave it. Moving it to now would extend the grace period of writes in flight.
+        // Do not move a deadline that has already passed: that would extend the grace period of writes in flight.
         if self.is_open() {
             self.open_until(Instant::now());
         }

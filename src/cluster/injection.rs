@@ -48,7 +48,7 @@ pub async fn coverage(client: &Client, namespace: &str) -> Lookup<Coverage> {
             .pointer("/metadata/labels")
             .and_then(|labels| BTreeMap::deserialize(labels).ok())
             .unwrap_or_default(),
-        // The CLI may check manifests before their namespace exists. Assume only the label that every namespace gets.
+        // The CLI may check manifests before their namespace exists. Assume that it will have just the default name label.
         Lookup::Absent => BTreeMap::from([("kubernetes.io/metadata.name".to_owned(), namespace.to_owned())]),
         unread => return unread.map(|_| Coverage::Covered),
     };

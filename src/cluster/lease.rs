@@ -53,8 +53,8 @@ enum Attempt {
 }
 
 impl Election {
-    /// Creates a candidate for the Lease in `namespace`. `identity` must be unique to this process. The election keeps
-    /// `fence` open, which allows writes, only while it holds the Lease.
+    /// Creates a candidate for the Lease in `namespace`. `identity` must be unique to this process. `fence` will allow
+    /// writes only while this process holds the Lease.
     pub fn new(client: Client, namespace: &str, identity: &str, fence: Fence) -> Self {
         let path = objects::leases(namespace);
         Self { client, path, identity: identity.to_owned(), observed: None, fence }
@@ -128,15 +128,15 @@ impl Election {
         }
     }
 
-    /// Renews once. Returns `Err(Some(holder))` if the Lease is lost, and `Err(None)` if it is worth
-    /// retrying.
+    /// Makes one attempt to renew the Lease. Returns `Err(Some(new_holder))` if the Lease is lost, and `Err(None)` if the
+    /// caller should retry.
     async fn renew(&mut self) -> Result<(), Option<String>> {
         let Err(error) = self.write(self.renewed_lease()).await else { return Ok(()) };
         tracing::warn!(error = %error, "lease not renewed");
         if matches!(error.class(), FailureClass::Conflict | FailureClass::NotFound)
             && self.read().await.is_ok()
         {
-            // Another client wrote the Lease. It is lost only if the holder changed.
+            // Another client changed the Lease. We are still the leader unless `holderIdentity` changed.
             let holder = self.observed.as_ref().map_or("nobody: it was deleted", |seen| holder(&seen.lease));
             return Err((holder != self.identity).then(|| holder.to_owned()));
         }
@@ -190,7 +190,7 @@ impl Election {
         Ok(())
     }
 
-    /// The last observed Lease, renewed and with this candidate as its holder.
+    /// Returns a copy of the last observed Lease, with a new renewal time and this process as `holderIdentity`.
     fn renewed_lease(&self) -> Lease {
         let metadata = ObjectMeta {
             name: Some(names::ELECTION_LEASE.to_owned()),

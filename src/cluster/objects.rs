@@ -123,11 +123,11 @@ pub async fn replace(
     request(client, Method::PUT, &with_query(&target, dry_run), OBJECT, Some(object)).await
 }
 
-/// Replaces the status of the object `read`, and returns the stored object. Fails if the object has changed since it was
-/// read.
+/// Replaces the status of the object passed as `read`, and returns the stored object. Fails if the object has changed in the
+/// meantime.
 ///
-/// Sends the whole object, although the API server stores only the status. Labels, annotations and finalizers missing from
-/// the body would lose their field manager, and server-side apply could never remove them.
+/// Sends the whole object, although the API server stores only the status. Otherwise the object's labels, annotations and
+/// finalizers would lose their field manager, and server-side apply could never remove them.
 pub async fn replace_status(
     client: &Client,
     path: &str,
@@ -180,7 +180,7 @@ fn object_path(path: &str, name: &str) -> Result<String, RequestError> {
     if is_segment(name) {
         return Ok(format!("{path}/{name}"));
     }
-    // No object can have this name, so report 404 without a request. The name must come from an object that bypassed
+    // The name is invalid, so report 404 without sending a request. This happens only for an object that bypassed
     // validation.
     let error = RequestError::new(ReadFailure::Status(404), "there can be no object of that name");
     Err(RequestError { object: Some(name.to_owned()), ..error })

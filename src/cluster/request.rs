@@ -16,7 +16,7 @@ use zeroize::{Zeroize as _, Zeroizing};
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::text;
 
-/// The timeout of a request. It must be less than 5 s, so that a request ends before another leader can start: a leader
+/// The timeout of a request. It must be under 5 s, so that a leader's requests end before another leader can start. A leader
 /// steps down after 10 s without renewal, and its Lease expires after 15 s.
 pub const TIME_LIMIT: Duration = Duration::from_secs(4);
 /// The maximum size of a response. It is enough for any single object, and for the lists that Covenant requests.
@@ -38,7 +38,7 @@ pub struct RequestError {
     pub message: String,
     /// The reason and field of each entry in the response's `details.causes`.
     pub causes: Vec<(String, String)>,
-    /// The object name in the response's `details.name`. A 404 without it means that the kind is not served.
+    /// The object name in the response's `details.name`. A 404 without this name means that the kind is not served.
     pub object: Option<String>,
 }
 
@@ -184,8 +184,7 @@ pub(super) async fn exchange(
     body: Option<Zeroizing<Vec<u8>>>,
 ) -> Result<(u16, Zeroizing<Vec<u8>>), RequestError> {
     let exchange = async {
-        // `from_owner` avoids a copy of the body: the connection drops the original buffer after sending it, which zeroizes
-        // it.
+        // Use `from_owner` to avoid copying the body. The original buffer is then zeroized after it is sent.
         let body = body.map_or_else(Body::empty, |body| Body::from(Bytes::from_owner(body)));
         let request = Request::builder()
             .method(method)

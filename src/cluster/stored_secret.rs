@@ -111,8 +111,8 @@ impl StoredSecret {
             uid: owner.uid,
             controller: owner.controller.unwrap_or(false),
         });
-        // Drop kubectl's last-applied-configuration annotation, which is a copy of the whole Secret. Other annotations may
-        // hold secret values too, so they are zeroized on drop.
+        // Leave out kubectl's last-applied-configuration annotation, which is a copy of the whole Secret. Other annotations
+        // may hold secret values too, so keep them in buffers that are zeroized on drop.
         let annotations =
             metadata.annotations.into_iter().filter(|(key, _)| key != SecretFacts::LAST_APPLIED_ANNOTATION);
         let annotations = annotations.filter_map(|(key, text)| {
@@ -164,7 +164,7 @@ struct Write {
     time: Option<Timestamp>,
 }
 
-/// The metadata fields that are parsed only to evaluate a contract.
+/// The metadata fields that are needed only for evaluating a contract.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct Metadata<'a> {
@@ -176,7 +176,7 @@ struct Metadata<'a> {
 
 /// Reads the Secret `namespace/name`.
 pub async fn read(client: &Client, namespace: &str, name: &str) -> Lookup<StoredSecret> {
-    // No Secret can have this name, so skip the request. The name must come from an object that bypassed validation.
+    // Skip the request if `name` is not a valid Secret name. This happens only for an object that bypassed validation.
     if !is_segment(name) {
         return Lookup::Absent;
     }
@@ -261,8 +261,8 @@ async fn write(
 /// The keys whose values must never appear in an error.
 const CONFIDENTIAL: [&str; 3] = ["password", "next-password", "tls.key"];
 
-/// The error for a rejected write. Hides the message if an admission webhook or policy quoted a confidential
-/// value in it. Admission sees the `stored` values too, also those that a patch does not mention.
+/// Builds the error for a rejected write. Hides the server's message if it quotes a confidential value, as an admission
+/// webhook or policy might. The values in `stored` are checked too, because admission sees the whole Secret.
 fn refused(code: u16, body: &[u8], data: &Data<'_>, stored: Option<&StoredSecret>) -> RequestError {
     let status: Status = serde_json::from_slice(body).unwrap_or_default();
     let written = data.iter().filter(|(key, _)| CONFIDENTIAL.contains(key)).map(|(_, value)| *value);

@@ -49,8 +49,8 @@ impl View {
         tasks
     }
 
-    /// Watches the SecretContracts that have injection enabled. The future never completes. Its check in `readiness` passes
-    /// even without the SecretContract CRD, because such a cluster may still use the PostgreSQL kinds.
+    /// Watches the SecretContracts that have injection enabled, and never completes. Registers a check in `readiness`. The
+    /// check passes even without the SecretContract CRD, because a cluster may use only the PostgreSQL kinds.
     pub fn watch_contracts(
         self: Arc<Self>,
         client: &Client,

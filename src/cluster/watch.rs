@@ -46,9 +46,10 @@ where
 /// Like [`events`], for a kind that may not be installed. `versions` lists the API versions to try, each with a name for the
 /// log and the readiness check.
 ///
-/// Watches the first version that is served. If that is removed, tries all versions again. If the whole kind is removed, the
-/// stream yields an empty list. `check` also passes if the kind is not served or access is forbidden: callers notice that
-/// when they read an object.
+/// Watches the first version that is served, and tries all versions again if that version is removed. If the whole kind is
+/// removed, the stream yields an empty list.
+///
+/// `check` passes even if the kind is not served or access is forbidden. Callers see those errors when they read an object.
 pub fn optional<K>(versions: Vec<(String, Api<K>)>, check: Check) -> impl Stream<Item = Event<K>> + Send
 where
     K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
@@ -105,9 +106,10 @@ fn as_json(event: Event<DynamicObject>) -> Event<Value> {
     }
 }
 
-/// Yields whenever the object `name` may have changed. It lists and watches only that name's metadata, so
-/// RBAC can be limited to the name. It does not affect readiness, because callers work without it. `what`
-/// names the object in the log.
+/// Yields whenever the object `name` may have changed. `what` names the object in the log.
+///
+/// Only that object's metadata is watched, so RBAC can be limited to its name. The watch does not affect readiness, because
+/// callers also work without it.
 pub fn changes_of(
     api: Api<PartialObjectMeta<DynamicObject>>,
     name: &str,
@@ -130,7 +132,7 @@ struct Watch<K> {
     stream: Option<BoxStream<'static, watcher::Result<Event<K>>>>,
     /// Whether the current stream has delivered a complete list.
     is_listed: bool,
-    /// Whether any stream has delivered a list since the kind was last found missing.
+    /// Whether the kind is known to be served. Set when a list succeeds, and cleared when the kind turns out to be missing.
     is_served: bool,
     backoff: Backoff,
     /// Consecutive transient failures.
@@ -274,7 +276,7 @@ mod tests {
     /// An expected request and its response.
     type Step = (&'static str, (u16, &'static str));
 
-    /// The requests that the fake server expects, in order. A request after the last one hangs, and notifies `over`.
+    /// The requests that the fake server expects, in order. Any further request notifies `over` and then hangs.
     struct Script {
         steps: Mutex<VecDeque<Step>>,
         over: Notify,

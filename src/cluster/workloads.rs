@@ -40,8 +40,8 @@ pub async fn for_each_pod<T: DeserializeOwned>(
     }
 }
 
-/// Checks with a `SelfSubjectAccessReview` whether the client may patch, and so restart, the workload. This check needs no
-/// permission.
+/// Checks whether the client may patch the workload, which a restart requires. Uses a `SelfSubjectAccessReview`, which needs
+/// no permission.
 pub async fn may_restart(
     client: &Client,
     namespace: &str,

@@ -90,8 +90,7 @@ pub fn import_forbids(name: &str) -> Rule {
         .reason(Reason::FieldValueForbidden)
 }
 
-/// Makes `spec.reclaimPolicy` immutable while `status.release` is set, that is, after the Tenant has begun to give up the
-/// Database.
+/// Makes `spec.reclaimPolicy` immutable while `status.release` is set, that is, after the Tenant's deletion has begun.
 ///
 /// The field must not change while the Database is being deleted either. An admission policy enforces that, because a CRD's
 /// CEL rules cannot read `deletionTimestamp`.

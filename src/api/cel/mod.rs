@@ -35,11 +35,11 @@ fn list(words: &[&str]) -> String {
     format!("['{}']", words.join("', '"))
 }
 
-/// Returns CEL that truncates `name` to 58 characters, applies the method call `fold` (which may be empty), and replaces `-`
-/// and `.` with `_`. Error messages use the result to suggest a valid name.
+/// Returns CEL that rewrites `name` into a suggestion for an error message. It truncates the name to 58 characters, applies
+/// `fold` (a method call, or empty), and replaces `-` and `.` with `_`.
 ///
-/// Keep this expression and its callers minimal, and write out each candidate name separately. The API server's cost
-/// estimate rejects any list of computed strings, and in Kubernetes 1.34 even one redundant string operation.
+/// Keep this expression and its callers minimal: on Kubernetes 1.34, even one redundant string operation exceeds the CEL
+/// cost limit. A list of computed strings always exceeds the limit, so write out each candidate name separately.
 fn sanitize(name: &str, fold: &str) -> String {
     format!(
         "(size({name}) > 58 ? {name}.substring(0, 58) : {name}){fold}.replace('-', '_').replace('.', '_')"
@@ -48,8 +48,8 @@ fn sanitize(name: &str, fold: &str) -> String {
 
 /// Returns CEL for a message suffix that suggests a valid name, such as `, for example 'orders_db'`.
 ///
-/// The suggestion is the field's value rewritten to match [`IDENTIFIER`], with `prefix` added if necessary. If neither form
-/// matches, the suffix is empty.
+/// The suggestion is the field's value, rewritten to match [`IDENTIFIER`], with `prefix` added if necessary. If the result
+/// still does not match, the suffix is empty.
 fn suggestion(prefix: &str) -> String {
     let sanitized = sanitize("self", ".lowerAscii()");
     let prefixed = format!("'{prefix}' + {sanitized}");

@@ -66,8 +66,8 @@ fn default_fits(field: &str, prefix: &str, reserved: fn(&str) -> String) -> Rule
     .reason(Reason::FieldValueRequired)
 }
 
-/// Requires the name `<instance>-<tenant>-postgresql`, which is the default for the Tenant's Secret, to fit into 253
-/// characters. A stored Tenant that is already over the limit can still be updated, as long as the name does not get longer.
+/// Limits the default Secret name, `<instance>-<tenant>-postgresql`, to 253 characters. A stored Tenant that is already over
+/// the limit can still be updated, as long as the name does not get longer.
 pub fn delivery_name_fits() -> Rule {
     let instance = |object: &str| format!("size({object}.?spec.?provision.?instanceRef.?name.orValue(''))");
     rule(
@@ -100,8 +100,8 @@ pub fn secret_name_is_frozen() -> Rule {
 
 /// Forbids removing an installed extension from `spec.extensions`.
 ///
-/// The rule checks only the extensions in the stored `spec`, not all of `status.installedExtensions`. A user can remove an
-/// extension just before its installation finishes. It then appears only in `status`, and must not block later updates.
+/// The rule ignores installed extensions that the stored `spec` no longer lists, or they would block every update. This
+/// happens if a user removes an extension just before its installation finishes.
 pub fn installed_extensions_stay() -> Rule {
     const INSTALLED: &str = "e in oldSelf.status.installedExtensions";
     const WANTED: &str = "has(self.spec) && has(self.spec.extensions) && e in self.spec.extensions";

@@ -103,7 +103,8 @@ ready_reasons! {
         /// ExternalSecretReady False: the ExternalSecret is being deleted.
         ExternalSecretTerminating: Progressing
             => "create it again when it is gone, or correct spec.externalSecretRef.name",
-        /// ExternalSecretReady Unknown: its status is for an older generation, is overdue, or cannot be parsed.
+        /// ExternalSecretReady Unknown: the ExternalSecret's status is for an older generation, is overdue, or cannot be
+        /// parsed.
         ExternalSecretStale: Progressing => "check that the External Secrets Operator is running and supported",
         /// ExternalSecretReady False: the ExternalSecret is configured to produce a different Secret, or no Secret at all.
         TargetMismatch: Degraded
@@ -237,8 +238,8 @@ closed_words! {
         /// The contract has `injection.mode: EnvVars`, but the workload's Pods do not get its variables: the webhook rejects
         /// the Pods, or is not called for them. The message says why, and what to change.
         NotInjected,
-        /// The contract requires a key, but all of the container's references to it are marked optional, so the container
-        /// would start without the key.
+        /// The contract requires a key, but the container marks every reference to it as optional. The container would
+        /// therefore start without the key.
         OptionalReference
             => "remove optional: true, or list only the containers that need the Secret in \
                 spec.workloadRefs[].containers",

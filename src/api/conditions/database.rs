@@ -121,8 +121,8 @@ ready_reasons! {
         /// admission checks were bypassed. An administrator must resolve this; the message has the details.
         Conflict: Degraded
             => "decide who the database belongs to; the message says what is known and what to check",
-        /// False: the Database is being deleted, but what Covenant finds on the server does not match the identity that it
-        /// recorded earlier. Covenant has stopped the drop.
+        /// False: Covenant has stopped dropping the database, because what it finds on the server does not match the
+        /// identity that it recorded earlier.
         ConflictOnDelete: Degraded
             => "compare what the message says with the server; nothing more is dropped until they match",
         /// False: Covenant has begun to drop the database and its role, but the server refuses the next step, for example

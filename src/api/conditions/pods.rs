@@ -31,7 +31,7 @@ closed_words! {
         PodsOutdated => "restart the workload",
         /// False: the outdated Pods are being replaced.
         RestartRunning => "wait for the rollout",
-        /// False: Covenant will restart the workload. The message says what it waits for.
+        /// False: Covenant will restart the workload. The message says what the restart is waiting for.
         RestartPending => "wait: Covenant restarts it",
         /// Unknown: an immutable Secret was replaced under the same name. Nodes cache immutable Secrets, so even new Pods
         /// may get the old content.

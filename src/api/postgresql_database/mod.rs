@@ -208,7 +208,7 @@ pub struct PostgreSQLDatabaseStatus {
     #[schemars(length(max = 317))]
     pub tenant: Option<String>,
     /// Marks that provisioning has started. Covenant sets it before its first write to the server or the credential store.
-    /// With source Provision, Covenant removes nothing from either unless this is set.
+    /// With source Provision, Covenant deletes nothing from the server or the store unless this field is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempt: Option<Attempt>,
     /// The system identifier and OIDs that identify the database on its server, recorded when it was first verified.
@@ -227,9 +227,9 @@ pub struct PostgreSQLDatabaseStatus {
     /// removed.
     #[serde(skip_serializing_if = "Requests::is_empty")]
     pub pending_requests: Requests,
-    /// True if Covenant disabled a working login to carry out a revocation while the credential store was failing. It is
-    /// cleared when the new password is verified. Covenant re-enables the owner's login only if this is true, so that a
-    /// login that an administrator disabled stays disabled.
+    /// True if Covenant disabled a working login for a revocation, because the credential store was failing. Cleared when
+    /// the new password is verified. Covenant re-enables the owner's login only if this is true, so it never overrides an
+    /// administrator who disabled the login.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub login_was_open: bool,
     /// Name of the second login role, which alternates with the owner when the Tenant has `spec.rotation`. Absent until a
@@ -252,8 +252,8 @@ pub struct PostgreSQLDatabaseStatus {
     /// The previous value of `status.release`, saved when an administrator re-opened the database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_release: Option<Release>,
-    /// True while the database is being handed back to a recreated Tenant. Covenant sets it when it accepts the hand-back
-    /// annotation, and clears it when it has verified the database for that Tenant.
+    /// True while a Released database is being returned to a recreated Tenant. Covenant sets it when it accepts the
+    /// `hand-back` annotation, and clears it after verifying the database for that Tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hand_back_pending: Option<bool>,
     /// The Ready condition says whether the database was verified, and is either available or bound to a Tenant.
@@ -307,9 +307,8 @@ pub struct Release {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub released_at: Option<String>,
-    /// Whether the binding was complete when the release began, that is, the Tenant and the Database both referred to each
-    /// other. Absent if that is not known. A Database that was created for an incomplete binding and never provisioned is
-    /// removed.
+    /// Whether the Tenant and the Database both referred to each other when the release began. Absent if that is not known.
+    /// If false, and the Database was created for the Tenant but never provisioned, Covenant removes the Database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub completed: Option<bool>,
 }

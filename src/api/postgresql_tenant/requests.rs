@@ -62,7 +62,7 @@ impl Requests {
         self.rotate.is_none() && self.revoke.is_none()
     }
 
-    /// Returns the requests that are still pending, that is, differ from the last completed requests in `answered`.
+    /// Returns the requests that are still pending. `answered` holds the last completed requests.
     pub(crate) fn unanswered(&self, answered: &Self) -> Self {
         Self {
             rotate: self.rotate.clone().filter(|_| self.wants_rotation(answered)),

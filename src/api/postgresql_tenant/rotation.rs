@@ -89,8 +89,8 @@ impl Default for OverlapLimits {
     }
 }
 
-/// A Tenant's `spec.rotation`, parsed and with defaults applied. An invalid duration is treated as omitted, so a value that
-/// is too small cannot disable a login early.
+/// A Tenant's `spec.rotation`, parsed and with defaults applied. An invalid duration is treated as omitted. Otherwise, a
+/// duration below the minimum could disable a login early.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct RotationPolicy {
     /// The interval between rotations (`spec.rotation.every`). `None` means that the password is rotated only on request.
@@ -111,7 +111,7 @@ impl RotationPolicy {
         })
     }
 
-    /// When a password that came into use at `changed_at` is due for rotation.
+    /// Returns when the next rotation is due, if the password last changed at `changed_at`.
     pub fn due_time(self, changed_at: Timestamp) -> Option<Timestamp> {
         changed_at.checked_add(self.every?).ok()
     }
@@ -184,8 +184,8 @@ impl super::PostgreSQLTenantStatus {
         Requests { rotate: login.request, revoke: login.revoked }
     }
 
-    /// The last values of the Database's `rotate` and `revoke` annotations whose new password has reached the Tenant's
-    /// Secret.
+    /// The values of the Database's `rotate` and `revoke` annotations that were last completed for this Tenant. A request is
+    /// complete when its new password is in the Tenant's Secret.
     pub fn answered_of_database(&self) -> Requests {
         Requests { rotate: self.rotation.clone(), revoke: self.revocation.clone() }
     }

@@ -196,9 +196,9 @@ pub struct RequiredKey {
     #[schemars(length(min = 1, max = 64))]
     pub min_validity: Option<String>,
     /// The environment variable in which workloads must receive the key. A letter or `_`, then letters, digits and `_`; at
-    /// most 253 characters. It must differ from the variables of all other keys, including keys that use their own name as
-    /// the variable. Omitted: any variable is accepted, and injection uses the key's name. Affects only WorkloadsConfigured,
-    /// and is ignored for a container that satisfies the contract with a mounted file.
+    /// most 253 characters. No two keys may have the same variable; for this rule, a key without `envName` uses its own
+    /// name. Omitted: any variable is accepted, and injection uses the key's name. Affects only WorkloadsConfigured, and is
+    /// ignored for a container that satisfies the contract with a mounted file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = limits::ENV_NAME_BYTES))]
     pub env_name: Option<String>,

@@ -29,14 +29,14 @@ pub struct Content {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>", extend("format" = "date-time"))]
     pub changed_time: Option<Timestamp>,
-    /// Whether Covenant restarts workloads for the last change of the Secret. True only if `rotation.restartOnChange` has
-    /// been true ever since that change.
+    /// Whether the Secret's last change triggers a restart of the workloads. True only if `rotation.restartOnChange` has
+    /// been enabled ever since that change.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub restarts: bool,
     /// Whether the Secret is immutable.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub immutable: bool,
-    /// Whether the Secret was immutable before its last change, which means that it was deleted and recreated.
+    /// Whether the Secret's last change replaced an immutable Secret, by deleting and recreating it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub replaced_immutable: bool,
     /// Whether the Secret's last change replaced a revoked password, as shown by a new `revokedTime`. If so, Covenant

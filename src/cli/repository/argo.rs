@@ -122,8 +122,8 @@ pub fn deployments(paths: &mut Paths<'_>, object: &Resource) -> Vec<Deployment> 
 fn folder(paths: &mut Paths<'_>, path: &str) -> Result<String, Unresolved> {
     let top = paths.location.source_root();
     match paths.resolve(top, path.trim_start_matches('/'))? {
-        // Do not follow a path to the top-level folder. That path exists in every repository, so the Application may be
-        // about another one.
+        // Do not follow a path to the top-level folder. Every repository has that folder, so the Application may refer to a
+        // different repository.
         (folder, _) if folder == top => Err(Unresolved::Outside),
         (folder, FileKind::Folder) => Ok(folder),
         _ => Err(Unresolved::Missing),
@@ -212,8 +212,8 @@ impl Generators {
         found
     }
 
-    /// Substitutes template parameters in `node`. A parameter gets its value from `chosen`, or from the generators if they
-    /// list only one value for it. Returns `None` if `node` contains no template.
+    /// Substitutes template parameters in `node`, or returns `None` if it has none. Values come from `chosen`. Any other
+    /// parameter is substituted only if the generators list exactly one value for it.
     fn fill(&self, node: &Node, chosen: &Parameters) -> Option<Node> {
         let Some(text) = node.text() else { return node.with_children(|child| self.fill(child, chosen)) };
         let only = |name: &str| {

@@ -33,8 +33,8 @@ pub fn deployment(paths: &mut Paths<'_>, object: &Resource, siblings: &[Resource
     let source = format!("{} {}", spec.text_at(&["sourceRef", "kind"]), spec.text_at(&["sourceRef", "name"]));
     let top = paths.location.source_root();
     let folder = match paths.resolve(top, spec.text_at(&["path"]).trim_start_matches('/')) {
-        // A path to the top-level folder exists in every repository. Follow it only for the source of `flux bootstrap`,
-        // which is known to be this repository.
+        // Every repository has a top-level folder, so a path to it may refer to a different repository. Follow such a path
+        // only if its source is the one that `flux bootstrap` creates for this repository.
         Ok((folder, FileKind::Folder)) if folder != top || source == BOOTSTRAP_SOURCE => Ok(folder),
         Ok((_, FileKind::Folder)) => Err(Unresolved::Outside),
         Ok(_) => Err(Unresolved::Missing),
@@ -54,8 +54,8 @@ pub fn deployment(paths: &mut Paths<'_>, object: &Resource, siblings: &[Resource
 /// The variables that a Flux Kustomization substitutes, from its `spec.postBuild`.
 pub struct Variables {
     values: BTreeMap<String, String>,
-    /// False if `substituteFrom` names a Secret, or a `ConfigMap` that was not found. An unknown variable may then have a
-    /// value in the cluster, so its default is not used.
+    /// False if `substituteFrom` names a Secret or a missing `ConfigMap`. The default in `${name:=default}` is then not
+    /// used, because the variable may have a value in the cluster.
     is_complete: bool,
 }
 
@@ -123,8 +123,8 @@ impl Variables {
             match self.value(expression).filter(|_| escaped.is_none() && *growth <= MAX_OBJECT_WEIGHT) {
                 Some(value) => {
                     *growth += value.len();
-                    // Flux substitutes before it parses the YAML. So if the variable is the whole string, quotes around its
-                    // value are YAML syntax, and must be removed.
+                    // Flux substitutes variables before it parses the YAML. If the variable is the whole string, quotes
+                    // around its value are therefore YAML syntax. Remove them.
                     let is_whole = text.len() == expression.len() + "${}".len();
                     let unquoted = value.strip_prefix('"').and_then(|value| value.strip_suffix('"'));
                     result.push_str(unquoted.filter(|_| is_whole).unwrap_or(value));

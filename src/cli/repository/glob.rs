@@ -58,7 +58,7 @@ pub struct Exclude {
     pub(super) written: String,
     /// The folder that the pattern is relative to. Empty if that folder is the top of the repository or above it.
     base: String,
-    /// If the pattern is relative to a folder above the repository, the path from there to the repository. Otherwise empty.
+    /// The path from the pattern's base folder down to the repository. Empty unless that folder is above the repository.
     path_prefix: String,
     pattern: Pattern,
     is_only_folders: bool,
@@ -96,8 +96,8 @@ impl Exclude {
             && self.pattern.matches(&Path::new(&self.path_prefix).join(rest).to_string_lossy())
     }
 
-    /// Whether the pattern matches `folder` or one of its parents. `scanned`, the folder that was named on the command line,
-    /// is always read, so a match on it or its parents is ignored.
+    /// Whether the pattern matches `folder` or one of its parents. Ignores matches on `scanned` and its parents, because the
+    /// folder named on the command line is always read.
     pub(super) fn covers(&self, folder: &str, scanned: &str) -> bool {
         ancestors(folder).any(|folder| below(scanned, folder).is_none() && self.matches(folder, true))
     }

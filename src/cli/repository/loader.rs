@@ -163,7 +163,8 @@ fn looks_like_manifest(text: &str) -> bool {
             .filter_map(|key| line.strip_prefix(key))
             .any(|rest| !rest.starts_with(char::is_alphanumeric))
     };
-    // If a document is indented as a whole or written in flow style, fall back to searching for both keys anywhere.
+    // The line check fails for a document that is fully indented or in flow style. In that case, search the whole text for
+    // `apiVersion` and `kind`.
     let indented = |line: &str| line.starts_with(' ');
     let is_flow = |line: &str| line.starts_with(['{', '[']) || line.starts_with("--- {");
     let mut is_first = true;

@@ -72,8 +72,8 @@ pub struct Repository {
 pub struct Root {
     /// An identifier that is unique in the repository, and stable between Git revisions.
     pub id: String,
-    /// The display name: the folder's path. If the folder is built in several ways, the name also has the object that
-    /// deploys it.
+    /// The display name, usually the folder's path. If the folder is built in several ways, the name also includes the Flux
+    /// or Argo CD object that deploys it.
     pub name: String,
     /// The path of the folder from which the objects are built.
     pub folder: String,
@@ -81,8 +81,8 @@ pub struct Root {
     pub is_kustomized: bool,
     /// Whether a Flux Kustomization or an Argo CD Application deploys the folder.
     pub is_deployed: bool,
-    /// Whether the folder may never be applied: neither Flux nor Argo CD deploys it, and it either has no kustomization or
-    /// is inside another kustomization's folder.
+    /// Whether the folder is possibly unused. This is true if neither Flux nor Argo CD deploys it, and it has no
+    /// kustomization or is inside another kustomization's folder.
     pub is_stray: bool,
     /// Whether the build failed. If so, some objects may be missing.
     pub is_broken: bool,
@@ -91,25 +91,24 @@ pub struct Root {
     /// Maps each generated name with a hash suffix to the name without the suffix.
     pub hashed_names: BTreeMap<String, String>,
     resources: Vec<Resource>,
-    /// Objects from files that are next to this root's files, but that no kustomization includes.
+    /// Objects that no kustomization includes, although their files are next to the files of this build.
     unlisted: Vec<Resource>,
     /// A hash of the kustomizations and patches that were read after a skipped build step. See `Build::inputs`.
     inputs: u64,
 }
 
 impl Root {
-    /// Returns copies of the root's objects. Unlike the parsed files, the copies are not shared between roots, so drop each
-    /// after use to save memory.
+    /// Returns copies of the built objects. The copies share no memory with other builds, so drop each one after use.
     pub fn objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.resources.iter().map(Resource::to_object)
     }
 
-    /// Returns the objects from files that are next to this root's files, but that no kustomization includes.
+    /// Returns the objects that no kustomization includes, although their files are next to the files of this build.
     pub fn unlisted_objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.unlisted.iter().map(Resource::to_object)
     }
 
-    /// A hash for detecting whether a partly built root changed between two Git revisions. `None` if the build had no
+    /// A hash for detecting whether an incomplete build changed between two Git revisions. `None` if the build had no
     /// problems.
     pub fn digest(&self) -> Option<u64> {
         self.problems.first()?;

@@ -8,7 +8,7 @@ pub struct Draft {
     pub root: Root,
     /// The Flux or Argo CD object that deploys the folder. Empty if there is none.
     pub by: String,
-    /// The folder at the start of the chain of Flux or Argo CD objects that deploys this one, such as `clusters/production`.
+    /// The folder from which Flux or Argo CD deploys this folder, directly or through others, such as `clusters/production`.
     pub reached_from: String,
 }
 

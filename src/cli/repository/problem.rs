@@ -40,7 +40,7 @@ pub enum ProblemKind {
 }
 
 impl ProblemKind {
-    /// Whether only Covenant skips this step. The real tools run it, and may produce objects that this build lacks.
+    /// Whether the step is valid, but Covenant cannot run it. The build may then lack objects that the real tools produce.
     pub(super) fn is_unsupported(self) -> bool {
         matches!(self, Self::Remote | Self::Chart | Self::Plugin | Self::Replacements | Self::Encrypted)
     }

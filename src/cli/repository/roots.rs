@@ -23,8 +23,8 @@ use super::survey::{is_in_kustomization, survey};
 use super::{Exclude, Files, Location, Problem, ProblemKind, Repository, Root, flux, unlisted};
 use crate::api::Message;
 
-/// The maximum number of different settings with which one folder is built. Through variables, Flux Kustomizations can
-/// generate new Kustomizations endlessly.
+/// How many times one folder may be built with different settings. Without a limit, Flux Kustomizations that use variables
+/// could generate new Kustomizations endlessly.
 const MAX_DEPLOYMENTS: usize = 1_000;
 const TOO_MANY_DEPLOYMENTS: Message = Message::new(
     "the folder is deployed in more than 1,000 different ways",
@@ -35,8 +35,8 @@ const OTHER_REPOSITORY: Message = Message::new("this path is not in the reposito
 enum Origin {
     Kustomization,
     PlainFile,
-    /// A manifest that its folder's kustomization does not list. It is not a root, but Flux Kustomizations in it are
-    /// followed, because they are often applied by hand.
+    /// A manifest that its folder's kustomization does not list. It is not scanned. The folders that its Flux Kustomizations
+    /// deploy are still built, because such a manifest is often applied by hand.
     LeftOut,
     /// A folder that Flux or Argo CD deploys. Holds the kind and name of the deploying object.
     Deployed(String),
@@ -48,9 +48,9 @@ struct Unit {
     folder: String,
     output: Output,
     hashed_names: BTreeMap<String, String>,
-    /// The folders that this unit's Flux and Argo CD objects deploy, as indices into `Finder::units`.
+    /// The folders that the Flux and Argo CD objects in `output` deploy, as indices into `Finder::units`.
     deploys: Vec<usize>,
-    /// The Flux and Argo CD deployments in this unit whose folder was not found in the repository.
+    /// The Flux and Argo CD deployments in `output` that point to a folder which is not in the repository.
     unfollowed: Vec<Deployment>,
 }
 
@@ -114,8 +114,8 @@ impl Finder<'_> {
         self.units.len() - 1
     }
 
-    /// Adds a unit for each kustomization and manifest that nothing includes. Returns the files that no kustomization lists,
-    /// each with whether it is in or below a kustomization's folder.
+    /// Builds each kustomization and manifest that nothing includes, and adds it to `units`. Returns the files that no
+    /// kustomization lists. A file's flag is true if it is in or below a kustomization's folder.
     fn add_candidates(&mut self) -> Vec<(String, bool)> {
         let survey = survey(&mut self.builder, self.excludes);
         self.repository.unused_excludes = survey.unused_excludes;
@@ -149,8 +149,8 @@ impl Finder<'_> {
         loose
     }
 
-    /// Builds the folders that Flux and Argo CD objects deploy, and appends them to `units`. The loop visits the appended
-    /// units too.
+    /// Builds the folders that Flux and Argo CD objects deploy, and appends them to `units`. Repeats this for the objects in
+    /// the appended folders.
     fn follow_deployments(&mut self) {
         let mut index = 0;
         while let Some(unit) = self.units.get(index) {
@@ -198,16 +198,16 @@ impl Finder<'_> {
         Some(self.add(Origin::Deployed(deployment.by.clone()), folder, output, Some(deployment)))
     }
 
-    /// If `unit` is a deployed folder, returns the indices of the standalone kustomizations and manifests that it contains,
-    /// and so supersedes.
+    /// Returns the indices of the standalone kustomizations and manifests that the deployed folder `unit` contains. They are
+    /// not reported separately. Empty if `unit` is not a deployed folder.
     fn replaced_by(&self, unit: &Unit) -> Vec<usize> {
         let is_deployed = matches!(unit.origin, Origin::Deployed(_));
         let paths = unit.output.files.iter().chain(&unit.output.kustomizations).filter(|_| is_deployed);
         paths.filter_map(|path| self.candidates.get(path).copied()).collect()
     }
 
-    /// Selects the units to report, omitting those that a deployed folder supersedes. Maps each unit's index to the folder
-    /// where its chain of deployments starts.
+    /// Selects the entries of `units` to report, omitting those that a deployed folder contains. Maps each selected index to
+    /// the folder where its chain of Flux or Argo CD deployments starts.
     fn live_units(&self) -> BTreeMap<usize, String> {
         let covers: Vec<_> = self.units.iter().map(|unit| self.replaced_by(unit)).collect();
         let edges =
@@ -218,8 +218,8 @@ impl Finder<'_> {
             if matches!(unit.origin, Origin::Deployed(_)) || replaced.contains(&start) {
                 continue;
             }
-            // After `flux bootstrap`, a folder contains the Kustomization that deploys that same folder. Keep only the
-            // deployed build, which has the variables substituted.
+            // After `flux bootstrap`, a folder contains a Kustomization that deploys the folder itself, so the folder was
+            // built twice. Keep only the build with Flux's settings and variables.
             let is_own = |index: &usize| covers.get(*index).is_some_and(|replaced| replaced.contains(&start));
             let mut pending: Vec<usize> = unit.deploys.iter().copied().filter(is_own).collect();
             if pending.is_empty() {
@@ -319,8 +319,8 @@ impl Finder<'_> {
         }
     }
 
-    /// Handles a Flux or Argo CD path that was not found. If its source is known to be this repository, returns a root that
-    /// is marked as broken. Otherwise only reports that the path was not followed.
+    /// Handles a Flux or Argo CD path that was not found. If the path should be in this repository, returns a [`Root`] that
+    /// is marked as broken. Otherwise, it just reports that the path was not followed.
     fn unfollowed(&mut self, deployment: Deployment, reached_from: &str) -> Option<Draft> {
         let Deployment { by, source, path, folder, .. } = deployment;
         let written = path.text().unwrap_or_default();

@@ -11,7 +11,8 @@ use super::{Exclude, FileKind, plain};
 use crate::cli::input::source::has_manifest_ending;
 
 pub struct Survey {
-    /// The top-level kustomizations, which no other one includes. If kustomizations form a cycle, one of them is listed.
+    /// The kustomizations that no other kustomization includes. A top-level cycle of includes is represented by one of its
+    /// members.
     pub tops: Vec<Rc<Kustomization>>,
     /// The YAML and JSON files that no kustomization lists.
     pub loose: Vec<Found>,

@@ -1,5 +1,5 @@
-//! Finds manifests that may be missing from a kustomization by mistake, and assigns them to the builds that they are next
-//! to.
+//! Finds manifests that may have been left out of a kustomization by mistake. Assigns each to the builds that use its
+//! folder.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
@@ -7,8 +7,8 @@ use std::path::Path;
 use super::Root;
 use super::resource::Resource;
 
-/// Sets each root's `unlisted`. `left_out` holds the objects that no kustomization includes. A root gets those that are in
-/// its folder, or in the same folder as one of its manifests.
+/// Fills in `Root::unlisted` from `left_out`, the objects that no kustomization includes. A [`Root`] gets the objects that
+/// are in its own folder, or next to one of its manifests.
 pub fn assign(roots: &mut [Root], left_out: &[Resource]) {
     if left_out.is_empty() {
         return;

@@ -22,8 +22,8 @@ pub(super) fn check_controller() -> Remedy {
     Remedy { step: "check that the controller is running", command: Some(command), is_in_messages: false }
 }
 
-/// Returns a special remedy if a Tenant's or Database's condition message contains a command that recovers the database. The
-/// default remedy for the reason would wrongly suggest choosing another database or abandoning this one.
+/// Returns the remedy for a condition message that contains a command to recover the database. It overrides the default
+/// remedy, which would wrongly suggest giving up the database.
 pub(super) fn recovery_step(message: &str) -> Option<&'static str> {
     let sets = |annotation| message.contains(&format!("{annotation}="));
     if sets(names::HAND_BACK_ANNOTATION) {
@@ -90,7 +90,7 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
     R::ALL.iter().filter_map(problem).collect()
 }
 
-/// Replaces the advice to create or edit a Secret if a Tenant or ExternalSecret manages it and would undo the edit.
+/// Corrects the advice for Secrets that a Tenant or ExternalSecret manages, because a manual edit would be undone.
 pub(super) fn for_made_secrets(server: &Server, subjects: &mut [Subject]) {
     // Caches of each namespace's Tenants and ExternalSecrets. A list is empty if the user may not read it.
     let (mut tenants, mut external_secrets) = (HashMap::new(), HashMap::new());

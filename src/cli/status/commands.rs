@@ -40,8 +40,8 @@ pub(super) fn command(reason: &str, object: &Value) -> Option<String> {
             format!("{here} annotate --overwrite secret {secret} {annotation}=$(date -u +%Y-%m-%dT%H:%M:%SZ)")
         }
         (R::RotationTimeMissing | R::RotationTimeInvalid | R::RotationTimeInFuture, _) => {
-            // Print the placeholder TIME: only the user knows when the Secret was rotated, and an example time would be
-            // pasted unchanged.
+            // Print the placeholder TIME, because only the user knows when the Secret was rotated. Users would paste an
+            // example time without changing it.
             format!("{here} annotate --overwrite secret {secret} {annotation}=TIME")
         }
         _ => return None,

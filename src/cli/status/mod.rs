@@ -183,7 +183,7 @@ fn text_with_events(server: &Server, namespace: Option<&str>, subjects: &[Subjec
     let mut texts = Vec::new();
     for Subject { kind, object, report, is_named, .. } in subjects {
         let mut text = text::of(report, Style::of_output());
-        // If listing a kind's Events fails, print the error only under the first object.
+        // If a kind's Events cannot be listed, print that error once, under the first object.
         if (*is_named || !report.is_ready()) && events.get(kind).is_none_or(Events::are_known) {
             let events = events.entry(*kind).or_insert_with(|| Events::read(server, *kind, namespace));
             text += &events.of(object, now());

@@ -11,10 +11,12 @@ use crate::cli::server::Server;
 use crate::cli::text_at;
 use crate::rules::facts::ReadFailure;
 
-/// Returns the namespace's objects ordered by kind, and whether the list is complete. The Instances and Databases that they
-/// use are included, but do not affect the exit code. Without a namespace, returns all objects in the cluster.
+/// Returns the namespace's objects ordered by kind, and whether the list is complete. The list includes the Instances and
+/// Databases that its Tenants use, but these do not affect the exit code. Without a namespace, returns all objects in the
+/// cluster.
 ///
 /// # Errors
+///
 /// Fails if none of the kinds can be listed.
 pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subject>, bool), Failure> {
     let place = |kind: Kind| namespace.filter(|_| kind.namespaced());

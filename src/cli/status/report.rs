@@ -32,7 +32,7 @@ pub(super) struct Report {
     pub(super) reason: Option<String>,
     pub(super) phase: Option<String>,
     pub(super) problems: Vec<Problem>,
-    /// Informational messages: those of True conditions that contain a note, then notes about annotations such as `rotate`.
+    /// Informational messages. They come from True conditions, or are about annotations such as `rotate`.
     pub(super) notes: Vec<String>,
     /// The status of the Ready condition as the controller wrote it, even if it is about an older generation.
     #[serde(skip)]
@@ -85,8 +85,8 @@ impl Report {
         let stored = ready.map_or(ConditionStatus::Unknown, |ready| ready.status);
         let is_outdated = ready.is_some_and(|ready| generation > ready.observed_generation);
         let mut problems = ready.map_or_else(Vec::new, |ready| problems(kind, object, &conditions, ready));
-        // Deleting an object increments its generation. Explain the pending finalizer unless the controller has since set a
-        // reason that tells what the deletion is waiting for.
+        // If the object is being deleted, report the finalizer that it waits for. Skip this if the Ready condition is
+        // current and already names what blocks the deletion.
         if ready.is_none_or(|ready| is_outdated || ready.reason == TenantReason::Releasing.as_str()) {
             problems.extend(advice::waiting_deletion(object));
         }
@@ -163,8 +163,8 @@ fn next_step(kind: Kind, reason: &str) -> &'static str {
     step.unwrap_or("this reason is of a later version; use the covenant of that version")
 }
 
-/// Whether a contract's condition message for `reason` already includes the remedy. Messages that list several errors do
-/// not.
+/// Whether a contract's condition message for `reason` already includes the remedy. False for messages that list several
+/// errors.
 fn message_has_remedy(reason: &str) -> bool {
     use ContractReason as R;
     let lists_errors = [R::KeysInvalid, R::ReferenceMissing, R::InvalidSpec, R::NotSupported];
@@ -174,7 +174,7 @@ fn message_has_remedy(reason: &str) -> bool {
 /// If all workload findings have the same reason, returns its remedy, which is more specific than the condition's.
 fn common_step(findings: &[WorkloadFinding]) -> Option<&'static str> {
     let reason = WorkloadFindingReason::from_word(&findings.first()?.reason)?;
-    // The reason's remedy does not fit an image pull Secret. Such a finding has the right remedy in its message.
+    // The default remedy does not apply to an image pull Secret. Point to the findings' messages, which have the right one.
     let is_about_pull = |finding: &WorkloadFinding| {
         ["ImagePull", "imagePullSecrets"].iter().any(|word| finding.message.contains(word))
     };
@@ -227,8 +227,8 @@ fn failing<'a>(
     selected
 }
 
-/// Splits a condition message that lists several spec errors. It validates the spec again instead of splitting at `; `,
-/// which can also occur within an error.
+/// Splits a condition message that lists several spec errors. Gets the errors by validating the spec again, because the
+/// separator `; ` can also occur within an error.
 fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
     let findings = shape(kind, &spec_of(object), &Installation::default());
     let faults: Vec<String> = findings.errors().map(Finding::line).collect();
@@ -236,7 +236,7 @@ fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
     (faults.len() > 1 && (message == all || message == all + ".")).then_some(faults)
 }
 
-/// Returns the errors behind a contract's condition one by one, from status lists such as `missingKeys`. Returns `None` if
+/// Returns the individual errors of a contract's condition, taken from status lists such as `missingKeys`. Returns `None` if
 /// the condition's message has more information than those lists.
 fn listed(condition: &Condition, status: &SecretContractStatus) -> Option<Vec<String>> {
     let (mut faults, count): (Vec<String>, _) = match ContractCondition::from_word(&condition.type_)? {

@@ -1,6 +1,6 @@
 //! Tracks requests for a new password during `covenant status --wait`. A *request* is a value of the `rotate` or `revoke`
-//! annotation. The controller first *records* it in `status.pendingRequests`, and has *answered* it once the status reports
-//! it as done.
+//! annotation. The controller first *records* it in `status.pendingRequests`. The request is *answered* when the status
+//! reports it as done.
 //!
 //! Waiting for Ready is not enough: annotations do not change the generation, and a GitOps tool may revert them at any time.
 
@@ -17,8 +17,8 @@ use crate::api::postgresql_tenant::rotation::Requests;
 use crate::cli::text_at;
 use crate::status::stored;
 
-/// How many polls to keep waiting after a `rotate` or `revoke` annotation has disappeared. The controller may be about to
-/// copy it to the status.
+/// How many more polls to wait after a `rotate` or `revoke` annotation has disappeared. The controller may have read the
+/// annotation already, and be about to copy it to the status.
 const GRACE: u32 = 5;
 
 /// The state of a Tenant's or Database's `rotate` and `revoke` requests at one poll.
@@ -113,8 +113,8 @@ impl Awaited {
                 self.is_recorded |= has(&reading.recorded);
                 self.missed = 0;
             }
-            // The request has left `status.pendingRequests`, so it was either completed or superseded by a newer request,
-            // which is tracked separately.
+            // The request is no longer in `status.pendingRequests`. It was completed, or replaced by a newer request that is
+            // tracked separately.
             Some(reading) if self.is_recorded && reading.refusal(self.request).is_none() => return true,
             _ => self.missed += 1,
         }

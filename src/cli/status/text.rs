@@ -8,7 +8,7 @@ use crate::api::conditions::{ConditionStatus, READY};
 use crate::cli::exit::printable;
 use crate::cli::layout::{Paint, Style, fault, remedy};
 
-/// The indentation of a condition's line. The next constant is for the errors and the remedy below that line.
+/// The indentation of a condition's line, and of the errors and the remedy below it.
 const CONDITION_INDENT: usize = 2;
 const ERROR_INDENT: usize = 4;
 
@@ -58,8 +58,8 @@ pub(super) fn of(report: &Report, style: Style) -> String {
     text
 }
 
-/// Formats a message. If the text before a `Note:` has no full stop, it ends in SQL or a shell command. The note then starts
-/// a new line, so that it does not look like part of the command.
+/// Formats a message. A `Note:` starts a new line if it follows SQL or a shell command, so that it does not look like part
+/// of the command. A command is recognised by its missing full stop.
 fn message_lines(message: &str, indentation: usize, style: Style) -> String {
     let (mut text, mut start) = (String::new(), 0);
     let notes = message.match_indices(" Note: ").map(|(at, _)| at);
@@ -72,7 +72,7 @@ fn message_lines(message: &str, indentation: usize, style: Style) -> String {
     text
 }
 
-/// Formats the remedy, with its command unwrapped on the next line so that it can be copied.
+/// Formats the remedy. Its command goes on a separate line and is never wrapped, so that it can be copied.
 fn remedy_lines(
     Remedy { step, command, is_in_messages }: &Remedy,
     indentation: usize,

@@ -123,19 +123,18 @@ fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String>
         Some(format!("PodsCurrent of {title} is not True"))
     } else if workload_findings.iter().any(|one| one.reason == WorkloadFindingReason::KeyNotInSecret.as_str())
     {
-        // A Pod that lacks a key cannot start. PodsCurrent does not count it as outdated, but it does not have the new
-        // content either, so keep waiting.
+        // Keep waiting: a Pod that needs a missing key cannot start, and PodsCurrent does not report such Pods.
         Some(format!("a workload of {title} needs a key that the Secret lacks"))
     } else {
         None
     }
 }
 
-/// Checks for pending password changes on the selected Tenants and Databases, and on Tenants that deliver a selected
-/// contract's Secret. Returns `Continue` with a description of the pending change, if any, or `Break` if it will never
-/// complete.
+/// Checks whether a password change is pending. This covers the selected Tenants and Databases, and any Tenant that writes
+/// the Secret of a selected contract. Returns `Continue` with a description of the pending change, if any. Returns `Break`
+/// if the change will never complete.
 ///
-/// This does not wait until the old login of a rotation is closed, which can take days.
+/// This does not wait until the old login of a rotation is disabled, which can take days.
 fn awaited_password(
     server: &Server,
     subjects: &[Subject],

@@ -62,8 +62,8 @@ pub struct Build {
     /// Additional fields that hold a name or a namespace, as declared in the kustomization's `configurations`.
     pub fields: BTreeSet<Rc<Field>>,
     pub steps: Steps,
-    /// A hash of the kustomizations and patches that were read after a step was skipped, such as a remote base. They may
-    /// change objects that this build lacks, so comparing two revisions by their objects alone would miss a change.
+    /// A hash of the kustomizations and patches that were read after a skipped step, such as a remote base. The objects that
+    /// they modify may be missing here, so only this hash shows that they differ between two Git revisions.
     pub inputs: u64,
 }
 
@@ -85,8 +85,8 @@ impl Build {
         self.inputs = hasher.finish();
     }
 
-    /// Reports an error, unless the build skipped an unsupported step such as a remote base. The error may then be caused
-    /// only by the objects that are missing.
+    /// Reports an error, unless the build has skipped an unsupported step such as a remote base. Objects are missing after
+    /// such a step, so the error could be a false alarm.
     pub fn report_failure(&mut self, kind: ProblemKind, node: &Node, message: Message) {
         if !self.problems.iter().any(|problem| problem.kind.is_unsupported()) {
             self.report(kind, node, message);
@@ -142,8 +142,7 @@ impl Build {
         }
     }
 
-    /// Aborts a build that has exceeded a limit. Its objects are dropped, so that kustomizations which include it stay
-    /// cheap.
+    /// Aborts a build that has exceeded a limit. Drops its objects, so that other kustomizations do not spend work on them.
     pub fn stop(&mut self, Stop(problem): Stop) {
         self.resources = Vec::new();
         self.problems.insert(problem);

@@ -9,7 +9,7 @@ use crate::cli::repository::resource::Resource;
 /// Whether a field holds another object's name or a namespace.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub enum Content {
-    /// The name of an object of this kind.
+    /// The field names another object. The string is that object's kind.
     NameOf(String),
     Namespace,
 }

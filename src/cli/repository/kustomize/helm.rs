@@ -1,6 +1,6 @@
-//! Handles a kustomization's `helmCharts` and `generators`. Charts are not rendered and generators are not run; `plugins`
-//! emulates KSOPS. A chart's values are added to the build as an object, because they can name Secrets that the chart will
-//! use.
+//! Handles a kustomization's `helmCharts` and `generators`. Charts are not rendered and generators are not run, but the
+//! `plugins` module emulates the KSOPS generator. A chart's values can name Secrets, so they are added to the build as an
+//! object.
 
 use std::rc::Rc;
 

@@ -13,7 +13,7 @@ const INVALID: Message = Message::new("an operation needs a known op and a path 
 
 const ANNOTATIONS: [&str; 2] = ["metadata", "annotations"];
 
-/// The patched object, or the patch operation that failed with its error message.
+/// The patched object. An error holds the failed patch operation and a message.
 pub type Patched<'a> = Result<Node, (&'a Node, Message)>;
 
 pub fn apply<'a>(object: &Node, operations: &'a [Node], steps: &mut Steps) -> Result<Patched<'a>, Stop> {
@@ -115,7 +115,7 @@ fn pointer(text: &str) -> Result<Vec<String>, Message> {
     Ok(text.split('/').skip(1).map(|step| step.replace("~1", "/").replace("~0", "~")).collect())
 }
 
-/// Parses a list index, where a negative one counts from the end. Returns `None` unless it is less than `length`.
+/// Parses a list index. A negative index counts from the end. Returns `None` if the index is invalid or out of range.
 fn index(step: &str, length: usize) -> Option<usize> {
     let index = match step.strip_prefix('-') {
         Some(from_end) => length.checked_sub(from_end.parse().ok()?)?,

@@ -6,7 +6,7 @@ use crate::cli::input::yaml::Node;
 
 const DIRECTIVE: &str = "$patch";
 
-/// A merge error. Holds the patch value whose type differs from the value in the object, or the unknown `$patch` directive.
+/// A merge error. Holds the part of the patch that caused it: a value of the wrong type, or an unknown `$patch` directive.
 pub struct Mismatch<'a>(pub &'a Node);
 
 /// Returns the key by which the items of the list `field` are merged in a built-in kind. `None` means that a patch replaces
@@ -36,7 +36,7 @@ fn merge_key(kind: &str, field: &str) -> Option<&'static str> {
 }
 
 /// Merges `patch` into `object`. Returns `None` if the patch deletes the object. `built_in` is the object's kind, or `None`
-/// for a custom resource, whose lists are replaced instead of merged.
+/// for a custom resource. A custom resource's lists are replaced instead of merged.
 pub fn merge<'a>(
     object: &Node,
     patch: &'a Node,

@@ -91,7 +91,7 @@ impl<'a> Builder<'a> {
         kustomization
     }
 
-    /// Builds a kustomization, and caches the result by folder. Hash suffixes and references are left for [`finish`].
+    /// Builds a kustomization, and caches the result by folder. [`finish`] adds hash suffixes and updates references later.
     pub fn build(&mut self, kustomization: &Kustomization) -> Rc<Build> {
         if let Some(built) = self.built.get(&kustomization.folder) {
             return Rc::clone(built);

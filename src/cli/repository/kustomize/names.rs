@@ -173,8 +173,8 @@ fn has_same_affixes(left: &History, right: &History, allow_empty: bool) -> bool 
     same(&left.prefixes, &right.prefixes) && same(&left.suffixes, &right.suffixes)
 }
 
-/// Returns `reference` with a new name, keeping its file and line. If it is a map without a namespace, also adds
-/// `namespace`, as kustomize does.
+/// Returns `reference` with a new name, keeping its file and line. If `reference` is a map without a namespace, this also
+/// adds `namespace`, as kustomize does.
 fn renamed(reference: &Node, name: &str, namespace: &str) -> Node {
     let Some(old) = reference.get("name") else { return reference.with_text(name) };
     let renamed = reference.with("name", old.with_text(name));

@@ -120,8 +120,8 @@ fn apply_merge(
     build.visit_all(1, entry)?;
     let allows = |option| entry.field(&["options", option]).is_some_and(Node::is_true);
     let (may_rename, may_change_kind) = (allows("allowNameChange"), allows("allowKindChange"));
-    // Remove apiVersion, kind, namespace and name from the patch, so that it cannot change them. Its options can allow
-    // changing the kind and the name.
+    // Remove apiVersion, kind, namespace and name from the patch, so that it cannot change them. The options
+    // `allowKindChange` and `allowNameChange` make exceptions.
     let mut changes = patch.node.without("apiVersion");
     if !may_change_kind {
         changes = changes.without("kind");
@@ -133,8 +133,8 @@ fn apply_merge(
     let (mut kept, mut failure) = (Vec::with_capacity(build.resources.len()), None);
     for mut object in std::mem::take(&mut build.resources) {
         if selects(&object) {
-            // Charge the merge against the work limit. The object costs less than the patch, because most of its nodes are
-            // usually shared instead of copied.
+            // Charge the merge against the work limit. The object's size counts less than the patch's, because a merge
+            // usually copies few of the object's nodes.
             build.steps.spend(changes.weight() / 64 + object.node.weight() / 1024, entry)?;
             match merge(&object.node, &changes, object.is_built_in().then(|| object.kind())) {
                 Ok(None) => continue,
