@@ -96,8 +96,8 @@ impl Process {
         self.store_ca(stored, pem.unwrap_or_default().as_bytes(), value(key), former).await
     }
 
-    /// Writes the signing CA to the CA Secret, with the former CAs that stay trusted and their expiry. If the signing key
-    /// changes, also removes the CA that was prepared as its successor.
+    /// Writes the CA Secret: the signing CA, the former CAs, and the time until which they stay trusted. If the signing key
+    /// changes, this also clears `ca-next.crt` and `ca-next.key`.
     async fn store_ca(
         &self,
         stored: &StoredSecret,

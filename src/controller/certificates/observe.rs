@@ -148,7 +148,8 @@ fn leaf_of(secret: &StoredSecret, name: &str, known: &[pki::Certificate], now: T
     let places = Places { certificate: CERTIFICATE.to_owned(), key: KEY.to_owned() };
     let value = |key| secret.value(key).unwrap_or_default();
     let pair = ServingPair::from_pem(value(CERTIFICATE), value(KEY), &places).ok()?;
-    // Check only the host name, by passing a time at which the certificate is valid. The planner checks expiry.
+    // Check the host name but not the expiry, which is the planner's job. To do so, pass a time at which the certificate is
+    // valid.
     pair.check(name, pair.not_after).ok()?;
     let issuer = known.iter().find(|one| one.may_sign && one.vouches_for(pair.chain(), name, now));
     Some(Leaf { not_before: pair.not_before, not_after: pair.not_after, issuer: issuer.map(certificate) })

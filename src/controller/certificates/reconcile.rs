@@ -131,7 +131,8 @@ impl Reconciler {
                 self.pause()
             }
             Outcome::CanaryFailed(reason) => {
-                // Log at debug level first, because the test request normally fails while the webhook is starting.
+                // Warn only on the third failure in a row, because the test request normally fails while the webhook is
+                // starting.
                 tracing::debug!(error = reason, "certificates: the canary did not come back");
                 if self.failures == 3 {
                     tracing::warn!(

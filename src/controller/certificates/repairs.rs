@@ -12,10 +12,10 @@ use crate::controller::certificates::plan::{Change, Configuration, describe};
 
 /// The size of the token bucket: how many writes are allowed in a burst.
 const REPAIRS: u32 = 100;
-/// The bucket gains one token per this interval.
+/// How often the token bucket gains a token.
 const REPAIR_EVERY: Duration = Duration::from_secs(3);
 
-/// The reason of the Event that reports a repair. Other controllers use the same word.
+/// The reason of the Event that reports a repair. Other Kubernetes controllers use the same reason.
 const REASON: &str = "DriftCorrected";
 /// The action of the Event.
 const ACTION: &str = "Restore";

@@ -1,5 +1,5 @@
-//! Reconciles one SecretContract: validates the spec, reads what it refers to, evaluates it, and writes the status if that
-//! changed. Contracts are not cached: each reconcile reads its own.
+//! Reconciles one SecretContract: validates the spec, reads the objects that it refers to, evaluates the contract, and
+//! updates its status. Each reconcile reads the contract from the API server, not from a cache.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -317,8 +317,8 @@ impl Contracts {
         });
         let changes = [evaluation.report.next_change, pods_change].into_iter().flatten().map(until);
         match changes.chain(retry).min() {
-            // The queue may delay a routine reconcile by up to `LONGEST_DELAY`. If a deadline falls before the end of that
-            // delay, request an exact time instead.
+            // The queue may delay a routine reconcile by up to `LONGEST_DELAY`. If that could miss a deadline, requeue at an
+            // exact time instead.
             Some(pause) if pause < routine + LONGEST_DELAY => Next::After(pause.min(routine)),
             _ => Next::Routine(routine),
         }
@@ -357,8 +357,8 @@ impl Reconciler for Contracts {
         }
         let outcome = self.reconcile_once(key).await;
         if outcome.as_ref().is_err_and(|error| error.class() == FailureClass::NotFound) {
-            // The contract was deleted. Release its restart slot, which this reconcile may have taken after the watch
-            // cleaned up.
+            // The contract was deleted. The watch normally releases its restart slot, but this reconcile may have taken the
+            // slot again since.
             self.pods.slots.release(key);
         }
         outcome

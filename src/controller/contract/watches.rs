@@ -67,8 +67,8 @@ impl Watched {
     }
 }
 
-/// Watches SecretContracts. Yields each contract that is new or has a changed spec, and the contracts that depend on it
-/// because it injects variables into their workloads.
+/// Watches SecretContracts, and yields each contract that is new or has a changed spec. If that contract injects variables
+/// into other contracts' workloads, those contracts are yielded too.
 pub(crate) fn contracts(
     contracts: Arc<Contracts>,
     namespace: Option<&str>,
@@ -94,8 +94,8 @@ pub(crate) fn contracts(
         };
         let others = match &event {
             Event::Delete(object) => dependent(&key(object)),
-            // After a relist, enqueue all contracts that depend on another, because deletions during the gap produce no
-            // event.
+            // After a relist, enqueue every contract that depends on another contract. Deletions while the watch was down
+            // produce no events.
             Event::InitDone => contracts.references.contracts_of_kind(CONTRACT),
             _ => queued.as_ref().map(dependent).unwrap_or_default(),
         };
@@ -158,8 +158,8 @@ pub(crate) fn batch(
     stream::select_all(watches).boxed()
 }
 
-/// The contracts to reconcile when an ExternalSecret changes, or when the API server starts or stops serving
-/// that kind in one of `versions` (`external-secrets.io/v1`).
+/// Watches ExternalSecrets in each of `versions`, such as `external-secrets.io/v1`. Yields the affected contracts when an
+/// ExternalSecret changes, or when the API server starts or stops serving one of these versions.
 pub(crate) fn external_secrets(
     versions: &[String],
     client: &Client,
@@ -176,7 +176,7 @@ pub(crate) fn external_secrets(
     triggers(watched, watch::optional(apis.collect(), check), references).boxed()
 }
 
-/// Maps the events of a kind to the contracts that refer to the object.
+/// Maps each watch event to the contracts that refer to the event's object.
 fn triggers(
     watched: Watched,
     events: impl Stream<Item = Event<Metadata>> + Send,
@@ -215,7 +215,7 @@ impl EventHandler {
             Event::Apply(object) | Event::Delete(object) => {
                 self.changed(object, matches!(event, Event::Delete(_)))
             }
-            // After a relist, enqueue every contract that refers to this kind, because changes during the gap produce no
+            // After a relist, enqueue every contract that refers to this kind. Changes while the watch was down produce no
             // events.
             Event::InitDone => {
                 self.versions.clear();

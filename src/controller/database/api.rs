@@ -32,8 +32,8 @@ impl<'a> Api<'a> {
     /// Reads from the API server, and updates the store or `context`. A failed read never marks an object as deleted.
     pub(super) async fn read(&mut self, read: &Read, context: &mut Context) -> Result<(), RequestError> {
         let shared = self.shared;
-        // During an uninstall, tolerate a 404 for a whole kind: its CRD may be gone while objects of another still need
-        // finalizing.
+        // During an uninstall, tolerate a 404 for a whole kind. One CRD may already be gone while objects of another kind
+        // still have finalizers to remove.
         let is_uninstalled = |failure| failure == ReadFailure::Status(404) && context.crds == Crds::Deleted;
         match read {
             Read::Object(key @ (resource, ObjectName { namespace, name })) => {
@@ -73,8 +73,8 @@ impl<'a> Api<'a> {
         Ok(())
     }
 
-    /// Checks whether any of the three PostgreSQL CRDs is deleted or being deleted. This detects an uninstall in time,
-    /// because the API server marks a CRD before it deletes any of its objects.
+    /// Checks whether any of the three PostgreSQL CRDs is deleted or being deleted. This cannot miss an uninstall, because
+    /// the API server marks a CRD as terminating before it deletes the CRD's objects.
     pub(super) async fn read_crds(&self) -> Result<Crds, RequestError> {
         for kind in Kind::POSTGRESQL {
             let crd = self.get(CRDS, &format!("{}.{}", kind.plural(), kind.group())).await?;

@@ -54,8 +54,8 @@ fn repair(observed: &Observed, found: &Configuration, bundle: Option<&str>) -> O
     (wanted != *found).then_some(Step::ApplyConfiguration(wanted, changes))
 }
 
-/// Returns the write that updates the `caBundle` of the MutatingWebhookConfiguration, if it needs one. The bundle is `own`
-/// if given, and is otherwise copied from the ValidatingWebhookConfiguration.
+/// Returns the write that updates the `caBundle` of the MutatingWebhookConfiguration, if one is needed. `own` is the
+/// controller's own bundle. If it is `None`, the bundle is copied from the ValidatingWebhookConfiguration.
 fn injection_bundle(observed: &Observed, own: Option<&str>) -> Option<Step> {
     let Injection::Found(found) = &observed.injection else { return None };
     let bundle = own.map(str::as_bytes).or_else(|| observed.configuration.as_ref()?.trusted_bundle())?;
@@ -122,8 +122,9 @@ impl StoredCertificates<'_> {
         Some(all.map(|one| one.pem.as_str()).collect())
     }
 
-    /// Returns `step` only once all API servers can be assumed to have the current `caBundle`: it has been unchanged for
-    /// `seen_after`, and a test request (canary) has succeeded after that. Until then, returns `None` or plans the canary.
+    /// Holds back `step` until all API servers can be assumed to have the current `caBundle`. First returns `None` until the
+    /// bundle has been unchanged for `seen_after`. Then plans a test request (canary), and returns `step` after that has
+    /// succeeded.
     fn once_propagated(&self, step: Step) -> Option<Step> {
         let (configuration, bundle) = self.observed.configuration.as_ref().zip(self.bundle())?;
         let (memory, enough) = (&self.observed.memory, self.observed.lifetimes.seen_after);

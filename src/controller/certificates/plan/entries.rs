@@ -117,7 +117,8 @@ impl Entry {
             if let Some(value) = shipped.other.get(field) {
                 self.other.insert(field.to_owned(), value.clone());
             } else if self.other.get(field) != Some(&json!({})) {
-                // Remove a field that the manifest lacks, unless it is `{}`: the API server defaults selectors to that.
+                // Remove a field that the manifest does not set. Keep `{}`, because that is the API server's default for
+                // selectors.
                 self.other.remove(field);
             }
         }
@@ -163,7 +164,8 @@ impl Configuration {
         (wanted != *self).then_some(wanted)
     }
 
-    /// Whether a test request (canary) can reach the webhook: the entry that matches it exists and has a `caBundle`.
+    /// Whether a test request (canary) can be sent to the webhook. The webhook entry that handles such requests must exist
+    /// and have a `caBundle`.
     pub(super) fn can_send_canary(&self) -> bool {
         self.entry(names::CLAIM_ENTRY).is_some_and(|entry| !entry.bundle().is_empty())
     }
@@ -185,7 +187,8 @@ impl Configuration {
             if let Some(entry) = entries.iter_mut().find(|entry| entry.name == shipped.name) {
                 entry.restore(shipped);
             } else if let Some(sibling) = self.entries.iter().find(|entry| entry.points_to_service()) {
-                // Copy `clientConfig` from the remaining entry. Start with Ignore, until the webhook is known to answer.
+                // Recreate the missing entry with the `clientConfig` of a remaining one. Use `failurePolicy: Ignore` until
+                // the webhook is known to answer.
                 let mut entry = Entry {
                     name: shipped.name.clone(),
                     failure_policy: IGNORE.to_owned(),

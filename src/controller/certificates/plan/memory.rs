@@ -11,10 +11,10 @@ pub struct Memory {
     pub(super) seen: Option<Configuration>,
     /// The process uptime at which the current `caBundle`s were first seen.
     pub(super) since: SignedDuration,
-    /// How long the bundles have been unchanged.
+    /// How long the `caBundle`s have been unchanged.
     pub(super) held_for: SignedDuration,
-    /// How long the bundles had been unchanged when a canary (test request) last succeeded. `None` if none has succeeded
-    /// with the current bundles.
+    /// The value of `held_for` when a test request (canary) last reached the webhook. `None` if none has since the
+    /// `caBundle`s changed.
     pub(super) canary_after: Option<SignedDuration>,
     /// Whether the configuration was ever seen with `failurePolicy: Fail`, or a canary has succeeded. This stays true if the
     /// configuration is edited later.

@@ -53,7 +53,7 @@ pub enum Step {
     RecordAuthorities(Former),
     /// Issue a new serving certificate for the webhook, signed by the signing CA.
     IssueLeaf(Validity),
-    /// Replace the entries of the ValidatingWebhookConfiguration. The list names the edits by other clients that this
+    /// Replace the entries of the ValidatingWebhookConfiguration. Each `Change` is another client's edit that this write
     /// undoes.
     ApplyConfiguration(Configuration, Vec<Change>),
     /// Update the `caBundle` of the MutatingWebhookConfiguration by writing these entries.

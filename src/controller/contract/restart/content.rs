@@ -35,8 +35,8 @@ pub struct Reading<'a> {
 impl Reading<'_> {
     /// Computes the new `status.content` by comparing the Secret with the fingerprint in the `stored` status.
     pub fn record(&self, stored: &SecretContractStatus, mac: &impl Mac) -> Content {
-        // The prefix identifies the HMAC key, the contract and the Secret's name. Fingerprints are comparable only if it
-        // matches.
+        // A fingerprint's prefix identifies the HMAC key, the contract and the Secret's name. Only fingerprints with the
+        // same prefix can be compared.
         let prefix = mac.of(&[self.uid.as_bytes(), self.secret.name.as_bytes()]);
         let fingerprint = |content: &Content| format!("{prefix}:{}", self.code(content, mac));
         let written = self.written.map_or(self.now, |written| written.min(self.now));

@@ -103,7 +103,8 @@ pub fn holders<'a>(
         .filter_map(|(container, taken)| Some((container.name.as_str(), holds(contract, &taken)?)))
         .collect();
     let mut names: Vec<&str> = selected.into_iter().map(|container| container.name.as_str()).collect();
-    // If no selected container refers to the Secret, keep them all: they may read it through the Kubernetes API.
+    // Keep only the containers that need a restart. If none of them refers to the Secret, keep them all: they may read it
+    // through the Kubernetes API.
     if names.iter().any(|name| holding.contains_key(name)) {
         names.retain(|name| holding.get(name) == Some(&true));
     }
@@ -139,8 +140,8 @@ impl Pod {
         matches!(self.status.phase.as_deref(), Some("Succeeded" | "Failed"))
     }
 
-    /// Whether the Pod has every variable that `container` takes from `secret`. `container` is from the template after
-    /// injection.
+    /// Whether the Pod has every variable that `container` takes from `secret`. `container` comes from the Pod template,
+    /// with the injected variables added.
     fn has_variables_of(&self, container: &Container, secret: &str) -> bool {
         let own = self.spec.containers.iter().chain(&self.spec.init_containers);
         let env = own.filter(|own| own.name == container.name).flat_map(|own| &own.env);
@@ -202,7 +203,8 @@ impl Count {
         self.expire_with(*deletion_timestamp, may_be_unreported, now);
     }
 
-    /// Counts the Pod if it lacks a variable from `secret` that `template` has after injection.
+    /// Counts the Pod as `uninjected` if it lacks a variable that `template` takes from `secret`. `template` must include
+    /// the injected variables.
     pub fn add_if_uninjected(&mut self, pod: &Pod, template: &PodTemplate, secret: &str, now: Timestamp) {
         let mut containers = template.containers.iter().chain(&template.init_containers);
         if !pod.has_ended() && !containers.all(|container| pod.has_variables_of(container, secret)) {

@@ -92,7 +92,8 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
     }
     let is_under_way = |restart: Restart| match restart.state {
         RestartState::Running => true,
-        // The Secret's current content may be why the rollout is stuck, so hold back the other workloads until it changes.
+        // The Secret's current content may be why the rollout is stuck, so hold back the other workloads until the Secret
+        // changes again.
         RestartState::Stuck => Some(restart.for_change) == content.changed_time,
         RestartState::Done | RestartState::Reverted => false,
     };
@@ -212,16 +213,16 @@ impl Planner<'_> {
             return (PodsReason::RestartBlocked, off.to_string());
         }
         let index = self.plan.workloads.len();
-        // If the running rollout is Covenant's restart for an earlier change, do not wait for it. Its Pods have outdated
-        // content, which may be why it has not finished.
+        // Do not wait for a rollout that Covenant started for an earlier change of the Secret. That rollout may be stuck
+        // because its Pods have the outdated content.
         let is_superseded = workload.restart.is_some_and(|restart| restart.state.is_unfinished());
         let waits = [
             Some((after(changed, self.settings.delay), "for further changes")),
             workload.restart.map(|last| {
                 (after(last.start_time, self.settings.interval), "because the last one was recent")
             }),
-            // Wait for a rollout that someone else started, because it may replace the Pods anyway. Stop at its progress
-            // deadline, because it may be stuck on the Secret's old content.
+            // Wait for a rollout that someone else started, because it may replace the Pods anyway. Wait only until its
+            // progress deadline, because the Secret's old content may be blocking it.
             (rollout.is_running && !is_superseded)
                 .then(|| (progress::deadline(rollout, changed), "for a rollout to end")),
         ];

@@ -24,8 +24,8 @@ pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) ->
         return Some(restart);
     }
     if rollout.restarted_for < Some(restart.for_change) {
-        // The workload lacks the restart annotation. If it was added and then removed, the generation has grown by at least
-        // 2.
+        // The workload lacks the restart annotation: either the patch was never applied, or someone reverted it. A patch and
+        // a revert each increment the generation.
         let was_patched = rollout.generation.saturating_sub(restart.generation) >= 2;
         return was_patched.then_some(Restart { state: RestartState::Reverted, ..restart });
     }
@@ -42,7 +42,8 @@ pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) ->
     Some(restart)
 }
 
-/// Until when the unfinished restarts in `workloads` count against the limit on concurrent restarts. `None` if they do not.
+/// The time at which the unfinished restarts in `workloads` stop counting against the limit on concurrent restarts. `None`
+/// if no restart counts now.
 pub fn slot_until(workloads: &[WorkloadStatus], now: Timestamp) -> Option<Timestamp> {
     let restarts = workloads.iter().filter_map(|workload| workload.restart);
     let unfinished = restarts.filter(|restart| restart.state.is_unfinished());

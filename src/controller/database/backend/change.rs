@@ -24,8 +24,8 @@ closed_words! {
         ExtensionCreated,
         /// A new password became the current one.
         PasswordRotated,
-        /// A role that is not the current login was allowed to log in: with a new password, or without one for scheduled
-        /// jobs.
+        /// The role that the Tenant is not using was given LOGIN. It got either a new password for a rotation, or no
+        /// password so that its scheduled jobs can run.
         LoginOpened,
         /// A role's login was disabled, and its sessions were terminated.
         LoginClosed,

@@ -85,8 +85,8 @@ impl PostgresBackend {
     ) -> Result<bool, DeliveryError> {
         if let Some(entry) = stored.entry() {
             external.deliver(&self.client, entry).await?;
-            // External Secrets Operator writes the Secret asynchronously, so this call cannot see the change. Report one if
-            // the Tenant's status shows that it was still waiting for the Secret.
+            // The External Secrets Operator writes the Secret asynchronously, so this call cannot see whether it changed.
+            // Assume that it did if the Tenant was still waiting for the Secret.
             let pending = TenantReason::DeliveryPending.as_str();
             let was_pending = tenant.status.conditions.iter().any(|condition| condition.reason == pending);
             return Ok(was_pending || tenant.status.binding.is_none());
@@ -165,8 +165,8 @@ fn rotation_status(
     credential: &Credential,
 ) -> (Requests, Option<Box<LoginStatus>>) {
     let rotation = current_rotation(&credential.rotation, database, Some(tenant));
-    // A password reset stores the values of its `rotate` and `revoke` requests when it begins. Until it has finished, keep
-    // reporting the previous values from the Tenant's status.
+    // A password reset marks its `rotate` and `revoke` requests as done in the credential as soon as it begins. Until the
+    // reset has finished, report the previous values from the Tenant's status instead.
     let (of_database, of_tenant) = match (&credential.next, rotation.method) {
         (Some(_), Method::Reset { .. }) => (tenant.status.answered_of_database(), tenant.status.answered()),
         _ => (rotation.database.or(&database.status.answered()), rotation.tenant.clone()),

@@ -55,7 +55,8 @@ impl Worker<'_> {
             }
             let roles: Vec<&str> = remains.roles.iter().map(String::as_str).collect();
             let step = async {
-                // Terminate leftover sessions: an earlier attempt may have disabled the logins and stopped before doing so.
+                // Terminate leftover sessions: an earlier attempt may have disabled the logins but failed to end their
+                // sessions.
                 if !has_ended_sessions && action != DropAction::CloseLogins {
                     session.end_sessions_of_closed(&roles).await?;
                 }

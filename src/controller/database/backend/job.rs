@@ -18,7 +18,7 @@ pub(crate) struct Worker<'a> {
     pub(crate) database: &'a Database,
     pub(super) instance: &'a Instance,
     pub(crate) tenant: Option<&'a Tenant>,
-    /// The `rotate` and `revoke` requests that the Database's and the Tenant's status report as done. This is the fallback
+    /// The `rotate` and `revoke` requests that are done, according to the statuses of the Database and the Tenant. Used only
     /// if the stored credential, which normally tracks them, is lost.
     reported: Rotation,
     pool: Arc<Pool>,
@@ -61,8 +61,8 @@ impl<'a> Worker<'a> {
         credential.username != self.database.login_role
     }
 
-    /// Builds the rotation planner for `credential`. If that is `None`, the status of the Database and of the Tenant says
-    /// which `rotate` and `revoke` requests are done.
+    /// Builds the rotation planner for `credential`. Without a credential, the completed `rotate` and `revoke` requests are
+    /// taken from the statuses of the Database and the Tenant.
     pub(crate) fn planner<'b>(&'b self, credential: Option<&'b Credential>) -> RotationPlanner<'b> {
         RotationPlanner {
             database: &self.database.requests,

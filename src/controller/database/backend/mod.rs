@@ -103,7 +103,7 @@ pub struct Unusable {
 }
 
 impl Unusable {
-    /// Creates a failure that is not about the server's certificate, so applications may still be able to connect.
+    /// Creates a failure with `is_certificate_refused` set to false.
     pub const fn new(reason: InstanceReason, message: String) -> Self {
         Self { reason, message, is_certificate_refused: false }
     }
@@ -139,7 +139,7 @@ impl PostgresBackend {
         }
     }
 
-    /// Sets the installation's settings, which say which API versions of ExternalSecrets to use.
+    /// Sets the installation's settings. The backend needs them for the API versions of ExternalSecrets.
     pub(crate) fn with_installation(self, installation: Arc<Installation>) -> Self {
         Self { installation, ..self }
     }

@@ -71,8 +71,8 @@ impl Worker<'_> {
         let Stop::Failed(reason, cause) = &stop else { return stop };
         let may_be_refused = match reason {
             DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused => false,
-            // An outage of the credential store affects all databases at once, so avoid a test login for each. The delivered
-            // password can only have become invalid if a password reset was requested.
+            // An outage of the credential store affects all databases at once, so avoid a test login for each. Test only if
+            // a password reset was requested, because nothing else would have invalidated the delivered password.
             DatabaseReason::CredentialStoreFailed => self.planner(None).wants_reset(),
             _ => true,
         };
@@ -87,10 +87,11 @@ impl Worker<'_> {
         let (user, password) = (delivered.username.as_str(), delivered.password.expose());
         let is_refused =
             match connection.log_in(&Login { user, password, database: &self.database.database }).await {
-                // For the owner, a successful login is enough. Its `role` setting is not checked, because it may be
-                // customized.
+                // If the user is the owner role, a successful login is enough. The owner's `role` setting may be customized,
+                // so it is not checked.
                 Ok(_) if user == owner => false,
-                // The second login role (twin) has no privileges itself, so count it as refused unless it acts as the owner.
+                // The second login role, used for rotation, has no privileges of its own. Treat the login as refused unless
+                // the session acts as the owner role.
                 Ok(session) => session.role_after_reset().await.is_ok_and(|role| role != *owner),
                 Err(error) => is_refusal(error.kind),
             };

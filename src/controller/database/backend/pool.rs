@@ -39,7 +39,7 @@ struct AdminSession {
     access: Arc<Access>,
 }
 
-/// One of the pool's connection permits, with the session that is currently open under it.
+/// A permit for one connection to the server, and the session that currently uses it.
 pub(crate) struct Connection<'a> {
     pool: &'a Pool,
     pub(super) access: Arc<Access>,

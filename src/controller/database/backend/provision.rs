@@ -36,8 +36,8 @@ impl Worker<'_> {
                 created =
                     found.database.as_ref().map(|found| DropCause::Creation { database_oid: found.oid });
             }
-            // A Database that is being returned to a recreated Tenant may come from a backup, and so have a new UID. Read
-            // its former UID from the comment on its role.
+            // A Database that is being handed back to a recreated Tenant may have been restored from a backup with a new
+            // UID. The SQL comment on its role still has the former UID.
             if database.is_being_handed_back() {
                 let marked = found.role.as_ref().and_then(|role| marked_uid(role.comment.as_deref()?));
                 former_uid = marked.filter(|uid| *uid != self.uid()).map(str::to_owned).or(former_uid);
@@ -63,8 +63,8 @@ impl Worker<'_> {
                 }
                 (Action::TakeOver, _) => {
                     stored = self.take_over(former_uid.unwrap_or_default(), stored).await?;
-                    // Update the owner role's comment last, because the planner checks that comment to see if the takeover
-                    // is done.
+                    // Write the new UID to the owner role's SQL comment last, because the planner takes that comment as the
+                    // sign that the takeover is done.
                     let twin = found.own_twin().map(|_| twin_name(role));
                     for role in twin.iter().chain([role]) {
                         connection.administrator().await?.set_marker(role, &marker(self.uid())).await?;
@@ -124,8 +124,8 @@ impl Worker<'_> {
         ))
     }
 
-    /// Stores the first credential of a database. If the Database turns out to be deleted, removes the credential again and
-    /// fails, because the deletion's own cleanup may already have run.
+    /// Stores the first credential of a database. If the Database was deleted in the meantime, this removes the credential
+    /// again and fails. Otherwise the credential could be left behind.
     pub(crate) async fn store_first(&self, credential: &Credential) -> Result<Stored, Stop> {
         let store = &self.backend.credentials;
         let stored = store.create(&self.owner(), credential).await?;
@@ -136,8 +136,8 @@ impl Worker<'_> {
         Err(Stop::Unreachable("the PostgreSQLDatabase is being deleted".to_owned()))
     }
 
-    /// Whether another leader has finished deleting the Database during this call. If so, the caller must drop the database
-    /// that it has just created, because nothing else will.
+    /// Whether another controller replica became the leader and deleted the Database during this call. If so, the caller
+    /// must drop the database that it has just created, because nothing else will.
     async fn was_dropped_meanwhile(&self) -> Result<bool, Stop> {
         Ok(self.backend.credentials.read(self.uid()).await?.is_none() && self.is_deleted().await)
     }
@@ -155,8 +155,8 @@ impl Worker<'_> {
         }
     }
 
-    /// Copies the credential of the earlier Database `former_uid` to this one, unless this one already has a credential
-    /// (`own`). Fails if the earlier Database still exists.
+    /// Copies the credential that is stored under `former_uid` to this Database, unless this Database already has a
+    /// credential (`own`). Fails if a Database with that UID still exists.
     async fn take_over(&self, former_uid: &str, own: Option<Stored>) -> Result<Option<Stored>, Stop> {
         let former = self.backend.credentials.read(former_uid).await?;
         if let Some(name) = self.backend.credentials.database_with(former_uid, former.as_ref()).await? {
@@ -166,8 +166,8 @@ impl Worker<'_> {
             );
             return Err(Stop::Failed(DatabaseReason::Conflict, text));
         }
-        // A Database that was restored from a backup has the same name as before. To adopt the role of a Database with
-        // another name, an administrator must set the `former-uid` annotation.
+        // Refuse the role of a Database with another name, unless an administrator has set the `former-uid` annotation. A
+        // Database that was restored from a backup keeps its name, so it needs no annotation.
         if let Some((name, _)) = former.as_ref().and_then(Stored::owner)
             && name != self.database.metadata.name
             && self.database.former_uid.as_deref() != Some(former_uid)

@@ -50,8 +50,8 @@ impl Worker<'_> {
         let former_tenant = status.release.as_ref().or(status.last_release.as_ref()).and_then(tenant_uid);
         ResetPlanner {
             rotation,
-            // An unbound Database that was restored from a backup may have had a Tenant that its status no longer shows.
-            // Assume that it had one, and use the Database's UID as a placeholder.
+            // If an unbound Database's status shows no former Tenant, assume that there was one: a restore from backup may
+            // have lost the status. The Database's UID stands in for that Tenant's UID.
             former_tenant: former_tenant.or_else(|| (!rotation.is_taken).then(|| self.uid())),
             has_twin: found.own_twin().is_some(),
             is_open: found.is_open(rotation.uses_twin),

@@ -15,7 +15,7 @@ use crate::controller::database::rotation::twin_name;
 pub(super) struct LoginCheck {
     /// The findings for the status, such as which of the requested extensions are installed.
     pub(super) verification: Verification,
-    /// Whether the role was seen to lack the permission to create a table.
+    /// Whether the check found that the role may not create tables.
     cannot_create_tables: bool,
 }
 
@@ -125,8 +125,8 @@ impl Worker<'_> {
         Ok(errors)
     }
 
-    /// Retries, as the administrator, the extensions that the role was not permitted to install. The administrator avoids
-    /// logging in otherwise, because the application team controls the code that runs inside its database.
+    /// Uses the administrator to install the extensions that the database's role was not permitted to install. This is a
+    /// last resort, because the application team controls the code that runs inside its database.
     async fn create_extensions_as_administrator<'e>(
         &self,
         connection: &mut Connection<'_>,
@@ -153,8 +153,8 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// The result to report when the connection limit prevents the login. It repeats the extensions from the Tenant's
-    /// status.
+    /// The result to report when the connection limit prevents the login. The installed extensions cannot be checked, so
+    /// they are copied from the Tenant's status.
     fn at_connection_limit(&self) -> LoginCheck {
         let extensions = self.tenant.map(|tenant| tenant.status.installed_extensions.clone());
         let note = "The password was accepted, but the role or its database is at its connection limit.";

@@ -60,9 +60,9 @@ pub(super) fn lease_name(kind: ClaimKind, instance_uid: &str, name: &str) -> Str
 pub struct Lease {
     /// The Lease's metadata.
     pub metadata: Metadata,
-    /// `holderIdentity`: the UID of the Database that holds it.
+    /// `holderIdentity`: the UID of the Database that holds the Lease.
     pub holder: String,
-    /// The name of that Database, from an annotation.
+    /// The name of the Database that holds the Lease, from an annotation.
     pub database: Option<String>,
 }
 
@@ -87,17 +87,18 @@ pub(super) enum ClaimState {
     Held,
     /// The Lease exists, but the Database that held it has been deleted.
     Stale(Metadata),
-    /// The name is reserved for someone else. A Lease is never taken from an existing Database, even if it was created by
-    /// hand.
+    /// The name is reserved for another Database. Covenant never takes a Lease away from an existing Database, even if
+    /// someone created the Lease by hand.
     Taken(Holder),
 }
 
 /// Who has reserved a name that this Database needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Holder {
-    /// The Database of this name, which uses the same database name or role name on the server.
+    /// The name of another Database that needs the same database name or role name on the server.
     Rival(String),
-    /// The Database of this name, which does not use the reserved name. So Covenant cannot have created this Lease for it.
+    /// The name of a Database that holds the Lease but does not use the reserved name. Covenant cannot have created such a
+    /// Lease.
     Stranger(String),
     /// The holder is unknown, because the Lease lacks the annotation with its Database's name.
     Nameless,
@@ -111,7 +112,7 @@ pub(super) struct Claim<'a> {
     pub(super) name: &'a str,
     /// The name of the Instance.
     pub(super) instance: &'a str,
-    /// The name of its Lease, in the controller's namespace.
+    /// The name of the Lease, which is in the controller's namespace.
     pub(super) lease: String,
     pub(super) state: ClaimState,
 }
@@ -154,8 +155,8 @@ impl Graph {
             let lease = lease_name(kind, instance_uid, name);
             let needs_it = |other: &Database| other.instance == instance && kind.name_of(other) == name;
             let rival = |other: &Database| ClaimState::Taken(Holder::Rival(other.metadata.name.clone()));
-            // If the Lease is missing or stale, prefer a Database that was already bound or verified with this name over a
-            // new one.
+            // Even without a valid Lease, the name stays reserved for a Database that was already bound or verified with it.
+            // A new Database cannot take the name.
             let unless_reserved = |state| {
                 if own.is_some_and(Database::keeps_its_names) {
                     return state;

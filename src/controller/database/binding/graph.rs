@@ -121,8 +121,8 @@ impl Graph {
             object.inherit_requests(before);
         }
         let concerned = match (&object, before) {
-            // A Lease changed its holder. Enqueue all objects, because its name is a hash and does not show which ones need
-            // it.
+            // A Lease has a new holder. Enqueue all objects, because the Lease's name is a hash and does not show which
+            // objects are affected.
             (Object::Lease(lease), Some(Object::Lease(before))) if lease.holder != before.holder => {
                 self.keys()
             }
@@ -144,8 +144,8 @@ impl Graph {
         let removed = self.objects.remove(key);
         self.index.replace(key, removed.as_ref(), None);
         match removed {
-            // A reserved name has become free, so enqueue all objects. Skip that if the Lease's Database was deleted too,
-            // because that deletion has already enqueued the affected ones.
+            // A reserved name has become free, so enqueue all objects. This is unnecessary if the Lease's Database was
+            // deleted too, because that deletion has already enqueued the affected objects.
             Some(Object::Lease(lease)) if lease.database.is_none() || self.holder(&lease).is_some() => {
                 self.keys()
             }
@@ -282,14 +282,16 @@ impl Graph {
             || self.referrers(database).any(|tenant| tenant.metadata.uid != uid)
     }
 
-    /// Whether some status assigns the Database to a Tenant other than `tenant`, the one in `spec.tenantRef`. Always false
-    /// if the `status.databaseRef` of `tenant` points back to the Database, because a mutual reference overrides all others.
+    /// Whether the status of the Database or of any Tenant assigns the Database to a Tenant other than `tenant`, which must
+    /// be the Tenant in `spec.tenantRef`.
+    ///
+    /// Always false if `tenant` and the Database refer to each other, because a mutual reference overrides all others.
     pub(super) fn contradicts(&self, database: &Database, tenant: &Tenant) -> bool {
         !tenant.records(database) && self.is_recorded_for_another(database, &tenant.metadata.uid)
     }
 
-    /// The Tenant's Database: the one that it refers to, that was created for it, or that it got back from a former Tenant
-    /// of the same name.
+    /// The Tenant's Database: the Database in `spec.databaseRef`, the Database that was created for this Tenant, or a
+    /// Database that was handed back from a former Tenant of the same name.
     pub fn database_of(&self, tenant: &Tenant) -> Option<&Database> {
         let handed_back = || {
             let carrying = self.carrying(&tenant.metadata.uid);

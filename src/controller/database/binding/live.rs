@@ -21,9 +21,8 @@ pub enum Read {
 
 /// Tracks which objects one reconcile has read from the API server. The responses are stored in the [`Graph`].
 ///
-/// The reconciled object is always read first, so the other reads are at least as new. A Tenant therefore completes a
-/// binding only with a Database that was read after the Tenant. Likewise, a Tenant that a Database's reconcile finds still
-/// existed after the Database was read.
+/// The reconciled object is always read first, so the other reads are at least as new. For example, a Tenant never completes
+/// its binding based on a copy of the Database that was read earlier than the Tenant.
 #[derive(Debug)]
 pub struct LiveReads {
     key: ObjectKey,
@@ -68,13 +67,14 @@ impl LiveReads {
         self.done.push(read);
     }
 
-    /// Call this after a successful write, once the response is in the graph. Most writes expire all earlier reads. The
-    /// steps that bind a Tenant keep them valid, because each has the resourceVersion that it was planned from as a
-    /// precondition.
+    /// Records a successful write. Call this once the response is in the graph.
+    ///
+    /// After most writes, all reads must be repeated. The writes that bind a Tenant are an exception, because their
+    /// resourceVersion preconditions already guard against stale reads.
     pub fn written(&mut self, write: &Write, graph: &Graph) {
         let keeps_reads = match (graph.get(&self.key), write.name) {
-            // If a Database's `spec.tenantRef` already names the Tenant, read again: the Database may have set
-            // `status.release` before this write.
+            // If a Database's `spec.tenantRef` already names the Tenant, repeat the reads. That Database's `status.release`
+            // may have been set just before this write.
             (Some(Object::Tenant(tenant)), StepName::AddTenantFinalizer | StepName::BeginBinding) => {
                 graph.carrying(&tenant.metadata.uid).next().is_none()
             }
@@ -144,8 +144,8 @@ impl LiveReads {
             tenants.extend(made_for.map(|tenant| tenant.metadata.key().1));
         }
         reads.extend(tenants.into_iter().map(|tenant| Read::Object((Resource::Tenant, tenant))));
-        // Before a Database is released from its Tenant, list all Databases that name that Tenant. While the Tenant exists
-        // and is not being deleted, the cache is enough: a change to one of these Databases enqueues the others.
+        // If the Tenant is gone or being deleted, list all Databases that name it before releasing this Database. Otherwise
+        // the cache is enough, because a change to one of those Databases enqueues the others.
         if let Some(bound) = &database.tenant_ref {
             let lives = |tenant: &Tenant| tenant.metadata.uid == bound.uid && !tenant.metadata.is_deleting;
             if !graph.tenant_of(database).is_some_and(lives) {
@@ -160,8 +160,9 @@ impl LiveReads {
         self.of_claims(graph, graph.database_claims(database), reads);
     }
 
-    /// Adds reads for each claim (a Lease that reserves a name) that another Database holds, and for that Database. An
-    /// unclaimed name normally needs no read, because creating its Lease fails if another Database was faster.
+    /// If another Database holds the Lease for a name in `claims`, adds reads of that Lease and that Database.
+    ///
+    /// A name without a Lease normally needs no read: if the cache is stale, creating the Lease simply fails.
     fn of_claims(&self, graph: &Graph, claims: Option<Claims<'_>>, reads: &mut Vec<Read>) {
         for claim in claims.into_iter().flatten() {
             let foreign = graph.lease(&claim.lease).filter(|_| claim.state != ClaimState::Held);

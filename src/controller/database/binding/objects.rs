@@ -324,8 +324,8 @@ impl Database {
         recorded.is_none() || recorded == uid || self.confirmed_instance.as_deref() == uid
     }
 
-    /// Whether the Database is unbound or being deleted, so that a reconcile may bind it or remove its finalizer. Before
-    /// that, the Tenants whose status names it must be listed from the API server, because the watch may lag.
+    /// Whether the Database is unbound or being deleted. A reconcile may then bind it or remove its finalizer, but must
+    /// first list the Tenants that refer to it from the API server, because the cache may be stale.
     pub(super) const fn may_change_hands(&self) -> bool {
         self.tenant_ref.is_none() || self.metadata.is_deleting
     }
@@ -341,8 +341,7 @@ impl Database {
         self.tenant_ref.is_some() || self.status.instance_uid.is_some()
     }
 
-    /// Whether Covenant created this Database for a Tenant with `spec.provision`. The Tenant UID in its name may be that of
-    /// a former Tenant, if the Database was handed back since.
+    /// Whether Covenant created this Database for a Tenant with `spec.provision`. That Tenant need not be the current one.
     pub(super) fn is_dynamic(&self) -> bool {
         self.metadata.name.starts_with(names::TENANT_DATABASE_PREFIX)
     }

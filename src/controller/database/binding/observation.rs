@@ -23,8 +23,8 @@ pub enum Observation {
     Due,
     /// Neither the database nor the role exists on the server. Provisioning starts once `status.attempt` is written.
     Clear,
-    /// A revocation is pending, the credential store is failing, and a role can still log in. The logins are disabled once
-    /// `status.loginWasOpen` is written.
+    /// The roles' logins must be disabled: a `revoke` request is pending, but the credential store is failing, so no new
+    /// password can be set. `status.loginWasOpen` has to be written first.
     LoginOpen,
     /// The database's server cannot be used at the moment.
     Unreachable {
@@ -77,7 +77,7 @@ impl Observation {
 /// The result of verifying a database.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Verification {
-    /// The identity to record: the server's system identifier and the OIDs.
+    /// The server's system identifier, and the OIDs of the database and its role.
     pub identity: Option<ServerIdentity>,
     /// The values of the Database's `rotate` and `revoke` annotations that the current password already satisfies.
     pub answered: Requests,
@@ -87,7 +87,7 @@ pub struct Verification {
     pub is_password_inherited: bool,
     /// The name of the second login role, if any. During rotations, it alternates with the database's owner.
     pub twin_role: Option<String>,
-    /// Why a password rotation with overlap cannot take its next step yet.
+    /// Why a password rotation that alternates between two roles cannot take its next step yet.
     pub rotation_waits: Option<Waiting>,
     /// When to check the database again to continue a password rotation.
     pub recheck_at: Option<Timestamp>,
@@ -104,8 +104,8 @@ pub struct Verification {
 }
 
 impl Verification {
-    /// Appends a warning to `note`, or omits it if the result would be too long. A warning can end in a command for the user
-    /// to run, so it is never truncated.
+    /// Appends a warning to `self.note`. If the result would be too long, the warning is omitted rather than truncated,
+    /// because it may end in a command for the user to run.
     #[must_use]
     pub fn with_note(self, note: Option<String>) -> Self {
         /// Leaves room for the condition's main message, which comes before the warnings.
@@ -189,8 +189,8 @@ pub enum Withdrawal {
     Due,
     /// The API server did not respond. A later reconcile retries.
     Unknown,
-    /// The ExternalSecrets are deleted, or their deletion was refused. In that case they are garbage collected with the
-    /// Tenant, which owns them.
+    /// The ExternalSecrets were deleted, or the API server refused to delete them. Any that remain are garbage collected
+    /// with the Tenant, which owns them.
     Done,
 }
 

@@ -10,8 +10,13 @@ use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::rotation::Requests;
 
-/// Picks the newest value of `rotate` and of `revoke` that has not been carried out yet. The order of preference is: a new
-/// annotation, an annotation that was reverted before it reached the status, the value in `status.pendingRequests`.
+/// Picks the newest value of `rotate` and of `revoke` that has not been carried out yet. It prefers, in this order:
+///
+/// 1. A new annotation.
+///
+/// 2. An annotation that was reverted before it was copied to the status.
+///
+/// 3. The value in `status.pendingRequests`.
 fn pending(current: &Requests, unrecorded: &Requests, recorded: &Requests, answered: &Requests) -> Requests {
     let current = current.unanswered(answered);
     current.unanswered(recorded).or(&unrecorded.unanswered(answered)).or(&current)
@@ -27,8 +32,10 @@ impl Tenant {
         pending
     }
 
-    /// Whether a `revoke` request is pending and the status shows a delivered Secret. Without that status (a new or restored
-    /// Tenant), the annotation may be an old one; only the stored credential can tell.
+    /// Whether a `revoke` request is pending on a Tenant whose status shows a delivered Secret.
+    ///
+    /// A new or restored Tenant has no such status. Its annotation may have been carried out long ago, and only the stored
+    /// credential records that.
     pub(crate) fn awaits_revocation(&self) -> bool {
         self.status.binding.is_some() && self.pending_requests().revoke.is_some()
     }
@@ -51,9 +58,11 @@ impl Database {
 }
 
 impl Object {
-    /// Copies the `rotate` and `revoke` requests that are not in the status yet from the object's previous version, because
-    /// the annotation may be reverted before a reconcile sees it. Nothing is copied if a request was completed between the
-    /// two versions, because that new password may have satisfied these requests too.
+    /// Carries over the `rotate` and `revoke` requests of the object's previous version that are not in the status yet.
+    /// Otherwise an annotation that is reverted before the next reconcile would be lost.
+    ///
+    /// Does nothing if a request was completed between the two versions, because the new password may satisfy the other
+    /// requests too.
     pub(super) fn inherit_requests(&mut self, before: &Self) {
         if self.metadata().uid != before.metadata().uid {
             return;
@@ -91,8 +100,10 @@ pub(super) fn record_on_database(database: &Database, observation: &Observation)
     })
 }
 
-/// Computes `status.pendingRequests` for a Database whose Tenant is being deleted. A retained database keeps its password,
-/// so a pending `revoke` of the Tenant is moved to the Database. Its value becomes the Tenant's UID.
+/// Computes `status.pendingRequests` for a Database whose Tenant is being deleted.
+///
+/// If the Tenant has a pending `revoke`, the Database takes it over, with the Tenant's UID as the value. Otherwise a
+/// retained database would keep the password that was to be revoked.
 pub(super) fn after_release(database: &Database, tenant: Option<&Tenant>) -> Requests {
     let tenant = tenant.filter(|tenant| tenant.awaits_revocation() && !database.is_import());
     let revoke = tenant.map(|tenant| tenant.metadata.uid.clone());

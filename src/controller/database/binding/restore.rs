@@ -13,9 +13,10 @@ impl Database {
         self.status.attempt.is_some() || self.status.identity.is_some()
     }
 
-    /// Whether the Tenant that this Database was created for was deleted before provisioning began. A restored Database
-    /// without a status shows no provisioning either, but has no `status.release.completed`, because no deletion of its
-    /// Tenant was seen.
+    /// Whether this Database was created for a Tenant that was deleted before provisioning began.
+    ///
+    /// A Database that was restored without its status also looks unprovisioned. To exclude it, this requires
+    /// `status.release.completed`, which is set only if the controller saw the Tenant being deleted.
     pub(super) fn was_never_provisioned(&self) -> bool {
         self.is_dynamic()
             && !self.has_provisioning_record()
@@ -26,8 +27,10 @@ impl Database {
 
 impl Graph {
     /// Whether `database` is an unused duplicate, created because `tenant` was restored from a backup before its original
-    /// Database. The duplicate reports a Conflict and has provisioned nothing. If the binding is complete but has lost one
-    /// of its Leases, this returns false and an administrator must decide.
+    /// Database was. Such a duplicate reports a Conflict and has provisioned nothing.
+    ///
+    /// False if `tenant` is bound to `database` and one of the Database's Leases is missing. An administrator must resolve
+    /// that case.
     pub(super) fn is_superseded(&self, database: &Database, tenant: &Tenant) -> bool {
         let holds_claims = || self.leases_of(database).count() >= CLAIMS;
         database.is_made_for(&tenant.metadata.uid)

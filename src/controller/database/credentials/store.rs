@@ -1,8 +1,7 @@
 //! Reads and writes credentials, which are stored either in Kubernetes Secrets or in OpenBao.
 //!
-//! While a credential is moved between the two, it briefly exists in both, and the Secret takes precedence. So creating or
-//! deleting the Secret is the atomic step of a move. It also means that a credential in a Secret can be read while OpenBao
-//! is down.
+//! Reads try the Secret first, so a credential in a Secret can be read while OpenBao is down. A credential that is being
+//! moved briefly exists in both stores. The move takes effect atomically when the Secret is created or deleted.
 
 use kube::Client;
 
@@ -164,8 +163,8 @@ impl CredentialStore {
         Ok(Stored { credential: credential.clone(), origin: Origin::Entry(entry) })
     }
 
-    /// Moves a credential to the store for new passwords, and deletes it from the other. Calling it again completes an
-    /// interrupted move. Returns the credential if it was moved.
+    /// Moves a credential to the store that is configured for new passwords. Returns the credential if it was moved. To
+    /// complete an interrupted move, call this again.
     pub async fn relocate(&self, owner: &Owner<'_>, stored: &Stored) -> Result<Option<Stored>, StoreError> {
         let Some(openbao) = &self.openbao else { return Ok(None) };
         match (self.place, &stored.origin) {
@@ -194,8 +193,8 @@ impl CredentialStore {
         }
     }
 
-    /// The name of the PostgreSQLDatabase with this UID, if it exists. Pass its stored `credential` if you have it: that
-    /// contains the name, so one GET replaces listing all Databases.
+    /// The name of the PostgreSQLDatabase with this UID, if it exists. With that Database's stored `credential`, this needs
+    /// only one GET. Without it, all Databases are listed.
     pub async fn database_with(
         &self,
         uid: &str,
@@ -213,9 +212,11 @@ impl CredentialStore {
         Ok(found.and_then(|database| raw::text(database.get("metadata"), "name")).map(str::to_owned))
     }
 
-    /// Deletes the credential that was stored under a recreated PostgreSQLDatabase's former `uid`. Call it after the new
-    /// credential, `successor`, was verified. Does nothing if the two are for different databases on the server, or if that
-    /// UID is still in use.
+    /// Deletes the credential that is stored under `uid`, the former UID of a recreated PostgreSQLDatabase. Call this after
+    /// the new credential, `successor`, was verified.
+    ///
+    /// Does nothing if the two credentials are for different databases on the server, or if a Database with `uid` still
+    /// exists.
     pub async fn forget_former(&self, uid: &str, successor: &Credential) -> Result<(), StoreError> {
         let Some(former) = self.read(uid).await? else { return Ok(()) };
         let is_same = former.credential.username == successor.username

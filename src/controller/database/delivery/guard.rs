@@ -25,8 +25,8 @@ pub async fn check_guard(client: &Client) -> Result<(), DeliveryError> {
 /// Checks that `policy` is in force by creating `forbidden` at `path` as a dry run. Fails if the request is accepted or does
 /// not reach admission.
 ///
-/// A refusal by another policy or webhook passes the check with a warning. The API server reports only one of several
-/// refusals, so that does not show that `policy` is missing.
+/// If another policy or webhook refuses the request, the check passes with a warning. The API server reports only one
+/// refusal, so `policy` may have refused the request too.
 pub(super) async fn check_policy(
     client: &Client,
     policy: &str,

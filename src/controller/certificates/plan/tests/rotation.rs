@@ -154,8 +154,8 @@ fn a_lost_ca_is_replaced_and_trusted_until_its_leaf_has_expired() {
     let observed = settled().with(|observed| observed.secrets().0.signing = None);
     let Step::MakeAuthority(_, former) = observed.step() else { panic!("{:?}", observed.step()) };
     assert_eq!((former.authorities, former.until), (vec![a.clone()], Some(noon() + days(90))));
-    // The CA Secret no longer has the old CA `a`. It remains only in the `caBundle`, and the serving certificate still needs
-    // it.
+    // Now the old CA `a` is missing from the CA Secret and remains only in the `caBundle`. It must stay trusted, because it
+    // issued the serving certificate.
     let b = ca("b", noon() + days(1));
     let observed = observed.with(|observed| {
         let (stored_ca, _) = observed.secrets();

@@ -162,8 +162,8 @@ impl Pods {
         if self.settings.at_once == 0 {
             return Some(RestartsOff::ByFlag);
         }
-        // Skip the permission check during a restart. The restart proves the permission, and its rollout causes many
-        // reconciles.
+        // Skip the permission check during a restart. The controller has just patched the workload, and the check would be
+        // repeated in each of the rollout's many reconciles.
         if workload.restart.is_some_and(|restart| restart.state == RestartState::Running) {
             return None;
         }

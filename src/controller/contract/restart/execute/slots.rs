@@ -29,7 +29,7 @@ struct State {
 }
 
 impl Slots {
-    /// `lists` is the number of initial lists: one for each watched namespace, or one for the cluster.
+    /// `lists` is the number of SecretContract watches: one for each watched namespace, or one for the whole cluster.
     pub(crate) fn new(limit: usize, lists: usize) -> Self {
         Self { limit, state: Mutex::new(State { unlisted: lists, ..State::default() }) }
     }
@@ -57,8 +57,8 @@ impl Slots {
         });
     }
 
-    /// Requests a restart slot, and returns whether the contract holds one now. If not, `waker` enqueues it when it gets
-    /// one.
+    /// Requests a restart slot for the contract, and returns whether it has one now. If not, `waker` enqueues the contract
+    /// when its turn comes.
     pub(crate) fn acquire(&self, contract: &ObjectName, waker: &Waker) -> bool {
         self.change(|state| {
             if !state.holders.contains(contract)

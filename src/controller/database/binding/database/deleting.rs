@@ -74,13 +74,12 @@ fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     tenant.may_be_bound()
 }
 
-/// Whether the Tenant has reported `DatabaseDeleting` in its status, or is not in the phase Binding. That status write
-/// changes the Tenant's resourceVersion, so an in-flight `CompleteBinding` write fails and cannot bind the Tenant to a
-/// deleted Database.
+/// Whether the Tenant can no longer complete its binding to the Database that is being deleted. A Tenant in the phase
+/// Binding must first report `DatabaseDeleting`. That changes its resourceVersion, so any in-flight write of
+/// `status.databaseRef` fails.
 ///
-/// This check has to trust the Tenant's status. Forging the phase Binding can therefore get the Database object deleted, and
-/// the Tenant then binds again. No data is lost that way: once provisioning has begun, the Database stays until its Tenant
-/// is gone.
+/// A forged Tenant status can pass this check and get the Database object deleted. No data is lost that way: once
+/// provisioning has begun, the Database stays until its Tenant is gone.
 fn has_acknowledged_deletion(tenant: &Tenant) -> bool {
     tenant.phase() != Some(TenantPhase::Binding) || tenant.reason() == Some(TenantReason::DatabaseDeleting)
 }

@@ -37,8 +37,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         let message = texts::handed_back(&tenant);
         return write(StepName::EndHandBack, Some(tenant)).with_event(EventReason::HandedBack, message);
     }
-    // Skip a Database that was never provisioned. A hand-back adopts the role on the server, and a role with this name would
-    // then belong to another team.
+    // Do not hand back a Database that was never provisioned. It has no role on the server, so the hand-back could adopt
+    // another team's role of the same name.
     if let Some(tenant) = waiting_tenant(planner)
         && is_released(planner)
         && !database.was_never_provisioned()
@@ -46,15 +46,16 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         return begin(planner, &tenant.identity());
     }
     let ignore = write(StepName::EndHandBack, database.tenant_ref.clone());
-    // Remove the annotation without an Event if the Database is in use: `kubectl annotate --all` hits those too.
+    // If the Database is in use, remove the annotation without a warning Event. `kubectl annotate --all` annotates such
+    // Databases too.
     if planner.has_referrers() {
         return ignore;
     }
     ignore.with_event(EventReason::HandBackIgnored, texts::hand_back_ignored(database))
 }
 
-/// The recreated Tenant that can get this Database back. It has the former Tenant's namespace and name, its spec matches the
-/// Database, and it is not bound to another one.
+/// The recreated Tenant that can get this Database back. It must have the former Tenant's namespace and name, have a spec
+/// that matches this Database, and not be bound to another Database.
 pub(super) fn waiting_tenant<'a>(planner: &Planner<'a>) -> Option<&'a Tenant> {
     planner.graph.tenant_of(planner.database).filter(|tenant| {
         planner.database.is_kept_for(tenant)
@@ -65,11 +66,11 @@ pub(super) fn waiting_tenant<'a>(planner: &Planner<'a>) -> Option<&'a Tenant> {
     })
 }
 
-/// Whether this controller has marked this very object as Released, as opposed to the status coming from a backup.
+/// Whether the controller itself set the phase Released on this object. False if the status came from a backup.
 ///
-/// The proof is that the Database holds the Leases for its names under its current UID. A backup cannot contain those, and
-/// no Lease is acquired while the hand-back annotation is set. So the annotation has no effect on an object that was created
-/// with it.
+/// To tell the two apart, this checks that the Database holds its Leases under its current UID. A restored object has a new
+/// UID, and acquires no Lease while the `hand-back` annotation is set. So an object that is created with the annotation is
+/// never handed back.
 fn is_released(planner: &Planner<'_>) -> bool {
     let (database, claims) = (planner.database, planner.graph.database_claims(planner.database));
     database.phase() == Some(DatabasePhase::Released)

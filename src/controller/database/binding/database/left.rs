@@ -1,7 +1,8 @@
 //! Handles the deletion of a Tenant whose Database has lost both `spec.tenantRef` and `status.tenantRef`.
 //!
-//! The Tenant's `status.databaseRef` is then the only trace of the binding, so the Tenant is written to the Database's
-//! status before it disappears. Otherwise the Database would become Available to other Tenants without ever being released.
+//! The Tenant's `status.databaseRef` is then the only trace of the binding, and is about to disappear. So the Database's
+//! `status.tenantRef` is restored first. Otherwise other Tenants could bind the Database without an administrator's
+//! approval.
 
 use jiff::Timestamp;
 
@@ -15,8 +16,10 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName};
 use crate::controller::database::binding::texts;
 
-/// Plans the write that sets `status.tenantRef` of `database` to the Tenant that is being deleted, if that is needed. It
-/// also sets the phase and condition that the Database's own reconcile would set, which saves a second write.
+/// Plans to restore the Database's `status.tenantRef` for a Tenant that is being deleted. Returns `None` if that is not
+/// needed.
+///
+/// To save a second write, this also sets the Database's phase and Ready condition.
 pub(crate) fn binding_left(
     database: &Database,
     tenant: &TenantRef,
@@ -29,8 +32,8 @@ pub(crate) fn binding_left(
     }
     let phase = match &database.tenant_ref {
         None => taken_phase(database, DatabasePhase::Bound),
-        // The Database and a Tenant refer to each other. If that is this Tenant, nothing was lost. If it is another, this
-        // Tenant's status is wrong. Neither case needs a write.
+        // No write is needed if the Database and some Tenant refer to each other. Either that is `tenant` and the binding is
+        // intact, or the status of `tenant` is wrong.
         Some(bound) if graph.referrers(database).any(|other| other.metadata.uid == bound.uid) => return None,
         Some(_) => contested_phase(database),
     };

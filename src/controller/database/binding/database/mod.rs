@@ -54,11 +54,11 @@ pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestam
 
 /// The state of the Tenant with a given UID.
 enum TenantState<'a> {
-    /// It exists and is not being deleted.
+    /// The Tenant exists and is not being deleted.
     Live(&'a Tenant),
-    /// It is being deleted.
+    /// The Tenant is being deleted.
     Deleting(&'a Tenant),
-    /// No Tenant has that name, or the Tenant with that name has a different UID.
+    /// No Tenant has the expected name and UID.
     Gone,
 }
 
@@ -151,8 +151,8 @@ impl<'a> Planner<'a> {
         self.database.status.instance_uid.as_deref().is_some_and(|uid| !uid.is_empty())
     }
 
-    /// Reserves the database and role names: returns `Break` with the next step until both Leases are held. This is also
-    /// done on a recreated Instance, so that the names stay reserved until an administrator has confirmed it.
+    /// Reserves the database and role names: returns `Break` with the next step until both Leases are held. The names are
+    /// reserved even on a recreated Instance that no administrator has confirmed yet.
     ///
     /// Returns `Continue(Some(..))` with the condition to report if another Database holds a name, or if the Instance is
     /// missing or was replaced.
@@ -163,8 +163,8 @@ impl<'a> Planner<'a> {
         };
         match (hold(&claims, self.database), self.instance().err()) {
             (_, Some(blocker)) if instance.is_another_server() => Continue(Some(blocker)),
-            // While a Tenant is binding, its reconcile creates the Leases. Wait: its next status write enqueues this
-            // Database.
+            // Leave the Leases to the Tenant's reconcile while it is binding. The Tenant's next status write enqueues this
+            // Database again.
             (Break(_), _) if self.is_being_bound() => Break(Step::Idle),
             (Break(step), _) => Break(match self.context.refusal(StepName::TakeClaim) {
                 Some(message) => self.unclaimed(message),
@@ -289,8 +289,8 @@ fn taken_phase(database: &Database, otherwise: DatabasePhase) -> DatabasePhase {
     }
 }
 
-/// The phase to report when it is disputed which Tenant a Database is bound to. Releasing is avoided, because the Database
-/// would be stuck: in that phase an administrator may not remove `spec.tenantRef`.
+/// The phase to report while it is unclear which Tenant a Database is bound to. It is never Releasing, because in that phase
+/// an administrator cannot remove `spec.tenantRef` to resolve the conflict.
 fn contested_phase(database: &Database) -> DatabasePhase {
     match taken_phase(database, DatabasePhase::Bound) {
         DatabasePhase::Released => DatabasePhase::Released,
@@ -298,8 +298,8 @@ fn contested_phase(database: &Database) -> DatabasePhase {
     }
 }
 
-/// Plans the write of `status.release`, which records that the Tenant was deleted. It also sets the phase and condition that
-/// the Database's own reconcile would set, which saves a second write.
+/// Plans the write of `status.release`, which records that the Tenant was deleted. To save a second write, this also sets
+/// the Database's phase and Ready condition.
 ///
 /// `completed` says whether the Tenant's `status.databaseRef` named this Database, or is `None` if that is unknown.
 pub(super) fn record_release(

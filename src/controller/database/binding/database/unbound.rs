@@ -70,8 +70,8 @@ fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
         Observation::Unreachable { .. } if is_current(planner, instance) => {
             Break(planner.stay_ready(DatabasePhase::Available, DatabaseReason::Available, texts::AVAILABLE))
         }
-        // Keep the status until the database is verified again, as after a controller restart. No Tenant can bind before
-        // that.
+        // The database is waiting to be verified again, for example after a controller restart. Keep the status Available
+        // meanwhile: no Tenant can bind an unverified database.
         Observation::NotYet | Observation::Verified { .. } if is_current(planner, instance) => {
             Break(Step::Idle)
         }
@@ -112,9 +112,11 @@ fn available(planner: &Planner<'_>, instance: &Instance) -> Decided {
     ))
 }
 
-/// Whether a Tenant's `CompleteBinding` write for this Database may still be in flight. That can happen if `spec.tenantRef`
-/// was removed while admission was bypassed. Such a write cannot be observed, so this is true until the Tenant leaves the
-/// phase Binding, which makes the write fail.
+/// Whether a Tenant's write of `status.databaseRef` (`CompleteBinding`) for this Database may still be in flight. This is
+/// possible if someone bypassed admission to remove `spec.tenantRef`.
+///
+/// A write in flight cannot be observed, so assume that there is one while the Tenant is in the phase Binding. Once the
+/// phase changes, such a write would fail with a conflict.
 fn may_have_completion_in_flight(planner: &Planner<'_>) -> bool {
     let name = &planner.database.metadata.name;
     let mut asking =
@@ -122,9 +124,10 @@ fn may_have_completion_in_flight(planner: &Planner<'_>) -> bool {
     asking.any(|tenant| !tenant.metadata.is_deleting && tenant.phase() == Some(TenantPhase::Binding))
 }
 
-/// Handles a Database that has `status.release` but no `spec.tenantRef`: an administrator removed that field to make the
-/// Database available again. This repeats the webhook's checks of that edit, because the webhook's cache may have been
-/// stale. `status.instanceUID` is kept, so that a recreated Instance is still detected.
+/// Handles a Released Database whose `spec.tenantRef` an administrator has removed, to make it available again.
+///
+/// The webhook has checked that edit, but its cache may have been stale, so the checks are repeated here.
+/// `status.instanceUID` is kept, so that a recreated Instance is still detected.
 fn reopened(planner: &Planner<'_>, release: &Release) -> Step {
     let released = release.tenant_ref.as_ref();
     let is_free = released.is_some_and(|tenant| {

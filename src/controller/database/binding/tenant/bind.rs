@@ -46,9 +46,9 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     // complete binding look incomplete.
     let was_bound = was_bound(planner, database);
     if !was_bound && !has_frozen_names(planner, name, login_role) {
-        // Do not enter Binding if another Database has reserved one of the names. The exception is when this Tenant's
-        // Database is unprovisioned and will be deleted next: the status write first confirms that the Tenant has not
-        // changed since it was read.
+        // If another Database has reserved one of the names, report that instead of entering Binding. But if this Tenant's
+        // Database is unprovisioned, it will be deleted next. Write the phase Binding before that, because the write fails
+        // if the Tenant has changed since it was read.
         return Break(match planner.taken_claim() {
             Some(claim) if !is_unprovisioned(planner, database) => planner.name_is_taken(claim),
             _ => begin(planner, &metadata.name, name, login_role),
@@ -62,9 +62,10 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     Break(complete(planner, database))
 }
 
-/// Whether the Tenant was bound to this Database before its `status.databaseRef` was cleared. Any one of these counts: the
-/// Tenant's phase, the Database's `status.tenantRef`, or the Database having its finalizer and both Leases. All can be
-/// forged, so the result is only used to preserve a binding.
+/// Whether the Tenant was bound to this Database before its `status.databaseRef` was cleared.
+///
+/// One sign is enough: the Tenant's phase shows a binding, the Database's `status.tenantRef` names the Tenant, or the
+/// Database has its finalizer and both Leases. Each sign can be forged, so use the result only to preserve a binding.
 fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
     let record = database.status.tenant_ref.as_ref();
@@ -98,8 +99,8 @@ pub(super) fn trusted_instance(
         let message = texts::instance_gone(&database.instance);
         return Break(planner.stay(phase, TenantReason::InstanceNotFound, message));
     };
-    // Also check the Database's Ready reason: its reconcile detects a recreated Instance from leftover Leases too. Trusting
-    // the status is safe here, because it can only block the binding.
+    // Also check the Database's Ready reason, because the Database's reconcile has another way to detect a recreated
+    // Instance: leftover Leases. A forged reason could only block the binding, so it is safe to trust.
     let is_untrusted = instance.is_another_server()
         || database.reason() == Some(DatabaseReason::InstanceIdentityChanged)
         || !database.is_on(instance);
@@ -135,9 +136,9 @@ fn is_unprovisioned(planner: &Planner<'_>, database: &Database) -> bool {
 
 /// Handles a Database that is being deleted while the Tenant has no `status.databaseRef`.
 ///
-/// The Tenant reports DatabaseDeleting. The Database keeps its finalizer until then, to be sure that no CompleteBinding
-/// write is in flight. If the Tenant may have been bound before, `status.databaseRef` is restored instead, which blocks the
-/// deletion until the Tenant is deleted.
+/// The Tenant reports DatabaseDeleting, which tells the Database's reconcile that the binding will not be completed. If the
+/// Tenant may have been bound before, this also restores `status.databaseRef`, which blocks the deletion until the Tenant is
+/// deleted.
 fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> Step {
     let message = texts::database_deleting(&database.metadata.name);
     if planner.tenant.may_be_bound() {
@@ -155,8 +156,8 @@ fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> S
     if matches_spec && let Some(claim) = planner.taken_claim() {
         return planner.name_is_taken(claim);
     }
-    // Do not move a Pending Tenant to Binding. If the Tenant is in Binding, the Database's reconcile waits for the reason
-    // DatabaseDeleting before it removes its finalizer.
+    // A Tenant in the phase Binding stays there, and any other becomes Pending. In Binding, the reason DatabaseDeleting lets
+    // the Database's reconcile remove the Database's finalizer.
     let phase = match planner.tenant.phase() {
         Some(TenantPhase::Binding) => TenantPhase::Binding,
         _ => TenantPhase::Pending,

@@ -43,8 +43,8 @@ fn plan_mutual_binding(planner: &Planner<'_>, database: &Database) -> Decided {
     let name = &database.metadata.name;
     let fields = differences(planner.tenant, database);
     if !fields.is_empty() {
-        // The Tenant's spec was edited to ask for another database, which admission allows if the phase was cleared. Report
-        // Pending so that the team can revert the edit. The binding is kept.
+        // The Tenant's spec now asks for another database. Admission allows that edit if someone has cleared `status.phase`.
+        // Keep the binding, but report Pending so that the team can revert the edit.
         return Break(planner.stay(
             TenantPhase::Pending,
             TenantReason::Conflict,
@@ -80,8 +80,8 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
     if let Observation::Failed { reason, message } = &context.observation
         && (!was_delivered || breaks_credential(*reason))
     {
-        // Update the Secret even though the controller's login was refused. The server may reject only the controller, and
-        // the password in the Secret may no longer work.
+        // Keep the Secret up to date even though the controller's login was refused. The stored password may still work for
+        // the application, while the Secret may hold an older one.
         if was_delivered && *reason == DatabaseReason::CredentialRefused && context.delivery == Delivery::Due
         {
             return Step::Act(Act::Deliver);

@@ -117,8 +117,8 @@ impl<'a> Planner<'a> {
         self.report(StepName::ReportStatus, phase, self.tenant.status.clone(), ready)
     }
 
-    /// Sets the phase Pending and reports why the Tenant cannot be bound yet. Pending makes the spec editable again. It also
-    /// shows a terminating Database that this Tenant is not about to complete the binding.
+    /// Sets the phase Pending and reports why the Tenant cannot be bound yet. In Pending, the spec can be edited again, and
+    /// the Tenant's Database can be deleted without waiting for the Tenant.
     fn pending(&self, reason: TenantReason, message: impl Into<String>) -> Step {
         let step = if self.tenant.is_frozen() { StepName::BackToPending } else { StepName::ReportStatus };
         let fields =
@@ -126,8 +126,8 @@ impl<'a> Planner<'a> {
         self.report(step, TenantPhase::Pending, fields, Ready::no(reason, message))
     }
 
-    /// The phase to report an error in if the Tenant is or was bound: Lost if it is Lost already, otherwise Bound. `None` if
-    /// it was never bound.
+    /// The phase to use when reporting an error on a Tenant that is or was bound. A Lost Tenant stays Lost, and any other is
+    /// Bound. `None` if the Tenant was never bound.
     fn phase_when_bound(&self) -> Option<TenantPhase> {
         let was_bound = self.tenant.recorded_database().is_some() || self.tenant.has_lost_its_record();
         let is_lost = self.tenant.phase() == Some(TenantPhase::Lost);

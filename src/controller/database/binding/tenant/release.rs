@@ -40,7 +40,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         Withdrawal::Unknown => return report_releasing(planner, texts::RELEASING).or_wait(),
         Withdrawal::Done => {}
     }
-    // Skip a Database that some status assigns to another Tenant. Its own reconcile reports the Conflict.
+    // Skip a Database if its status, or another Tenant's, says that it belongs to another Tenant. The Database's reconcile
+    // reports that Conflict.
     for database in planner.carrying.iter().filter(|database| !graph.contradicts(database, tenant)) {
         if database.release_of(&tenant.metadata.uid).is_none() {
             return record(planner, database);

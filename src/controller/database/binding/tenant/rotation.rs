@@ -32,7 +32,8 @@ pub(super) fn conditions(
     if tenant.rotation.is_none() && !has_overlap && !uses_twin {
         return status.conditions.iter().filter(|condition| condition.type_ != TYPE).cloned().collect();
     }
-    // Decide this from the delivered Secret's state, which may be newer or older than the last check of the server.
+    // Use the Tenant's status, which describes the delivered Secret. The last check of the server may be older or newer than
+    // that Secret.
     let is_unfinished =
         has_overlap || tenant.rotation.is_none() || tenant.requests.is_pending(&status.answered());
     let was_unfinished = status

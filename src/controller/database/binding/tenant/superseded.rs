@@ -1,8 +1,8 @@
-//! Plans for a Tenant that was restored from a backup before its Database.
+//! Plans for a Tenant that was restored from a backup before its Database was.
 //!
-//! Covenant created a new Database for the Tenant, which found the names in use on the server and provisioned nothing. Once
-//! the original Database is restored too, the new one is unbound and deleted. The Tenant then waits for an administrator to
-//! set the `hand-back` annotation on the original.
+//! In the meantime, Covenant created a new Database for the Tenant. Nothing was provisioned for it, because the database and
+//! role names were in use on the server. When the original Database is restored, the new Database is unbound and deleted.
+//! The Tenant then waits for an administrator to set the `hand-back` annotation on the original.
 
 use super::Planner;
 use crate::api::conditions::TenantReason;

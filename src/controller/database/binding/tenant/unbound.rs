@@ -58,10 +58,11 @@ fn record_lost(planner: &Planner<'_>) -> Step {
 
 /// Checks whether a Database can be created for the Tenant.
 ///
-/// A Tenant can have the finalizer but no status for three reasons: the controller crashed right after adding the finalizer,
-/// the Tenant was restored from a backup, or it lost both its Database and its status. These cases look the same, so all get
-/// a new Database. That is safe, because the names must not be reserved, and provisioning never adopts a role that is marked
-/// with another Database's UID.
+/// A Tenant that has the finalizer but no status is treated as new. It may come from a controller crash or a backup, or it
+/// may have lost both its Database and its status. These cases cannot be told apart.
+///
+/// The new Database cannot take over existing data: it needs unreserved names, and never adopts a role that is marked with
+/// another Database's UID.
 fn new<'a>(
     planner: &Planner<'_>,
     instance_name: &str,
@@ -203,9 +204,10 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     Break(bindable.write)
 }
 
-/// Whether the Tenant is already in the phase Binding with these database and role names. False if it reports
-/// DatabaseDeleting: the Database's reconcile takes that reason as a promise not to complete the binding, so it must be
-/// cleared first.
+/// Whether the Tenant is already in the phase Binding with these database and role names.
+///
+/// False while the Tenant reports DatabaseDeleting, so that the caller clears that reason first. The Database's reconcile
+/// relies on the binding not being completed while the reason is set.
 pub(super) fn has_frozen_names(planner: &Planner<'_>, name: &str, login_role: &str) -> bool {
     let (tenant, status) = (planner.tenant, &planner.tenant.status);
     tenant.phase() == Some(TenantPhase::Binding)

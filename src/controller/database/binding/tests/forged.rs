@@ -63,8 +63,8 @@ fn tenant_with_a_cleared_status_is_treated_as_new() {
     assert_ne!(tenant_step(&owed), "BindDatabase");
 }
 
-/// A bound Tenant's phase is forged to Binding while its Database is being deleted. That looks like a binding that was never
-/// completed, so the deletion goes ahead. If provisioning has begun, the deletion stays blocked until the Tenant is deleted.
+/// Someone forges a bound Tenant's phase to Binding while its Database is being deleted. The binding then looks incomplete,
+/// so an unprovisioned Database is deleted. A provisioned Database must stay until the Tenant is deleted.
 #[test]
 fn forged_status_can_lose_only_an_unprovisioned_database() {
     let forged = || tenant().binding().phase("Binding", "DatabaseDeleting");
@@ -113,7 +113,7 @@ fn tenant_ref_with_a_wrong_name_does_not_release() {
             && text.len() < 1024,
         "{text}"
     );
-    // Deleting the Tenant releases the Database, as the message says.
+    // The Conflict message says that deleting the Tenant releases the Database. Check that this is true.
     let terminating = complete().deleting();
     assert!(terminating.metadata.has_finalizer(names::TENANT_FINALIZER));
     let step = plan_tenant(&with(terminating, database), now());

@@ -9,8 +9,8 @@ use super::simulation::Simulation;
 use crate::api::refs::DatabaseIdentity;
 use crate::controller::database::binding::{Operation, Resource, Status, StepName};
 
-/// The UID of the Tenant's unprovisioned Database, if it duplicates a Database that was retained from a former Tenant of the
-/// same name. This is the only case in which a controller may undo a completed binding.
+/// The UID of the Tenant's Database, if it is an unprovisioned duplicate of a Database that was retained from a former
+/// Tenant of the same name. A controller may undo a completed binding only for such a duplicate.
 fn duplicate<'a>(server: &'a Server, tenant_uid: &str) -> Option<&'a str> {
     let tenant = server.tenants.values().find(|tenant| tenant.metadata.uid == tenant_uid)?;
     let own = server.databases.values().find(|database| database.is_made_for(tenant_uid))?;

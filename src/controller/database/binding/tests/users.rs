@@ -208,8 +208,8 @@ impl Simulation {
                 self.server.edit_tenant(key, |tenant| tenant.status = PostgreSQLTenantStatus::default());
             }
             1 => {
-                // Clearing this status may erase the last trace of the binding. Stop checking the binding if the Tenant
-                // cannot react in time.
+                // Clearing the Database's status may erase the last trace of the binding. If the Tenant's reconcile cannot
+                // notice that in time, stop checking the invariants for this binding.
                 if self.owed.get(&uid).is_some_and(|tenant| !self.will_notice(tenant)) {
                     self.owed.remove(&uid);
                 }

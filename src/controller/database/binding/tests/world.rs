@@ -13,7 +13,8 @@ use crate::controller::database::binding::{
 /// The states of the two Leases that reserve the database name and the role name `orders` on the test Instance.
 pub(super) type Claims = [ClaimState; 2];
 
-/// A Database, and the UIDs of extra Tenants to create whose `status.databaseRef` names it.
+/// A Database, and the UIDs of extra Tenants for the scenario. Each of these Tenants names the Database in
+/// `status.databaseRef`.
 #[derive(Clone)]
 pub(super) struct Referred {
     pub(super) database: Database,
@@ -54,7 +55,7 @@ pub(super) fn free() -> Claims {
     [ClaimState::Free, ClaimState::Free]
 }
 
-/// A name that is reserved by another Database, which uses the same name on the server.
+/// The state of a name that another Database needs too, and has reserved.
 pub(super) fn rival() -> ClaimState {
     ClaimState::Taken(Holder::Rival("rival".to_owned()))
 }

@@ -36,8 +36,8 @@ pub(crate) fn instance_recreated(name: &str, instance: &str, uid: &str) -> Strin
     )
 }
 
-/// The message for a Database that has no Instance UID in its status, and holds Leases other than those for its database and
-/// role names on the current Instance.
+/// The message for a Database that has no `status.instanceUID` and holds unexpected Leases. These Leases do not match its
+/// database and role names on the current Instance.
 pub(crate) fn unexpected_claims(name: &str, instance: &str, uid: &str, leases: Vec<&str>) -> String {
     format!(
         "Claims that name this database as their holder are not on its names on PostgreSQLInstance \"{instance}\": Lease {} in the \

@@ -100,7 +100,8 @@ impl OpenBao {
 
     /// Deletes all versions of the entry of the PostgreSQLDatabase with this UID.
     pub(super) async fn remove(&self, uid: &str) -> Result<(), StoreError> {
-        // Read first: that fails if Covenant did not write the entry, so a foreign entry is never deleted.
+        // Read the entry first. The read fails if Covenant did not write the entry, so other applications' entries are never
+        // deleted.
         if self.read(uid).await?.0.version == 0 {
             return Ok(());
         }
@@ -123,8 +124,7 @@ impl OpenBao {
             (200, Some(version)) => (version, reply.body.get_mut("data").map(Value::take)),
             // The entry exists, but its latest version was deleted or destroyed.
             (404, Some(version)) => (version, None),
-            // Only a 404 with an empty error list means that the entry does not exist. Any other comes from a wrong mount or
-            // a proxy.
+            // A missing entry gives a 404 with an empty error list. Any other 404 comes from a wrong mount or a proxy.
             (404, None) if reply.body == json!({"errors": []}) => (0, None),
             _ => return Err(self.to_error(&reply, "read", &key)),
         };
