@@ -43,8 +43,8 @@ pub struct Flags {
     )]
     pub leader_elect: bool,
 
-    /// Who issues the webhook's certificate and maintains caBundle: an external issuer, or this process, which uses two
-    /// Secrets.
+    /// Who issues the webhook's certificate and maintains caBundle: an external issuer, or the controller itself. The
+    /// controller stores its CA and the certificate in two Secrets.
     #[arg(long, env = "COVENANT_CERTIFICATES", value_name = "WHO", default_value = "external")]
     pub certificates: Certificates,
 
@@ -128,7 +128,7 @@ pub struct Flags {
 pub enum Certificates {
     /// An external issuer, such as cert-manager, which also writes `caBundle`.
     External,
-    /// This process, as its own CA.
+    /// The controller, which creates its own CA.
     SelfManaged,
 }
 

@@ -89,7 +89,7 @@ struct Controller {
 }
 
 impl Controller {
-    /// Acquires leadership, then works until `stop` or until the Lease is lost.
+    /// Acquires leadership, then runs the controllers until `stop` is cancelled or the Lease is lost.
     async fn lead(&self, election: Option<Election>, stop: &CancellationToken) -> Result<(), StartError> {
         let Some(mut election) = election else {
             self.work(stop).await;
@@ -106,7 +106,7 @@ impl Controller {
         Ok(())
     }
 
-    /// Runs the controllers until `stop`, then waits for running reconciles.
+    /// Runs the controllers until `stop` is cancelled, then waits for the running reconciles to finish.
     async fn work(&self, stop: &CancellationToken) {
         self.metrics.leads(true);
         tracing::info!("this process leads");

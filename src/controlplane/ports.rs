@@ -57,8 +57,8 @@ fn lock_block() -> Option<(u16, UdpSocket)> {
     blocks.find_map(|first| Some((first, UdpSocket::bind((Ipv4Addr::LOCALHOST, first)).ok()?)))
 }
 
-/// Tests a port by binding it. The socket must not listen: a child forked by another thread inherits it for a moment, and a
-/// listening socket would then keep the real server from binding the port.
+/// Tests a port by binding it, without listening. A child forked by another thread may briefly inherit the socket. If that
+/// socket were listening, the real server could not bind the port.
 fn is_free(port: u16) -> bool {
     let bound = TcpSocket::new_v4().and_then(|socket| {
         socket.set_reuseaddr(true)?;

@@ -251,8 +251,8 @@ impl Drop for Processes {
             let _ = process.child.kill();
             let _ = process.child.wait();
         }
-        // `Child::wait` closes the child's standard input, which makes the guard shell clean up. It exits after removing the
-        // folder.
+        // `Child::wait` closes the child's standard input. That makes `leader` exit, and makes the `guard` shell kill the
+        // process group and remove the folder.
         let _ = self.leader.wait();
         let _ = self.guard.wait();
     }

@@ -25,8 +25,8 @@ pub struct Wanted<'a> {
 
 /// Builds the new `status.conditions`: the `wanted` conditions in order, followed by the `stored` conditions of other types.
 ///
-/// A condition's `lastTransitionTime` changes only when its `status` does. Conditions of other types are dropped when the
-/// list reaches the schema's size limit. Otherwise, a client that adds many could make all of Covenant's status writes fail.
+/// A condition's `lastTransitionTime` changes only when its `status` does. Conditions of other types are dropped at the
+/// schema's size limit, so that another client cannot make Covenant's status writes fail by filling the list.
 pub fn merged<'a>(
     stored: &[Condition],
     wanted: impl IntoIterator<Item = Wanted<'a>>,

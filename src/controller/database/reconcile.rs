@@ -23,8 +23,8 @@ use crate::controller::runtime::fair::Permit;
 use crate::controller::runtime::retry;
 use crate::rules::facts::ReadFailure;
 
-/// The maximum number of writes and backend calls in one reconcile. Binding a Tenant takes seven and releasing one takes
-/// four, so reaching this limit means that the planner is looping.
+/// The maximum number of steps (writes and backend calls) in one reconcile. Reaching it means that the planner is looping:
+/// binding a Tenant takes just seven steps.
 const MAX_STEPS: usize = 16;
 /// How many write conflicts a reconcile retries without a delay.
 const MAX_CONFLICTS: u32 = 5;
@@ -137,7 +137,7 @@ impl<'a> Reconcile<'a> {
     /// Ends a reconcile that cannot make progress, and schedules a retry with backoff.
     fn back_off(self) -> Result<Next, RequestError> {
         let (mut store, now) = (self.shared.store.lock(), Instant::now());
-        // If this reconcile only skipped a write that is still in backoff, do not extend the backoff.
+        // Do not extend the backoff if nothing new has failed, and this reconcile merely skipped a write that is in backoff.
         let is_backing_off = self.error.is_none()
             && self.failed_write.is_some()
             && store.failed_write(&self.key, now) == self.failed_write;
@@ -194,11 +194,11 @@ impl<'a> Reconcile<'a> {
 
     fn write_succeeded(&mut self, write: &Write) {
         self.reads.written(write, self.shared.store.lock().graph());
-        // Forget the previous write's outcome, unless it was a successful dry run. The planner needs that result until it
-        // has written the binding.
+        // Forget the previous write's outcome. Keep a successful dry run, though: the planner needs its outcome until the
+        // Tenant is bound.
         self.context.tried.take_if(|tried| tried.outcome != Outcome::Admitted);
-        // A status write may only be reporting the earlier failure, so it must not make the failed write eligible for a
-        // retry.
+        // After a successful write, an earlier failed write may be retried. Status writes do not count: they might just be
+        // reporting that failure.
         if !matches!(write.name, StepName::ReportStatus | StepName::BackToPending) {
             self.failed_write = None;
         }

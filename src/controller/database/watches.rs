@@ -33,8 +33,8 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
     let mut unlisted = HashMap::new();
     while let Some(event) = events.next().await {
         match event {
-            // Remember the objects known now, and remove those that the list does not return. An object that a reconcile
-            // creates during the list is not in this set, so it is not removed by mistake.
+            // A relist begins. Remember the objects in the store, to remove those that the list does not return. Objects
+            // that are created during the relist are not in this set, so they are kept.
             Event::Init => {
                 let entry = |object: &Object| (object.metadata().uid.clone(), object.metadata().key());
                 unlisted = shared.store.lock().graph().objects(resource).map(entry).collect();
@@ -63,7 +63,7 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
     }
 }
 
-/// Watches the metadata of delivered Secrets, so that one that was changed or deleted is restored.
+/// Watches the metadata of delivered Secrets, so that the controller can restore a changed or deleted Secret.
 pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>) {
     let (client, secrets) = (shared.controller.client.clone(), ApiResource::erase::<Secret>(&()));
     let api: Api<PartialObjectMeta<DynamicObject>> = match &scope {
@@ -71,8 +71,7 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
         None => Api::all_with(client, &secrets),
     };
     let labels = format!("{}={},{}", names::MANAGED_BY_LABEL, names::MANAGED_BY, names::TENANT_UID_LABEL);
-    // Use a detached check that does not affect readiness: the controller can deliver Secrets without permission to list
-    // them.
+    // Keep this health check out of `/readyz`: the controller can deliver Secrets without permission to list them.
     let check = Checks::new().register("delivered-secrets", "not listed yet");
     let mut events =
         watch::events(api, Config::default().labels(&labels), "delivered secrets", check).boxed();

@@ -25,7 +25,7 @@ use crate::process::metrics::{Labels, add};
 struct Counted {
     phase: &'static str,
     not_ready: Option<&'static str>,
-    /// The reason of a RotationComplete condition that is not True, and its transition time in Unix seconds.
+    /// The reason and the transition time (Unix seconds) of the RotationComplete condition, unless that condition is True.
     rotation: Option<(RotationReason, i64)>,
 }
 

@@ -1,6 +1,7 @@
-//! Checks at startup that the installed CRDs have everything that this version uses. An older CRD silently
-//! prunes unknown fields, so the status would be rewritten forever. Without the status subresource or the
-//! selectable fields, valid requests fail with 404 or 400.
+//! Checks at startup that the installed CRDs have everything that this version uses.
+//!
+//! With an older CRD, the API server silently prunes unknown fields, and the controller would rewrite the status forever. If
+//! a CRD lacks the status subresource or the selectable fields, valid requests fail with 404 or 400.
 
 use std::time::Duration;
 
@@ -42,7 +43,7 @@ pub(crate) async fn are_served(
             }
             Err(error) => format!("the definitions of {} cannot be read: {error}", kind.group()),
         };
-        // Log only on the second occurrence: a CRD that was just applied takes a moment to be served.
+        // Do not log a problem until it is seen twice in a row: a newly applied CRD takes a moment to be served.
         if last != problem {
             (last, is_logged) = (problem.clone(), false);
         } else if !is_logged {

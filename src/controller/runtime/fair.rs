@@ -8,9 +8,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
 /// A semaphore that keeps a busy namespace from starving the others.
 ///
-/// A task first acquires its namespace's semaphore, then the common one. So each namespace has at most `permits` tasks that
-/// hold or wait for a common permit. A namespace can use all permits while the others are idle, and a task of a new
-/// namespace waits for at most `permits` tasks of each other namespace.
+/// A task first acquires its namespace's semaphore, then the common one. So at most `permits` tasks per namespace compete
+/// for the common semaphore. One namespace can still use all permits while the others are idle.
 pub(crate) struct FairSemaphore {
     permits: usize,
     common: Semaphore,

@@ -34,8 +34,10 @@ pub(super) fn compile(root: &Node) -> (Vec<Instruction>, Address) {
     (code, start)
 }
 
-/// Expands each parsed character set to its ranges. A class can take kilobytes, so identical classes are stored once: a
-/// duplicate gets an empty entry, and its instructions in `code` are changed to refer to the first occurrence.
+/// Expands each parsed character set to a class, which is a list of ranges.
+///
+/// A class can take kilobytes, so duplicates are left empty. Instructions in `code` that refer to a duplicate are redirected
+/// to the first copy.
 pub(super) fn classes(sets: &[Set], code: &mut [Instruction]) -> Vec<Class> {
     let mut classes: Vec<Class> = Vec::new();
     let mut firsts = Vec::new();

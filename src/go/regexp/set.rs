@@ -42,8 +42,7 @@ impl Named {
         if self.negate { class::negated(&ranges) } else { ranges }
     }
 
-    /// Whether both are the same class. The tables are compared by address, because comparing their contents would be as
-    /// slow as keeping the duplicate.
+    /// Whether `self` and `other` are the same class. For speed, their tables are compared by address, not by content.
     fn is(self, other: Self) -> bool {
         std::ptr::eq(self.table, other.table) && (self.fold, self.negate) == (other.fold, other.negate)
     }

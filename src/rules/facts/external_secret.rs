@@ -86,9 +86,9 @@ fn is_of_another_kind(manifest: Option<&Value>) -> bool {
     manifest.is_some() && !is_secret
 }
 
-/// Predicts all keys of the Secret named `secret` from the ExternalSecret `object`, using its template or else its
-/// `spec.data`. Returns `None` if the ExternalSecret targets another Secret, or if the keys depend on the secret store or on
-/// the existing Secret.
+/// Predicts all keys that the ExternalSecret `object` writes to the Secret named `secret`.
+///
+/// Returns `None` if the ExternalSecret targets another Secret, or if its spec alone does not determine the Secret's keys.
 pub fn produced_keys(object: &Value, secret: &str) -> Option<BTreeSet<String>> {
     let spec = raw::object(Some(object), "spec");
     let target = raw::object(spec, "target");
@@ -111,8 +111,8 @@ pub(crate) fn written_keys(object: &Value) -> (BTreeSet<String>, bool) {
     let mut keys: BTreeSet<String> = templated.into_iter().flat_map(|data| data.keys().cloned()).collect();
     let has_template = !keys.is_empty() || has(template, "templateFrom");
     let merges = word(template, "mergePolicy").is_some_and(|policy| policy != "Replace");
-    // Decide whether there can be keys that the spec does not list. Key names can be templates too, so a name with `{{` is
-    // unknown.
+    // Decide whether the Secret can get keys that the spec does not list. A key name that contains `{{` is a template, so
+    // the real name is unknown.
     let has_unknown_keys = has(template, "templateFrom")
         || keys.iter().any(|key| key.contains("{{"))
         || if has_template { merges } else { has(spec, "dataFrom") };

@@ -13,8 +13,8 @@ pub struct InjectionFacts {
     /// The other contracts that the workloads request variables from, by name (see [`ContractFacts::other_contracts`]). A
     /// contract that does not enable injection is `Absent`. A name that is missing from the map is treated as `NotInInput`.
     pub contracts: BTreeMap<String, Lookup<Contract>>,
-    /// Whether the injection webhook is called for Pods in the contract's namespace. For `NotInInput`, the rules assume that
-    /// it is.
+    /// Whether the injection webhook is called for Pods in the contract's namespace. If this is `NotInInput`, the rules
+    /// assume that the webhook is called.
     pub coverage: Lookup<Coverage>,
 }
 

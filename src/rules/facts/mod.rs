@@ -93,14 +93,14 @@ impl std::fmt::Display for ReadFailure {
 pub struct ContractFacts {
     /// The Secret that `spec.secretRef` names.
     pub secret: Lookup<SecretFacts>,
-    /// The time of the last write to that Secret, as recorded by the API server.
+    /// The time of the last write to the contract's Secret, as recorded by the API server.
     pub secret_written: Option<jiff::Timestamp>,
     /// The ExternalSecret that `spec.externalSecretRef` names. `None` if the contract does not set that field.
     pub external_secret: Option<Lookup<ExternalSecretFacts>>,
     /// The workloads of `spec.workloadRefs`, one per reference, in the same order.
     pub workloads: Vec<Lookup<WorkloadFacts>>,
-    /// The keys that the Secret will have, if the input files contain it only in encrypted form (a SealedSecret or SOPS).
-    /// `None` in a cluster, and if the plain Secret is available.
+    /// The keys of an encrypted Secret (SealedSecret or SOPS) in the input files. `None` if the unencrypted Secret is
+    /// available, and always `None` in a cluster.
     pub sealed_keys: Option<BTreeSet<String>>,
     /// The object in the input files that will create the Secret, formatted for messages, such as `Certificate "web"`.
     pub made_by: Option<String>,

@@ -26,7 +26,8 @@ pub struct Delivery<'a> {
     pub tenant: &'a str,
     /// The Tenant's UID.
     pub tenant_uid: &'a str,
-    /// The UID of an earlier Tenant with the same name and the same database. The current Tenant adopts its Secret.
+    /// The UID of an earlier Tenant with the same name and the same database. The current Tenant adopts the earlier Tenant's
+    /// Secret.
     pub former_tenant_uid: Option<&'a str>,
     /// The name of the Secret.
     pub secret: &'a str,
@@ -188,8 +189,8 @@ impl Delivery<'_> {
         match (is_same, found.immutable) {
             (true, false) => SecretStep::Keep,
             (false, false) => SecretStep::Change,
-            // Recreate an immutable Secret even if it is up to date. That leaves it missing for a moment, which does less
-            // harm now than during a password change.
+            // Recreate an immutable Secret even if it is up to date. The Secret is missing for a moment, so do it now
+            // instead of during a password change.
             (_, true) => SecretStep::Renew,
         }
     }

@@ -20,7 +20,8 @@ pub struct Withdrawn {
 
 /// Deletes a Tenant's ExternalSecrets. Selects them by label, because an orphaned ExternalSecret has no owner reference.
 ///
-/// A 403 or 404 on the list counts as success: without the CRD or the permission, the controller cannot have created any.
+/// If listing them fails with 403 or 404, there is nothing to delete: the controller lacks the permission or the CRD to
+/// create any.
 pub async fn withdraw(client: &Client, api_versions: &[String], tenant: &Metadata) -> Withdrawn {
     let labels = [(names::MANAGED_BY_LABEL, names::MANAGED_BY), (names::TENANT_UID_LABEL, &tenant.uid)];
     let mut state = Withdrawal::Done;

@@ -73,8 +73,7 @@ impl ServerVerifier {
                 "the server's certificate has expired or is not valid yet: renew it and reload the server, or correct the clock",
             ));
         }
-        // Filter out CAs that are not currently valid. webpki ignores a trust anchor's dates but OpenSSL checks them, so
-        // Covenant would otherwise connect where applications cannot.
+        // Skip CAs that are expired or not valid yet. webpki would accept them, but applications that use OpenSSL would not.
         let is_current =
             |ca: &&CertificateDer<'_>| x509::parse(ca).is_some_and(|ca| x509::is_current(&ca, seconds));
         let cas: Vec<_> = self.cas.iter().filter(is_current).collect();

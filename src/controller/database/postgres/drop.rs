@@ -16,20 +16,20 @@ use crate::controller::database::provision::{
 };
 
 impl Session {
-    /// Sets NOLOGIN on `roles` and removes their passwords, in one transaction. Fails without a change unless each role's
-    /// comment is the marker for `uid`.
+    /// Sets NOLOGIN on `roles` and removes their passwords, in one transaction. Fails and changes nothing if a role's
+    /// comment does not hold `uid`.
     pub async fn close_for_drop(&self, roles: &[&str], uid: &str) -> Result<(), PgError> {
         self.change_marked("cannot close the logins", roles, uid, None).await
     }
 
-    /// Drops `role` without renaming it first. Fails unless its comment is the marker for `uid`.
+    /// Drops `role` without renaming it first. Fails if its comment does not hold `uid`.
     pub async fn drop_marked_role(&self, role: &str, uid: &str) -> Result<(), PgError> {
         let action = format!("cannot drop role \"{role}\"");
         self.change_marked(&action, &[role], uid, Some(statements::drop_role(role))).await
     }
 
-    /// In one transaction, sets NOLOGIN on each role, checks its marker comment, and finally runs the statement `then`.
-    /// Setting NOLOGIN comes first because it locks the role.
+    /// In one transaction, sets NOLOGIN on each role, checks that its comment holds `uid`, and runs the statement `then`.
+    /// Setting NOLOGIN first locks the role against concurrent changes.
     async fn change_marked(
         &self,
         action: &str,
@@ -80,7 +80,8 @@ impl Session {
                 // Skip closing the database if an earlier DROP DATABASE was interrupted: it already refuses connections, and
                 // ALTER DATABASE would fail.
                 if !found.is_some_and(|found| found.is_half_dropped) {
-                    // Commit this before ending the sessions. Otherwise a busy connection pool would reconnect at once.
+                    // Block new connections and commit before ending the sessions. Otherwise a busy connection pool would
+                    // reconnect immediately.
                     let transaction = client.transaction().await?;
                     transaction.batch_execute(&statements::close_database(database)).await?;
                     let found = find(&transaction, database, role, uid).await?;
@@ -138,8 +139,8 @@ impl Session {
             let user = client.query_typed_one(statements::CURRENT_ROLE, &[]).await?.try_get(0)?;
             let database = remains.database.as_deref().unwrap_or_default();
             let mut rows = blocker_rows(&client, statements::DROP_BLOCKERS, database, &remains.roles).await?;
-            // Report the roles' dependencies only after the database is dropped. The advice for them is REASSIGN OWNED,
-            // which would also transfer the database to another owner.
+            // Do not report the roles' dependencies while the database exists. The suggested fix, REASSIGN OWNED, would also
+            // transfer the database to another owner.
             if remains.database.is_none() {
                 rows.extend(blocker_rows(&client, statements::ROLE_DEPENDENCIES, "", &remains.roles).await?);
             }
@@ -208,8 +209,8 @@ fn blockers(rows: &[Row]) -> Result<Vec<DropBlocker>, PgError> {
     Ok(all)
 }
 
-/// Fails if the database has prepared transactions or subscriptions. They block a drop and can be removed only while
-/// connected to the database, so call this before blocking connections.
+/// Fails if the database has prepared transactions or subscriptions, which block a drop. Call this before blocking
+/// connections: an administrator must connect to the database to remove them.
 async fn check_no_blockers_inside(client: &Client, database: &str) -> Result<(), PgError> {
     let blockers = blockers(&blocker_rows(client, statements::DROP_BLOCKERS, database, &[]).await?)?;
     let is_inside =

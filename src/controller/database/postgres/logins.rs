@@ -28,7 +28,8 @@ pub enum LoginChange<'a> {
     Open(&'a str),
     /// Grants LOGIN and removes the password, so that only a scheduler such as pg_cron can run as the role.
     OpenWithoutPassword(&'a str),
-    /// Makes sessions of this owner's twin (its second login role) act as the owner. The twin is able to remove the setting.
+    /// Makes sessions of the twin (second login role) act as the named owner role. The twin can undo this setting, so each
+    /// switch to the twin applies it again.
     ActAsOwner(&'a str),
     /// Sets NOLOGIN and removes the password. Existing sessions continue, but cannot restore LOGIN.
     Close(&'a str),
@@ -49,12 +50,11 @@ impl LoginChange<'_> {
 }
 
 impl Session {
-    /// Applies `changes` in one transaction, and commits only if `is_still_wanted` resolves to true. Returns whether it
+    /// Applies `changes` in one transaction, and commits if `is_still_wanted` resolves to true. Returns whether it
     /// committed.
     ///
-    /// `is_still_wanted` is awaited while the transaction holds the locks on the roles, so a newer leader's change cannot
-    /// commit in between. This stops a former leader from disabling a login that is in use again, or from setting an
-    /// outdated password.
+    /// The check stops a former leader from overwriting a newer leader's changes. It runs while the roles are locked, so no
+    /// other change can commit between the check and the commit.
     pub async fn change_logins(
         &self,
         changes: &[LoginChange<'_>],

@@ -8,9 +8,11 @@ use postgres_protocol::escape::{escape_identifier as name, escape_literal as tex
 use crate::controller::database::provision::{Locale, drop_name, foreign_relations};
 use crate::controller::database::rotation::twin_name;
 
-/// The startup options of every session. They override settings on the role or database. `statement_timeout` ends a
-/// statement that the controller could not cancel. `lock_timeout` stops one team's open transaction from blocking a
-/// connection that all teams share. `idle_in_transaction_session_timeout` releases the locks of a controller that hangs.
+/// The startup options of every session. They override settings on the role or database.
+///
+/// - `statement_timeout` ends a statement that the controller could not cancel.
+/// - `lock_timeout` stops one team's open transaction from blocking a connection that all teams share.
+/// - `idle_in_transaction_session_timeout` releases the locks of a controller that hangs.
 pub const SESSION_OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=130s -c lock_timeout=2s \
                                    -c idle_in_transaction_session_timeout=30s";
 
@@ -95,8 +97,8 @@ SELECT DISTINCT coalesce(host(client_addr), 'the server itself') FROM pg_stat_ac
    AND NOT (application_name = 'pg_cron' AND coalesce(client_addr IN ('127.0.0.1', '::1', inet_server_addr()), client_addr IS NULL))
  ORDER BY 1";
 
-/// Reads the attributes of the role `$1` that still apply to its sessions after `SET role`. The last column is true if
-/// altering the role needs a superuser, which REPLICATION causes before PostgreSQL 16.
+/// Reads the attributes of the role `$1` that still apply to its sessions after `SET role`. The last column is true if the
+/// connected role may not alter `$1`: before PostgreSQL 16, only a superuser may alter a role with REPLICATION.
 pub const ROLE_ATTRIBUTES: &str = "
 SELECT nullif(rolconnlimit, -1), nullif(rolvaliduntil, 'infinity')::text, rolreplication,
        rolreplication AND current_setting('server_version_num')::int4 < 160000 AND current_setting('is_superuser') = 'off'
@@ -254,8 +256,8 @@ pub fn locale_options(locale: &Locale, names_provider: bool) -> String {
     )
 }
 
-/// Sets or removes a role's connection limit. The limit is on the role because an owner could change a limit on its
-/// database.
+/// Sets or removes a role's connection limit. A limit on the database would not be enough, because the owner could change
+/// it.
 pub fn set_connection_limit(role: &str, limit: Option<i32>) -> String {
     format!("ALTER ROLE {} CONNECTION LIMIT {}", name(role), limit.unwrap_or(-1))
 }
@@ -268,8 +270,8 @@ pub fn grant_public_schema(role: &str) -> String {
     )
 }
 
-/// Allows connections to a database, but only for its owner `role`. Runs as the owner, because a REVOKE by another role can
-/// silently do nothing.
+/// Lets the owner `role` connect to a database, and revokes access from PUBLIC. The statements run as the owner, because a
+/// REVOKE by another role can silently do nothing.
 pub fn open_database(database: &str, role: &str) -> String {
     let database = name(database);
     format!(

@@ -10,9 +10,10 @@ use crate::controller::database::rotation::twin_name;
 pub enum DropCause {
     /// The PostgreSQLDatabase is being deleted with the policy Delete.
     Deletion,
-    /// The caller has just run `CREATE DATABASE`, and the PostgreSQLDatabase was deleted in the meantime. Only the caller
-    /// can know that the database is new. A restored database can look the same, with `status.attempt` set and no identity
-    /// in its credential.
+    /// The PostgreSQLDatabase was deleted while the caller was running `CREATE DATABASE`.
+    ///
+    /// This cause cannot be inferred from the stored state. A restored database can look like a new one: `status.attempt` is
+    /// set, and the credential records no OIDs.
     Creation {
         /// The OID of the new database.
         database_oid: i64,
@@ -33,14 +34,14 @@ impl DropCause {
 /// The next step in dropping a database and its roles. Each step is idempotent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DropAction {
-    /// Disable both login roles (the owner and its twin) and terminate their sessions. This comes first because any later
-    /// step can be blocked, and until then the passwords may give access to other databases.
+    /// Disable both login roles (the owner and its twin) and terminate their sessions. This comes first so that the
+    /// passwords cannot be used on other databases while a later step is blocked.
     CloseLogins,
     /// Rename the owner role and its database to `covenant-drop-<uid>`.
     Rename {
-        /// Whether the role still owns a database to rename.
+        /// Whether the owner role still has a database that must be renamed too.
         with_database: bool,
-        /// The OIDs that the inspection found. The transaction that renames checks them again.
+        /// The expected OIDs of the database and the role. They are checked again before the rename commits.
         evidence: ServerIdentity,
     },
     /// Drop the renamed database.
@@ -71,8 +72,8 @@ pub(super) fn marked_roles<'a>(uid: &str, owner: &str, found: &'a Found) -> Vec<
     existing.filter(|(_, role)| role.comment == Some(marker(uid))).collect()
 }
 
-/// Decides the next step of a drop. Considers only roles with the marker for `uid` and their database, so a newer database
-/// that reuses the names is never dropped.
+/// Decides the next step of a drop. It ignores roles whose comment does not hold `uid`, and their databases. So a newer
+/// database that reuses the names is never dropped.
 pub fn next_drop_action(uid: &str, role_name: &str, found: &Found) -> DropAction {
     if marked_roles(uid, role_name, found).iter().any(|(_, role)| role.can_login) {
         return DropAction::CloseLogins;
@@ -98,8 +99,10 @@ pub fn next_drop_action(uid: &str, role_name: &str, found: &Found) -> DropAction
     DropAction::Rename { with_database: database.is_some(), evidence }
 }
 
-/// Returns an error message if the recorded role still exists but its marker comment was removed. Covenant must not drop
-/// such a role. It must not report the drop as done either, because the data still exists and the password still works.
+/// Returns an error message if the role in `recorded` still exists, but has lost the comment that marks it as Covenant's.
+///
+/// Covenant must not drop such a role. Nor can it report the drop as done: the data still exists, and the password still
+/// works.
 pub fn lost_marker(
     uid: &str,
     name: &str,

@@ -6,8 +6,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::{counted, first_of};
 
-/// The message length beyond which further blockers are omitted. Otherwise the condition's message could be truncated in the
-/// middle of an SQL statement.
+/// Stop adding blockers to a message at this length, so that the message is not truncated in the middle of an SQL statement.
 const MAX_BYTES: usize = 780;
 /// The maximum number of role names to list in a message.
 const NAMES: usize = 3;
@@ -15,7 +14,7 @@ const NAMES: usize = 3;
 /// Something on the server that blocks a drop, and that an administrator must resolve.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DropBlocker {
-    /// Covenant may not alter the named role, because it is not a member of it or lacks the ADMIN OPTION.
+    /// The connected role may not alter the named role, because it lacks membership or the ADMIN OPTION.
     NotAMember(String),
     /// Only a superuser may change this role, because it has SUPERUSER or, before PostgreSQL 16, REPLICATION.
     PrivilegedRole(String),
@@ -26,7 +25,7 @@ pub enum DropBlocker {
         /// Whether any session belongs to a superuser. `pg_signal_backend` is not enough to terminate those.
         has_superuser: bool,
     },
-    /// The named replication slot of the database is active.
+    /// The database has an active replication slot with this name.
     ActiveSlot(String),
     /// A prepared transaction is open in the database, or is owned by one of the roles to drop.
     PreparedTransaction {
@@ -62,7 +61,7 @@ pub struct DropBlockers {
 pub struct Remains {
     /// The database's current name, or `None` if there is no database left to drop.
     pub database: Option<String>,
-    /// Whether that database refuses new sessions.
+    /// Whether the database to drop refuses new connections.
     pub is_database_closed: bool,
     /// The current names of the roles that still have to be dropped.
     pub roles: Vec<String>,
@@ -203,8 +202,8 @@ impl Remains {
         }
     }
 
-    /// Returns the words that introduce a statement for a superuser to run in `database`. If the drop has already blocked
-    /// connections to that database, they include the statement that allows connections again.
+    /// Returns a phrase such as "In the database x, a superuser runs:". If the drop has blocked connections to `database`,
+    /// the phrase starts with the statement that unblocks them.
     fn superuser_in(&self, database: &str) -> String {
         let name = identifier(database);
         if self.is_database_closed && self.database.as_deref() == Some(database) {

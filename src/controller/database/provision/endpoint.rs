@@ -10,7 +10,8 @@ use crate::api::postgresql_instance::effective::SslMode;
 pub struct Endpoint {
     /// The DNS name or address that the certificate must cover.
     pub host: String,
-    /// The address to connect to, which the certificate must cover too. Without it, `host` is resolved at each connection.
+    /// A fixed IP address to connect to. The server's certificate must cover it as well as `host`. If `None`, `host` is
+    /// resolved for each connection.
     pub address: Option<IpAddr>,
     /// The port to connect to.
     pub port: u16,

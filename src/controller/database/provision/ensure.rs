@@ -32,8 +32,8 @@ pub struct StoredState<'a> {
 }
 
 impl StoredState<'_> {
-    /// Whether Covenant has never logged in to this database, because it was just created or restored. Covenant restricts
-    /// who may connect only to such a database; afterwards that is up to its owner.
+    /// Whether Covenant has yet to log in to this database, as after its creation or a restore. Until that login, Covenant
+    /// restricts who may connect. Afterwards, the database's owner decides.
     fn is_new(&self, database: &FoundDatabase) -> bool {
         self.evidence.is_none_or(|evidence| evidence.database_oid != database.oid)
     }
@@ -42,11 +42,11 @@ impl StoredState<'_> {
 /// The next step of provisioning. Each is idempotent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Store a new password. This comes before creating the role, so that a crash cannot lose it.
+    /// Store a new password. This comes before creating the role, so that a crash cannot lose the password.
     StoreCredential,
     /// Create the owner role, with the PostgreSQLDatabase's UID in its comment.
     CreateRole,
-    /// Transfer the stored credential and the role's marker comment from the former UID to the current UID.
+    /// After a cluster restore, move the stored credential and the role's comment to the PostgreSQLDatabase's new UID.
     TakeOver,
     /// Create the database, with connections disabled.
     CreateDatabase,
@@ -78,7 +78,7 @@ pub enum Blocker {
     /// The database or its role no longer exists, or the database has a different owner. Covenant never repairs this by
     /// itself.
     Lost(String),
-    /// The stored password is missing. Covenant sets a new one only on request.
+    /// The stored password is missing. Covenant does not set a new password until a user requests it.
     CredentialLost,
 }
 
@@ -177,7 +177,7 @@ pub fn reassigned(name: &str, role: &str, database: &FoundDatabase) -> String {
     )
 }
 
-/// The advice for a name conflict. It mentions recreating the Tenant because its names are immutable once binding has begun.
+/// The advice for a name conflict. A Tenant's database and role names cannot change after binding has begun.
 const OTHER_NAMES: &str = "choose other names (a PostgreSQLTenant must be recreated for that)";
 
 impl FoundDatabase {

@@ -86,19 +86,18 @@ pub struct Found {
 }
 
 impl Found {
-    /// Returns the twin (second login role) if it belongs to this database, that is, if it has the same comment as the owner
-    /// role.
+    /// Returns the twin (second login role) if it belongs to this database. It must have the same comment as the owner role.
     pub fn own_twin(&self) -> Option<&FoundRole> {
         let marker = self.role.as_ref()?.comment.as_ref()?;
         self.twin.as_ref().filter(|twin| twin.comment.as_ref() == Some(marker))
     }
 
-    /// Whether the owner or its twin (second login role) has LOGIN. Either counts, because after a restore the enabled role
-    /// may not be the one in the stored credential.
+    /// Whether the owner or its twin (second login role) has LOGIN. Both are checked: after a restore, the stored credential
+    /// may name the disabled role.
     pub fn is_open(&self, uses_twin: bool) -> bool {
         let is_owner_open = self.role.as_ref().is_some_and(|role| role.can_login);
-        // If the twin is in use but was dropped, count the login as enabled: it was Covenant that disabled the owner, not an
-        // administrator.
+        // If the credential names the twin but that role was dropped, return true. The owner then has NOLOGIN because of a
+        // rotation, not because an administrator locked the team out.
         is_owner_open || self.own_twin().map_or(uses_twin, |twin| twin.can_login)
     }
 

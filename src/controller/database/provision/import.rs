@@ -57,8 +57,10 @@ pub fn import_note(database: &str, found: &Found) -> Option<String> {
     })
 }
 
-/// Whether the database in `found` still has the OID that was recorded at import. Also true if the server has changed: OIDs
-/// differ between servers, and an administrator has already confirmed the new server at this point.
+/// Whether the database in `found` still has the OID that was recorded at import.
+///
+/// Returns true on a different server, where OIDs cannot be compared. An administrator has confirmed such a server before
+/// this is called.
 pub fn is_still_imported(recorded: &ServerIdentity, found: &Found) -> bool {
     let is_other_server = !recorded.system_identifier.is_empty()
         && !found.server.is_empty()

@@ -16,10 +16,10 @@ pub(crate) fn foreign_relations(role: &str) -> String {
     )
 }
 
-/// Builds the warning for an imported database in which other roles own tables. `owners` has each such role with its count.
+/// Builds the warning for an imported database in which other roles own tables. `owners` lists those roles, each with its
+/// number of tables.
 ///
-/// The suggested fix avoids `REASSIGN OWNED`, which would also transfer the other role's databases, and fails for
-/// `postgres`.
+/// The suggested fix avoids `REASSIGN OWNED`. That statement also transfers a role's databases, and it fails for `postgres`.
 pub(crate) fn foreign_tables_note(role: &str, owners: &[(String, usize)]) -> Option<String> {
     let count: usize = owners.iter().map(|(_, count)| count).sum();
     let names = first_of(owners.iter().map(|(owner, _)| identifier(owner)), 1);
@@ -37,8 +37,8 @@ pub(crate) fn foreign_tables_note(role: &str, owners: &[(String, usize)]) -> Opt
     })
 }
 
-/// Builds the warning for tables owned by the twin (second login role) of `role`, which can happen after a `SET ROLE`.
-/// Neither login can use such tables, because both normally act as `role`.
+/// Builds the warning for tables that belong to the twin (second login role) of `role`. A session can create such tables
+/// after `SET ROLE`. Neither login can use them, because both normally act as `role`.
 pub(crate) fn twin_tables_note(role: &str, owners: &[(String, usize)]) -> Option<String> {
     let twin = twin_name(role);
     let (_, count) = owners.iter().find(|(owner, _)| *owner == twin)?;

@@ -18,8 +18,8 @@ pub fn name_blocker(owner: &str) -> Option<String> {
     })
 }
 
-/// Returns a message for each problem that would break or change the application's logins after switching to the other role.
-/// `logins` is `None` if an unrelated role already has the name of the twin (second login role).
+/// Returns a message for each problem that makes it unsafe to switch to the other login role. `logins` is `None` if an
+/// unrelated role already has the name of the twin (second login role).
 pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer]) -> Vec<String> {
     let mut blockers = Vec::from_iter(username_blocker(pods));
     if let Some(logins) = logins {

@@ -22,8 +22,8 @@ pub struct Consumer {
     /// The time of the Secret change for which Covenant restarted the Pod's workload, if it did.
     restarted_for: Option<Timestamp>,
     is_finished: bool,
-    /// Whether a container reads the password from the Secret but not the user name. False for a terminating Pod. A finished
-    /// Pod still counts, because its Job's next Pod will have the same spec.
+    /// Whether a container takes the password from the Secret without also taking the user name. Terminating Pods are
+    /// ignored. Finished Pods count, because a Job's next Pod has the same spec.
     pub lacks_username: bool,
 }
 
@@ -58,8 +58,8 @@ impl Consumer {
     }
 }
 
-/// Whether a container's references to the Secret, `taken`, include the password but not the user name. For `envFrom` and
-/// mounts of the whole Secret, assumes that the application reads the keys in `delivery.keys`.
+/// Whether a container takes the password from the Secret without also taking the user name. `taken` lists its references to
+/// the Secret. A reference to the whole Secret, such as `envFrom`, counts as taking the keys in `delivery.keys`.
 fn lacks_username(taken: &[Taken<'_>], delivery: &DeliverySpec) -> bool {
     let has = |placeholders: [&str; 3]| {
         let uses = |value: &String| {

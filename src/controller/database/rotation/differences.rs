@@ -12,8 +12,8 @@ use crate::rules::text::first_of;
 /// The placeholder that messages show instead of a parameter value that may be secret.
 const HIDDEN: &str = "'…'";
 
-/// The settings of a login role that affect its sessions. Other role attributes are omitted, because they have no effect
-/// after `SET role`.
+/// The settings of a login role that affect its sessions. Attributes such as CREATEDB are omitted: a session takes those
+/// from the role that it acts as (`SET role`).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RoleSettings {
     /// The name of the role.
@@ -77,8 +77,8 @@ struct Difference {
 }
 
 impl Logins<'_> {
-    /// Returns a message that names the differing settings, or `None` if there are none. The message includes as many
-    /// complete fixes as fit in `room` bytes.
+    /// Returns a message that names the differing settings, or `None` if there are none. It includes the SQL to fix as many
+    /// settings as fit in `room` bytes.
     pub(super) fn blocker(&self, room: usize) -> Option<String> {
         let differences: Vec<Difference> = self.parameters().chain(self.attributes()).collect();
         let names = first_of(differences.iter().map(|difference| difference.name.clone()), MAX_LISTED);
@@ -127,7 +127,8 @@ impl Logins<'_> {
             by_team.push(format!("ALTER DATABASE {} SET {quoted} FROM CURRENT", identifier(self.database)));
         }
         for role in [self.current, self.next] {
-            // The team's sessions always act as the owner role, which may alter itself but not the second login role.
+            // The team's sessions always act as the owner role. That role may alter itself, but altering the second login
+            // role needs an administrator.
             let statements = if role.role == self.owner { &mut *by_team } else { &mut *by_administrator };
             let reset = |set: &Parameter| format!("{} RESET {quoted}", self.alter(role, set.is_in_database));
             statements.extend(role.named(name).map(reset));
@@ -135,8 +136,8 @@ impl Logins<'_> {
         difference
     }
 
-    /// Builds the statement that copies the parameter `source` to the role `target`. Used for parameters that the team may
-    /// not set, such as `log_statement`, which should never be removed from a role.
+    /// Builds the statement that copies the parameter `source` to the role `target`. Privileged parameters, such as
+    /// `log_statement`, are copied because they should never be removed from a role.
     fn copy(&self, source: &Parameter, target: &RoleSettings) -> Difference {
         let is_in_database =
             source.is_in_database || target.named(&source.name).any(|set| set.is_in_database);

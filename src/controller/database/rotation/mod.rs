@@ -1,8 +1,10 @@
-//! Password rotation: the decisions are in this folder and are pure, and `execute` carries them out.
+//! Password rotation. `execute` changes the server and the credential store. The other modules make the decisions, without
+//! I/O.
 //!
-//! There are two ways to a new password. A *reset* replaces the owner's password at once, for `rotate` on a Database and for
-//! `revoke`. A rotation with *overlap* opens the other of two logins, the owner or its [twin](twin_name), and closes the old one
-//! when nothing uses it:
+//! A database can have two login roles: its owner and the owner's [twin](twin_name). There are two ways to change a
+//! password. A *reset* replaces the owner's password immediately. Users request it with the annotation `revoke`, or with
+//! `rotate` on a Database. A rotation with *overlap* switches to the other role, and disables the old role when nothing uses
+//! it:
 //!
 //! ```text
 //!             due, no blockers          the Secret has the new login
@@ -16,11 +18,11 @@
 //! |---|---|
 //! | `state` | what is stored with the credential |
 //! | `reset` | whether a reset is due |
-//! | `plan` | which requests are new, and whether a step of an overlap is due |
+//! | `plan` | which `rotate` and `revoke` values are new, and the next step of a rotation with overlap |
 //! | `blockers` | whether it is safe to switch to the other login |
-//! | `differences` | how to make the settings of both logins alike |
-//! | `retirement` | whether the old login can be closed |
-//! | `consumers` | which Pods are outdated, and which cannot take another user name |
+//! | `differences` | how to give both logins the same settings |
+//! | `retirement` | whether the old login can be disabled |
+//! | `consumers` | which Pods may still use the old login, and which would break if the user name changed |
 
 mod blockers;
 mod consumers;
@@ -46,7 +48,8 @@ pub use waiting::Waiting;
 /// How many Pods or addresses a message lists.
 const MAX_LISTED: usize = 5;
 
-/// The name of the second login of `owner`. No Tenant can ask for a name that begins with `_`, so it needs no claim.
+/// Returns the name of the *twin*, the second login role of `owner`. The name need not be reserved: Tenants cannot request
+/// names that begin with `_`.
 pub fn twin_name(owner: &str) -> String {
     format!("_{owner}")
 }

@@ -55,7 +55,8 @@ impl RotationPlanner<'_> {
             || self.tenant.is_some_and(|tenant| tenant.wants_revocation(&self.stored.tenant))
     }
 
-    /// Whether an annotation requests an immediate password change: `revoke` on either object, or `rotate` on the Database.
+    /// Whether an annotation requests an immediate password change: `revoke` on the Tenant or the Database, or `rotate` on
+    /// the Database.
     pub fn wants_reset(&self) -> bool {
         self.wants_revocation() || self.database.wants_rotation(&self.stored.database)
     }
@@ -82,11 +83,13 @@ impl RotationPlanner<'_> {
         self.uses_twin || self.stored.overlap.is_some() || self.has_next
     }
 
-    /// Whether the owner role should get LOGIN back, without a password, now that the twin (second login role) has replaced
-    /// it. Schedulers such as pg_cron run the team's jobs as the owner, and `pg_user` lists only roles with LOGIN. False if
-    /// the twin is disabled too, because a team that is locked out must stay locked out.
+    /// Whether to give the owner role LOGIN again, without a password, after a switch to the twin (second login role).
+    ///
+    /// Schedulers such as pg_cron run the team's jobs as the owner, and `pg_user` lists only roles with LOGIN. Returns false
+    /// if the twin is disabled too: a locked-out team must stay locked out.
     pub fn owner_needs_login(&self, found: &Found) -> bool {
-        // If a new password is pending, another leader may be about to set it on the owner. Do not risk removing it.
+        // Wait while a new password is pending. Another leader may be about to set it on the owner, and restoring LOGIN
+        // would remove that password.
         let is_settled = self.uses_twin && self.stored.overlap.is_none() && !self.has_next;
         is_settled
             && found.own_twin().is_some_and(|twin| twin.can_login)
@@ -103,8 +106,8 @@ impl RotationPlanner<'_> {
         self.policy?.due_time(changed_at)
     }
 
-    /// Decides the next step of a rotation with overlap. Requests that arrive while the old login is still enabled wait, and
-    /// then cause a single rotation.
+    /// Decides the next step of a rotation with overlap. New `rotate` requests are deferred until the old login is disabled,
+    /// and then cause a single rotation.
     pub fn overlap_step(&self, changed_at: Timestamp, now: Timestamp) -> OverlapStep {
         let Some(tenant) = self.tenant else { return OverlapStep::Done };
         let is_due = match self.policy {

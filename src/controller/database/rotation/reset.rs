@@ -26,7 +26,8 @@ pub struct ResetPlanner<'a> {
     pub has_twin: bool,
     /// Whether the owner or its twin has LOGIN.
     pub is_open: bool,
-    /// The Database's `status.loginWasOpen`: a revocation found a login enabled while the credential store was unavailable.
+    /// The Database's `status.loginWasOpen`: whether a login was enabled when a revocation began during an outage of the
+    /// credential store.
     pub was_open: bool,
 }
 
@@ -34,8 +35,8 @@ impl ResetPlanner<'_> {
     /// Returns whether a reset is needed or in progress. A reset takes priority over a rotation with overlap.
     pub fn reset(&self) -> Reset {
         match self.rotation.pending() {
-            // A new revocation restarts a reset in progress, because a session that uses the leaked password may be blocking
-            // it.
+            // On a new revocation, restart any reset in progress: a session with the leaked password may be blocking that
+            // reset.
             _ if self.rotation.wants_revocation() => Reset::Requested,
             Some(Method::Reset { .. }) => Reset::Begun,
             _ if self.rotation.wants_reset() || self.is_left_closed() || self.is_reopened() => {
@@ -45,35 +46,35 @@ impl ResetPlanner<'_> {
         }
     }
 
-    /// The state to store with the new password.
+    /// Returns the rotation state to store with the new password when a reset begins.
     pub fn begin(&self) -> Rotation {
         let rotation = &self.rotation;
         let is_opening = matches!(rotation.pending(), Some(Method::Reset { opens_owner: true, .. }));
         let is_ending = matches!(rotation.pending(), Some(Method::Reset { ends_sessions: true, .. }));
         let method = Method::Reset {
-            // If there is no Tenant, terminate sessions too. They can only be the former team's, and could restore the old
-            // password.
+            // If there is no Tenant, terminate sessions too. Any session belongs to the former Tenant's team, which could
+            // use it to restore the old password.
             ends_sessions: rotation.wants_revocation()
                 || self.was_open
                 || is_ending
                 || rotation.tenant.is_none(),
             opens_owner: self.is_open || self.was_open || is_opening,
         };
-        // Record that the former Tenant is locked out, unless the Database has a twin role and still has `spec.tenantRef`.
-        // Such a Database needs another reset when `spec.tenantRef` is removed.
+        // Record that the former Tenant is locked out. The exception is a Database with both a twin (second login role) and
+        // `spec.tenantRef`: it needs another reset when `spec.tenantRef` is removed.
         let locked_out = self.former_tenant.filter(|_| !(self.has_twin && rotation.is_taken));
         let answered = rotation.answered();
         Rotation { method, locked_out: locked_out.map(str::to_owned).or(answered.locked_out), ..answered }
     }
 
-    /// Whether a revocation disabled the logins while the credential store was unavailable. A reset must then enable them
-    /// again, even if the store shows that the request had already been handled.
+    /// Whether a revocation disabled the logins while the credential store was unavailable. If so, a reset must restore
+    /// access, even if the `revoke` annotation is already marked as handled.
     const fn is_left_closed(&self) -> bool {
         self.was_open && !self.is_open
     }
 
-    /// Whether the Database was re-opened (its `spec.tenantRef` was removed) while the former Tenant may still have access
-    /// through the twin, the second login role.
+    /// Whether `spec.tenantRef` has been removed from the Database, but the former Tenant may still have access through the
+    /// twin (second login role).
     fn is_reopened(&self) -> bool {
         let has_access = self.has_twin && self.rotation.stored.locked_out.as_deref() != self.former_tenant;
         !self.rotation.is_taken && (has_access || self.rotation.has_two_logins())

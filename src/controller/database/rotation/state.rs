@@ -36,7 +36,7 @@ pub struct Rotation {
 pub enum Method {
     /// Replace the owner role's password immediately, and disable the twin (second login role).
     Reset {
-        /// Whether all sessions are ended first.
+        /// Whether to terminate the sessions of both login roles before the password is replaced.
         ends_sessions: bool,
         /// Whether to grant LOGIN to the owner. False if an administrator of the server had disabled the logins.
         opens_owner: bool,
@@ -63,18 +63,18 @@ pub struct Overlap {
 }
 
 impl Rotation {
-    /// Returns a copy in which `tenant` is recorded as the handled requests of the Tenant with this UID.
+    /// Returns a copy that marks the `rotate` and `revoke` values in `tenant` as handled for the Tenant `tenant_uid`.
     #[must_use]
     pub fn with_answers(&self, tenant_uid: Option<&str>, tenant: Requests) -> Self {
         let tenant_uid = tenant_uid.filter(|_| !tenant.is_empty()).map(str::to_owned);
         Self { tenant, tenant_uid, ..self.clone() }
     }
 
-    /// Returns the state as it applies to the Tenant with this UID. Requests that were handled for a different Tenant are
-    /// removed.
+    /// Returns this state for the Tenant `uid`, without the `rotate` and `revoke` values that were handled for another
+    /// Tenant.
     ///
-    /// `handed_back` holds the Tenant's requests while the Database is being handed back to a recreated Tenant. That Tenant
-    /// comes from the same manifest as the former one, so annotation values that are unchanged still count as handled.
+    /// If the Database is being rebound to a recreated Tenant, `handed_back` holds that Tenant's values. It comes from the
+    /// same manifest as the former Tenant, so unchanged values still count as handled.
     #[must_use]
     pub fn for_tenant(&self, uid: &str, handed_back: Option<&Requests>) -> Self {
         let Requests { rotate, revoke } = self.tenant.clone();
@@ -96,8 +96,10 @@ impl Rotation {
         Self { method: Method::default(), overlap: None, is_reset: true, ..self.clone() }
     }
 
-    /// Returns the state to store after cancelling a switch to the role `unused`. That role may already have LOGIN, so it is
-    /// recorded as an old login to disable. The delivery time is set to 1970 so that no Pod counts as still using it.
+    /// Returns the state to store after cancelling a switch to the role `unused`.
+    ///
+    /// That role may already have LOGIN, so it is recorded as an old login that must be disabled. `delivered_at` is set to
+    /// 1970 so that Covenant does not wait for any Pod to restart.
     #[must_use]
     pub fn abandoned(&self, unused: &str) -> Self {
         let overlap = Overlap { previous: unused.to_owned(), delivered_at: Some(Timestamp::UNIX_EPOCH) };

@@ -41,8 +41,7 @@ pub(super) struct DatabaseState {
     epoch: u64,
 }
 
-/// The fields of a Database and its Tenant that a check on the server depends on. A change to any of them triggers a new
-/// check.
+/// The Database and Tenant fields that affect how a database is checked. Changing any of them triggers a new check.
 #[derive(Debug, PartialEq, Eq)]
 struct Request {
     generation: i64,
@@ -247,8 +246,8 @@ fn verify_interval(database: &Database, verification: &Verification) -> Duration
     verification.recheck_at.map_or(interval, |at| until(at).clamp(FIRST_RETRY, interval))
 }
 
-/// Reconstructs the last delivery from the Tenant's status. Used when the stored credential cannot be read, because the
-/// Secret that was already delivered still works.
+/// Reconstructs the result of the last delivery from the Tenant's status. This is the fallback for an unreadable credential:
+/// the delivered Secret still works in that case.
 fn delivery_in_status(tenant: &Tenant) -> Delivery {
     let mut reasons =
         tenant.status.conditions.iter().filter_map(|condition| TenantReason::from_word(&condition.reason));

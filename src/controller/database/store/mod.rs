@@ -1,8 +1,8 @@
 //! The controller's in-memory cache. For each object it holds the newest version, the backend's last results and the retry
 //! backoff.
 //!
-//! The store does no I/O. Methods that change it return the objects to enqueue. Losing it on a restart only causes servers
-//! to be inspected again.
+//! The store does no I/O. Methods that change it return the objects to enqueue. Nothing is persisted: after a restart, the
+//! controller inspects the servers again.
 
 mod database;
 mod server;
@@ -58,8 +58,8 @@ pub(super) enum BackendCall {
         job: Job,
         /// Whether this process has logged in with the database's credential.
         is_verified: bool,
-        /// The value of `DatabaseState::epoch` when this call was planned. If it changes during the call, the result is not
-        /// cached.
+        /// The value of `DatabaseState::epoch` when this call was planned. If the epoch changes during the call, the call's
+        /// result is not cached.
         epoch: u64,
     },
     Withdraw(Metadata),
@@ -171,8 +171,8 @@ impl Store {
             Step::Act(Act::ReadCrds) => Plan::ReadCrds,
             Step::Act(act) => self.action(act, object).map_or(Plan::Wait, |action| Plan::Run(action.into())),
             Step::Wait => Plan::Wait,
-            // Requeue only for a check in the future. If a check is overdue, the planner skipped it on purpose because the
-            // database is released or its server is down.
+            // Requeue only if the next check is in the future. An overdue check was skipped on purpose: the database is
+            // released, or its server is down.
             Step::Idle => Plan::Done(match next_check {
                 Some(at) if at > now => Next::After(at - now),
                 _ => Next::Change,
@@ -220,7 +220,7 @@ impl Store {
         self.backoffs.get(key)?.until.checked_duration_since(now)
     }
 
-    /// Returns the object's failed write while its backoff lasts. That write must not be retried yet.
+    /// Returns the write that failed for this object and must not be retried yet. Returns `None` after the backoff ends.
     pub(super) fn failed_write(&self, key: &ObjectKey, now: Instant) -> Option<StepName> {
         self.backoffs.get(key).filter(|backoff| backoff.until > now)?.failed_write
     }

@@ -69,8 +69,8 @@ impl Store {
         let server = self.servers.entry(instance.metadata.name.clone()).or_default();
         let has_moved = endpoint.is_some() && endpoint != server.endpoint;
         let is_certificate_refused = result.as_ref().is_err_and(|unusable| unusable.is_certificate_refused);
-        // Recheck all databases after a restart. The server may have been restored from a backup, which keeps its system
-        // identifier but can bring back old passwords.
+        // Recheck all databases when the server has restarted. It may have been restored from a backup, which can bring back
+        // old passwords without changing the system identifier.
         let has_restarted = result.as_ref().is_ok_and(|info| {
             server.started_at.replace(info.started_at.clone()).is_some_and(|before| before != info.started_at)
         });
@@ -136,8 +136,8 @@ impl Store {
     }
 }
 
-/// Whether `info` shows the database with the same OID and owner as at its last verified login. Returns true for a database
-/// that is not verified, because a check of it is already scheduled.
+/// Whether `info` shows the database with the same OID and owner as at its last verified login. Returns true for an
+/// unverified database, which is already scheduled for a check.
 fn is_confirmed(observation: &Observation, database: &str, info: &ServerInfo) -> bool {
     match observation {
         Observation::Verified { verification: Verification { identity: Some(identity), .. }, .. } => {

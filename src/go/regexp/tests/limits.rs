@@ -75,7 +75,7 @@ fn the_deepest_patterns_compile_on_a_quarter_of_a_threads_stack() {
 fn matches_share_one_step_budget() {
     let program = Program::compile("^a*$").unwrap();
     let mut budget = Budget::new(100);
-    // This match uses about 30 of the 100 steps, so the budget is enough for two more.
+    // This match uses about 30 of the 100 steps, which leaves enough for two more matches.
     assert_eq!(program.is_match(b"aaaaaaaaa", &mut budget), Ok(true));
     let mut spent = 0;
     while program.is_match(b"aaaaaaaaa", &mut budget).is_ok() {

@@ -14,8 +14,8 @@ const RESTORED_LABEL: &str = "velero.io/restore-name";
 pub struct InjectionRequest {
     /// The label `secrets.codepop.tech/inject`.
     pub label: InjectLabel,
-    /// The contract names in the annotation `secrets.codepop.tech/contracts`, without duplicates. At most one name beyond
-    /// the limit per Pod is kept, which is enough to detect that there are too many.
+    /// The contract names in the annotation `secrets.codepop.tech/contracts`, without duplicates. An overlong list is cut to
+    /// `CONTRACTS_PER_POD + 1` names, so that validation still sees the excess.
     pub contracts: Vec<String>,
 }
 
@@ -62,10 +62,10 @@ impl InjectionRequest {
     }
 }
 
-/// Whether Velero restored this Pod from a backup. Such a Pod already has its variables, so injection is skipped.
+/// Whether Velero restored this Pod from a backup. Such a Pod already has its variables, so it is admitted unchanged.
 ///
-/// The Pod must not be rejected: Velero needs it to restore volumes, and creates it before the contracts and without
-/// `ownerReferences`. Forging Velero's label gains nothing, because the Pod is then admitted unchanged.
+/// Velero creates the Pod without `ownerReferences`, and before the contracts exist. Rejecting the Pod would keep Velero
+/// from restoring its volumes. Forging Velero's label is harmless, because nothing is injected.
 fn is_restored(metadata: Option<&Value>) -> bool {
     raw::text(raw::object(metadata, "labels"), RESTORED_LABEL).is_some()
         && raw::items(metadata, "ownerReferences").next().is_none()

@@ -1,4 +1,4 @@
-//! Carries out rotations on the server and in the credential store, as methods of the backend's worker.
+//! Runs the steps of a password rotation, which change the PostgreSQL server and the credential store.
 
 mod overlap;
 mod reset;

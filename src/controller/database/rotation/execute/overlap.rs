@@ -1,6 +1,8 @@
 //! Runs a rotation with overlap: switches between the owner role and its twin (second login role), and disables the old role
-//! once nothing uses it. This runs after the current login was verified. A step that fails blocks the rotation, but the
-//! database stays verified.
+//! when nothing uses it.
+//!
+//! This runs after the current login was verified. A failed step blocks the rotation, but the database still counts as
+//! verified.
 
 use jiff::Timestamp;
 
@@ -37,7 +39,7 @@ impl Worker<'_> {
         Ok(Verification {
             recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),
             rotation_waits,
-            // `verification` predates the rotation, which may just have created the twin role.
+            // Update `twin_role`: the rotation may have created the twin (second login role) after `verification` was built.
             twin_role: self
                 .uses_twin(credential)
                 .then(|| credential.username.clone())
@@ -180,7 +182,7 @@ impl Worker<'_> {
             Err(error) => Err(error),
         };
         Ok(match acts_as {
-            // Only the twin must act as the owner. The owner may have been configured to act as any role.
+            // The twin (second login role) must act as the owner. The owner itself may act as any role.
             Ok(acts_as) if role == owner || acts_as == *owner => None,
             Ok(_) => Some(format!(
                 "The server ignores the setting role of {role:?}, so new tables would not belong to {owner:?}. Some releases of \
@@ -243,8 +245,10 @@ impl Worker<'_> {
         self.store(stored, credential).await.map(Ok)
     }
 
-    /// Gives the retired owner role LOGIN again, without a password, for scheduled jobs. This is a separate step after
-    /// [`Self::retire`], which needs the role to have NOLOGIN to terminate its sessions and to resume after a crash.
+    /// Gives the disabled owner role LOGIN again, without a password, so that scheduled jobs can run.
+    ///
+    /// This cannot be part of [`Self::retire`]. That step relies on NOLOGIN, both to terminate sessions and to resume after
+    /// a crash.
     async fn restore_owner_login(
         &self,
         connection: &mut Connection<'_>,

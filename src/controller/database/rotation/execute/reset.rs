@@ -34,7 +34,7 @@ impl Worker<'_> {
             && (self.planner(None).wants_revocation() || self.is_revoking())
     }
 
-    /// Sets the password that `begin_reset` stored on the owner role, and disables the twin (second login role).
+    /// Gives the owner role the new password from `begin_reset`, and disables the twin (second login role).
     pub(crate) async fn reset(
         &self,
         connection: &mut Connection<'_>,
@@ -45,8 +45,8 @@ impl Worker<'_> {
         let Method::Reset { ends_sessions, opens_owner } = method else {
             return Err(StoreError::Conflict.into());
         };
-        // Move the credential to the configured store first. If the move is interrupted, the reset is still pending, so the
-        // next reconcile resumes it.
+        // First move the credential to the configured store, unless this is a revocation. If the move is interrupted, the
+        // next reconcile resumes it, because the reset is still pending.
         let moved = if self.is_urgent(method) {
             None
         } else {
@@ -139,7 +139,8 @@ impl Worker<'_> {
         let changes: Vec<LoginChange<'_>> = roles.iter().copied().map(LoginChange::Close).collect();
         let session = connection.administrator().await?;
         let mut closed = session.change_logins(&changes, self.is_current(stored)).await;
-        // A session can block this change indefinitely by locking its own role. If so, terminate the sessions and try again.
+        // A session that locks its own role can block this change indefinitely. On a lock error, terminate the sessions and
+        // try again.
         if closed.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked)
             && self.is_current(stored).await
         {
@@ -159,8 +160,8 @@ impl Worker<'_> {
         })
     }
 
-    /// Whether the credential store still holds `stored`, so that a change planned from it may commit. If `stored` is
-    /// `None`, checks that this process is still the leader instead.
+    /// Whether a change that was planned from `stored` may commit: the credential must be unchanged in the store. If
+    /// `stored` is `None`, this process must still be the leader.
     async fn is_current(&self, stored: Option<&Stored>) -> bool {
         let Some(stored) = stored else { return self.check_leadership().is_ok() };
         let read = self.backend.credentials.read(self.uid()).await;
