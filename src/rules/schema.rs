@@ -107,8 +107,8 @@ fn value_of(schema: &JSONSchemaProps, value: &Value, place: Place<'_>, findings:
         }
         (Some("boolean"), Value::Bool(_)) => {}
         (wanted, _) => {
-            // Match the wording of newer API servers. For a fraction in an integer field with a `format`, they print Go type
-            // names.
+            // Match the wording of newer API servers. If an integer field has a `format` and holds a fraction, they print Go
+            // type names such as `int32` and `float64`.
             let (wanted, found) = match (wanted, &schema.format, value) {
                 (Some("integer"), Some(format), Value::Number(_)) => (format.as_str(), "float64"),
                 _ => (wanted.unwrap_or_default(), type_name(value)),

@@ -54,7 +54,7 @@ pub fn set_pods_current(status: &mut SecretContractStatus, wanted: Option<Wanted
     }
 }
 
-/// Sorts `entries`, and returns as many of the first ones as a list in the status may hold.
+/// Sorts `entries`, and returns at most the first `STATUS_FINDINGS` of them.
 fn first<T: Ord>(entries: &[T]) -> impl Iterator<Item = &T> {
     let mut sorted: Vec<&T> = entries.iter().collect();
     sorted.sort();

@@ -206,8 +206,8 @@ impl Certificates {
                 tracing::warn!(error, "keeping the certificate in use");
                 self.count("failed");
             } else {
-                // Do not count this as a failed reload, because every installation starts with an empty Secret. If the wait
-                // is long, the failing readiness check shows it.
+                // Do not count this as a failed reload: the certificate's Secret is empty in every new installation.
+                // Readiness fails until a certificate arrives.
                 tracing::warn!(error, "waiting for a certificate");
             }
         }

@@ -35,8 +35,8 @@ impl Default for Limits {
 pub struct Timeouts {
     /// The time allowed for the TLS handshake on a new connection. The API server itself gives up after 10 s.
     pub handshake: Duration,
-    /// How long a connection may be idle until the next request's headers are complete. It must exceed the API server's 90 s
-    /// idle timeout, because the API server does not retry a request sent on a closing connection.
+    /// How long a connection may wait for the next request's complete headers. This must exceed the API server's idle
+    /// timeout of 90 s. Otherwise the API server could send a request on a closing connection, and it does not retry those.
     pub idle: Duration,
     /// The time allowed for receiving a request's body, after its headers have arrived.
     pub body: Duration,

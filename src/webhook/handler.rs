@@ -27,17 +27,18 @@ use crate::cluster::view::View;
 use crate::process::health::{Check, Checks};
 use crate::rules::Installation;
 
-/// Reviews with a larger body are evaluated one at a time on a blocking thread, because a review can take thirty times its
-/// size in memory. Smaller reviews stay on the async runtime, where they avoid a thread switch that costs a quarter of their
-/// time.
+/// The body size above which a review counts as large. A review can need thirty times its size in memory, so large ones are
+/// evaluated one at a time, on a blocking thread. Small ones stay on the async runtime, because a thread switch would cost a
+/// quarter of their time.
 const LARGE: usize = 64 * 1024;
 
-/// If a review references an object that is not in the cache yet, it is retried every `CACHE_POLL` for up to `CACHE_WAIT`.
+/// How long a review waits for a referenced object to appear in the cache. Meanwhile, the review is evaluated again every
+/// `CACHE_POLL`.
 const CACHE_WAIT: Duration = Duration::from_secs(1);
 const CACHE_POLL: Duration = Duration::from_millis(50);
 
-/// If a review is still running `NOT_READY` after its deadline, readiness fails. After a further `NOT_ALIVE`, liveness fails
-/// too. All rules have a bounded cost, so only a bug can cause this.
+/// How long a review may overrun its deadline before readiness fails. After a further `NOT_ALIVE`, liveness fails too. All
+/// rules have a bounded cost, so only a bug can cause such an overrun.
 const NOT_READY: Duration = Duration::from_secs(10);
 const NOT_ALIVE: Duration = Duration::from_secs(20);
 const HANGS: &str = "a review does not end; see the log";
@@ -196,8 +197,8 @@ impl Handler {
         Ok((json, Body::from(answer)).into_response())
     }
 
-    /// Returns the time allowed for a review: at most half of the request's `?timeout=`. The margin is needed because the
-    /// API server rounds that value up to a second, and does not lower it on retries.
+    /// Returns the time allowed for a review: at most half of the request's `?timeout=`. That parameter can overstate the
+    /// remaining time, because the API server rounds it up to whole seconds and does not lower it on retries.
     fn review_timeout(&self, query: Option<&str>) -> Duration {
         let mut parameters = query.unwrap_or_default().split('&');
         let asked =
@@ -210,7 +211,8 @@ impl Handler {
     /// Reads the request body. Fails if the body is too large or too slow, or if the queue is full.
     async fn receive(&self, mut body: Body) -> Result<Received, Failure> {
         let limit = self.limits.body_bytes;
-        // Without `Content-Length`, reserve the maximum size. The API server always sends that header.
+        // If `Content-Length` is missing, reserve the maximum size. This is rare, because the API server always sends that
+        // header.
         let size = body.size_hint().upper().map_or(limit, |size| usize::try_from(size).unwrap_or(usize::MAX));
         let share = self.share(size);
         let read = async {

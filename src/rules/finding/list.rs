@@ -90,11 +90,10 @@ impl Findings {
         for finding in &old.kept {
             stored.entry(finding.identity()).or_default().push(finding);
         }
-        // If the old list overflowed, only the number of its dropped errors is known. Tolerate that many unmatched new
-        // errors.
+        // If the old list was full, it only counted its further errors. Treat up to that many unmatched errors as old ones.
         let mut unknown = old.more;
-        // Each stored error matches at most one new error. If the stored list has an item twice, a third copy is still
-        // rejected.
+        // Each old error excuses at most one new error. So if the stored object has a list item twice, an update that adds a
+        // third copy is rejected.
         let mut is_old = |finding: &Finding| {
             let before = stored.get_mut(&finding.identity());
             let known = before.and_then(|before| {

@@ -25,7 +25,7 @@ use crate::go::quote;
 pub enum Severity {
     /// The object is refused, or its contract is not satisfied.
     Error,
-    /// The value is valid but suspicious, or an update leaves an error that the stored object already had.
+    /// The value is valid but suspicious. Also used on an update, for an error that the stored object already had.
     Warning,
     /// Informational only.
     Note,
@@ -114,8 +114,8 @@ pub struct Finding {
     pub in_body: bool,
     /// How far a count or length exceeds its limit. An update may keep this error as long as the excess does not grow.
     pub excess: Option<u64>,
-    /// A hash of the value, set if the message shows only the value's type. It detects whether an update changed the value,
-    /// without storing a copy that could be as large as the object.
+    /// A hash of the offending value, used to detect whether an update changed it. Set if the message shows only the value's
+    /// type. The value itself could be too large to keep.
     pub value: Option<u64>,
     /// For a duplicate, the other object that already uses the value. Admission never names it, because it may belong to
     /// another team.
@@ -311,8 +311,8 @@ impl Finding {
         (self.rule, self.fault, self.field.identity())
     }
 
-    /// Whether this finding is no worse than the stored object's matching finding: a limit is exceeded by no more than
-    /// before, or the value and the message are unchanged.
+    /// Whether this finding is no worse than `old`, the matching finding of the stored object. For an exceeded limit, the
+    /// excess must not grow. Otherwise the value and the message must be unchanged.
     fn is_no_worse_than(&self, old: &Self) -> bool {
         match (self.excess, old.excess) {
             (Some(new), Some(old)) => new <= old,

@@ -20,7 +20,8 @@ pub enum Error {
     NoLabel(String),
     /// The `inject` label is neither `"true"` nor `"false"`.
     LabelValue,
-    /// A contract lists the workload, but the `contracts` annotation omits it. The Pods are admitted without its variables.
+    /// A contract lists the workload, but the `contracts` annotation does not name that contract. The Pods are admitted
+    /// without the contract's variables.
     NotNamed(String),
     /// A contract lists the workload, which has the `inject` label but an empty `contracts` annotation. The Pods are
     /// refused.

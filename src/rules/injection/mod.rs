@@ -49,7 +49,7 @@ impl Coverage {
         if ["kube-system", names::NAMESPACE].contains(&namespace) { Self::Excluded } else { Self::Covered }
     }
 
-    /// The error to report for a Pod that asks for injection in such a namespace; `None` if the namespace is covered.
+    /// The error to report for a Pod that asks for injection; `None` if the webhook covers the Pod's namespace.
     pub const fn error(self) -> Option<Error> {
         match self {
             Self::Covered => None,

@@ -136,7 +136,7 @@ pub(crate) fn without_line_break(value: &[u8]) -> Option<&[u8]> {
 /// Whether a text is a value that SOPS encrypted, or a whole file with such values.
 pub fn is_sops_ciphertext(text: &str) -> bool {
     const OPENING: &str = "ENC[AES256_GCM,data:";
-    // Require a complete value, so that a script that only mentions the marker does not match.
+    // Require `,iv:` after the data, so that a script that merely mentions `OPENING` does not match.
     let is_complete = |rest: &str| {
         let rest =
             rest.trim_start_matches(|letter: char| letter.is_ascii_alphanumeric() || "+/=".contains(letter));

@@ -73,14 +73,15 @@ fn expiries(pem: &[u8]) -> Option<Vec<Timestamp>> {
 }
 
 fn expiry(certificate: &X509Certificate<'_>) -> Timestamp {
-    // A certificate that never expires has the last second of the year 9999. `Timestamp` cannot hold that, so use its
-    // maximum.
+    // A certificate that never expires is dated to the end of the year 9999. That is beyond the range of `Timestamp`, so use
+    // `Timestamp::MAX`.
     let seconds = certificate.validity().not_after.timestamp();
     Timestamp::from_second(seconds).unwrap_or(Timestamp::MAX)
 }
 
 /// Whether the private key certainly does not match the certificate. A private key's DER normally embeds the public key, so
-/// this searches it for the certificate's public key. Encodings and algorithms that omit the public key are never reported.
+/// this searches the DER for the certificate's public key. Returns false for encodings and algorithms that omit the public
+/// key.
 fn is_mismatched(key: &[u8], certificate: &X509Certificate<'_>) -> bool {
     let info = certificate.public_key();
     let whole: &[u8] = &info.subject_public_key.data;

@@ -91,8 +91,8 @@ fn unbound_tenants<'a>(key: &Key, world: &'a dyn World) -> impl Iterator<Item = 
         .filter(|tenant| stored::recorded_uid(tenant, "databaseRef").is_empty())
 }
 
-/// The Instance, database and role names that a Tenant or Database asks for, each with its field path, and the rule IDs to
-/// report errors under.
+/// The Instance, database and role names that a Tenant or Database asks for, each with its field path. Also holds the rule
+/// IDs for the errors about these names.
 struct Claim<'a> {
     duplicate: RuleId,
     reserved: RuleId,
@@ -105,8 +105,8 @@ struct Claim<'a> {
 /// Builds an index key from an Instance's name and a database or role name.
 type MakeKey = fn(String, String) -> Key;
 
-/// Reports database and role names that another object already uses. `own` is the UID of the Tenant that the names are for:
-/// that Tenant and its Database do not conflict with each other.
+/// Reports database and role names that another object already uses. A Tenant and its own Database share their names without
+/// conflict; `own` is that Tenant's UID.
 fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findings: &mut Findings) {
     let is_own = |uid: &str| !own.is_empty() && uid == own;
     let is_other_database = |&other: &&Value| {
@@ -128,8 +128,8 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
         else {
             continue;
         };
-        // After a restore from backup, the Tenant has a new UID, and its old Database may not be released yet. So only warn
-        // if the names are held for a Tenant with the same namespace and name.
+        // Downgrade to a warning if the conflicting Databases are bound to a Tenant with this namespace and name. That
+        // happens after a restore from backup: the Tenant has a new UID, and its old Database may not be released yet.
         if holders.iter().all(|holder| stored::names_tenant(holder, object)) {
             finding = finding.as_warning();
             finding.detail = texts::KEPT_FROM_FORMER_TENANT;
@@ -182,8 +182,8 @@ pub fn reserved_by(own: &str, name: &str, rule: RuleId, field: &'static str) -> 
     is_reserved.then(|| invalid(rule, field, name, texts::INSTANCE_OWN_DATABASE))
 }
 
-/// Warns if the Database in `spec.databaseRef` cannot be bound now; the text is the same for every cause. If that Database
-/// exists, also checks that `<instance>-<tenant>-postgresql` is not too long.
+/// Warns if the Database in `spec.databaseRef` cannot be bound now. The warning does not say why. If that Database exists,
+/// also checks that `<instance>-<tenant>-postgresql` is not too long.
 fn database_ref(
     object: &Value,
     tenant: &EffectiveTenant<'_>,

@@ -47,8 +47,8 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
         .filter(|&tenant| !stored::is_deleting(tenant))
         .map(stored::uid)
         .collect();
-    // The message normally points to `spec.tenantRef`. If a different Tenant's status also names this Database, it gives a
-    // kubectl command that lists all of them instead.
+    // The message normally points to `spec.tenantRef`. If another Tenant's status also names this Database, give a kubectl
+    // command that lists all such Tenants instead.
     let is_named = users.iter().all(|user| *user == stored::tenant_uid(object));
     let whom = if is_named {
         "the PostgreSQLTenant that spec.tenantRef names".to_owned()

@@ -72,7 +72,8 @@ pub(super) fn is_leaving(object: &Value) -> bool {
     is_deleting(object) || release(object).is_some() || leaving.contains(&phase(object))
 }
 
-/// Whether a Database's identifying fields are immutable. They are once it is bound or has been observed on its server.
+/// Whether a Database's identifying fields are immutable. They become immutable when the Database is bound, or when the
+/// controller has seen it on its server.
 pub(super) fn is_fixed_database(database: &Value) -> bool {
     let was_observed = raw::text(status(database), "instanceUID").is_some_and(|uid| !uid.is_empty());
     was_observed || raw::object(spec(database), "tenantRef").is_some()

@@ -61,8 +61,8 @@ fn is_target(tenant: &Value, database: &Value) -> bool {
         && tenant.login_role() == effective.login_role
 }
 
-/// The installed extensions that this update removes from `spec.extensions`. Only names in the stored spec count, so an
-/// extension that was removed while it was still being installed does not block later updates.
+/// The installed extensions that this update removes from `spec.extensions`. Extensions that an earlier update removed are
+/// ignored, even if they are installed. Otherwise they would block every later update.
 fn removed_extensions<'a>(object: &Value, old: &'a Value) -> Vec<&'a str> {
     let is_wanted =
         |name: &str| raw::texts(stored::spec(object), "extensions").any(|item| item.value == name);
@@ -221,9 +221,11 @@ fn old_password_warning(old: &Value) -> Option<Finding> {
     (!has("twinRole") && !has("handBackPending")).then(|| finding.as_warning())
 }
 
-/// Whether `spec.tenantRef` was set to `uid` by bypassing admission. Two things must hold: the Tenant with this UID does not
-/// name the Database in its status, and the status of the Database or of another Tenant records a different binding.
-/// Removing such a reference is safe, because that status still identifies the real owner.
+/// Whether `spec.tenantRef` was set to `uid` by bypassing admission. Such a reference is safe to remove, because the real
+/// owner is still recorded.
+///
+/// Two things must hold. First, the Tenant with this UID does not name the Database in its status. Second, the Database's
+/// status or another Tenant's status records a different binding.
 fn bypassed_admission(old: &Value, uid: &str, world: &dyn World) -> bool {
     let own = stored::uid(old);
     let has_it = |tenant: &Value| !own.is_empty() && stored::recorded_uid(tenant, "databaseRef") == own;

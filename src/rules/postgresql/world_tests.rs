@@ -129,7 +129,8 @@ fn terminating_holders_and_restored_bindings_only_warn() {
     assert!(found(TENANT, &dynamic("orders"), None, &[instance("postgres"), own]).is_empty());
 }
 
-/// A bound Tenant and its Database cannot change their names, so they are not blamed when a later object asks for the same.
+/// A bound Tenant and its Database cannot change their PostgreSQL names. They must stay editable when a newer object asks
+/// for the same names.
 #[test]
 fn updates_ignore_duplicates_of_immutable_names() {
     let owned = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");

@@ -204,8 +204,8 @@ fn manifest(name: &SecretName, spec: &SecretContractSpec) -> Value {
     })
 }
 
-/// Whether the generated contract passes validation. It may not, because names in the scanned manifests can be anything,
-/// such as a variable that is substituted later.
+/// Whether the generated contract passes validation. Names from the scanned manifests can be invalid, for example if they
+/// contain an unexpanded variable.
 fn is_admitted(name: &SecretName, spec: &SecretContractSpec) -> bool {
     let (kind, contract) = (Kind::SecretContract, manifest(name, spec));
     !rules::metadata::check(kind, &contract).has_errors()

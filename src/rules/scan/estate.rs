@@ -30,7 +30,7 @@ pub struct Settings {
     /// Whether the objects come from a cluster. If so, references are checked against the actual Secrets, not predicted
     /// ones.
     pub is_cluster: bool,
-    /// If contracts are to be generated, the time at which to evaluate `policy.requirePlausibleValues`.
+    /// The time at which to evaluate `policy.requirePlausibleValues`. Set only if the scan generates contracts.
     pub contracts_at: Option<Timestamp>,
     /// The current time. Without it, no certificate is reported as expired.
     pub now: Option<Timestamp>,
@@ -52,7 +52,8 @@ pub struct Estate {
     /// The cert-manager issuers that use ACME. A ClusterIssuer has an empty namespace.
     pub(super) acme_issuers: BTreeSet<SecretName>,
     pub(super) config_maps: BTreeSet<SecretName>,
-    /// Hashes of the spec fields of each object that creates a Secret, to tell whether the cluster has the same spec.
+    /// For each object that creates a Secret, the hashes of its spec fields. Used to compare its manifest with its version
+    /// in the cluster.
     pub(super) specs: HashMap<Identity, HashSet<u64>>,
     /// The `ObjectRef::id` of each Secret-creating object whose copy in the cluster reports a failure.
     pub(super) failed: BTreeSet<usize>,
@@ -68,7 +69,8 @@ pub struct Estate {
     pub(super) stored: BTreeMap<SecretName, Lookup<Content>>,
     /// The names of the Secrets that exist in the cluster.
     pub(super) listed: BTreeSet<SecretName>,
-    /// Secrets never to suggest in place of a missing one, because an object outside the report uses or owns them.
+    /// Secrets that must not be suggested in place of a missing one. They are used or owned by an object that the scan does
+    /// not report on.
     pub(super) reserved: BTreeSet<SecretName>,
     /// Whether some objects in the cluster could not be read. Any Secret might then be in use.
     pub(super) has_unread_users: bool,
@@ -135,7 +137,7 @@ impl Estate {
         let mut mentions = Mentions::of_object(object, reference);
         self.mounted_classes.extend(mentions.mounted_classes.drain(..));
         for it in mentions.references.iter_mut().filter(|it| it.secret.is_anywhere()) {
-            // The reference has no known namespace, so it may mean another Secret with the same name.
+            // Mark the reference as uncertain. Its namespace is unknown, so it may mean another Secret with the same name.
             it.grade = it.grade.max(Grade::Weak);
         }
         self.add_user(object, reference, mentions, true);
@@ -228,7 +230,7 @@ impl Estate {
         secrets.map(|secret| secret.namespace.clone()).collect()
     }
 
-    /// The Secrets in the cluster that are named by a field that could also mean a ConfigMap of the same name.
+    /// The cluster's Secrets that an ambiguous field refers to. Such a field could also mean a ConfigMap with the same name.
     pub(crate) fn ambiguous_names(&self) -> BTreeSet<SecretName> {
         let uses = self.uses().filter(|used| used.origin.grade == Grade::SecretOrConfigMap);
         uses.map(|used| &used.secret).filter(|secret| self.is_listed(secret)).cloned().collect()
@@ -269,8 +271,8 @@ impl Estate {
         let is_known = known.is_some();
         let mut user = known.unwrap_or_else(|| User::without_uses(object, reference));
         if !is_known && !only_if_affected && has_row(reference.group(), &reference.kind) {
-            // A field that names the Secret that this object creates, such as a Certificate's `secretName`, is not a use of
-            // it.
+            // Drop references to the Secret that this object creates. A Certificate's `secretName`, for example, is an
+            // output.
             let made = self.makers.of_object(reference);
             mentions.references.retain(|it| made.iter().all(|maker| maker.target() != it.secret));
         }
@@ -320,8 +322,8 @@ impl Estate {
         true
     }
 
-    /// Whether the scanned manifests also define this object from the cluster. For a cluster-scoped object, ignore the
-    /// namespace, because its manifest may have been given one anyway.
+    /// Whether the scanned manifests also define `stored`, an object from the cluster. A cluster-scoped object matches in
+    /// any namespace, because its manifest may have been given a namespace anyway.
     fn is_defined(&self, stored: &ObjectRef) -> bool {
         let identity = stored.identity();
         if !stored.namespace.is_empty() {

@@ -167,8 +167,8 @@ fn unfit_variables(row: &Row<'_>, user: &User, references: &[&Use]) -> Vec<Findi
     row.content.into_iter().flat_map(|content| &content.unfit).filter_map(finding).collect()
 }
 
-/// A sentence to append to a finding. It says what happens to `user` without the Secret or, if the Secret `exists`, without
-/// the key.
+/// A sentence to append to a finding, which says how the broken reference affects `user`. If `exists` is true, the Secret
+/// exists and only the key is missing.
 pub(super) const fn consequence(user: &User, reference: &Use, exists: bool) -> &'static str {
     match (reference.origin.grade, reference.way) {
         (Grade::MaybeIdle, _) => ". The setting may have no effect",
@@ -183,7 +183,8 @@ pub(super) const fn consequence(user: &User, reference: &Use, exists: bool) -> &
     }
 }
 
-/// Formats keys for a message, such as `the keys "a", "b"`. An empty key may have been a non-string value in the manifest.
+/// Formats keys for a message, such as `the keys "a", "b"`. An empty key is described as "empty or non-string", because the
+/// manifest may have had either.
 fn taken_keys(keys: &BTreeSet<&str>) -> String {
     let named: Vec<_> = keys.iter().filter(|key| !key.is_empty()).collect();
     let noun = if named.len() == 1 { "key" } else { "keys" };

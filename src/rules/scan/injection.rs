@@ -25,8 +25,8 @@ pub(super) struct Injection {
     contracts: BTreeMap<String, Contracts>,
     /// The namespace and name of each contract that does not enable injection.
     others: BTreeSet<(String, String)>,
-    /// `None` until all contracts are added. Then `Some(true)` if the list is complete, so that any other contract does not
-    /// exist.
+    /// Whether the list of contracts is complete, so that an unlisted contract does not exist. `None` until all contracts
+    /// are added.
     knows_absence: Option<bool>,
     /// The workloads with the `inject` label, held back until all contracts are added.
     pub(super) pending: BTreeMap<Identity, (Value, ObjectRef)>,
@@ -79,8 +79,8 @@ impl Injection {
     }
 }
 
-/// Whether to evaluate injection for this object. Only top-level workloads qualify. A Pod that belongs to a workload already
-/// has its variables, and an operator may put its custom resource's pod template into a workload of any name.
+/// Whether to evaluate injection for this object, which is true only for top-level workloads. A workload's Pods already have
+/// their variables. A custom resource is skipped because the name of the workload that its operator creates is unknown.
 fn is_evaluated(object: &Value, kind: &str) -> bool {
     match kind {
         "Pod" | "ReplicaSet" | "Job" => controller(object).is_none(),
@@ -146,7 +146,8 @@ impl Estate {
         labelled.map(|user| user.object.namespace.clone()).collect()
     }
 
-    /// Records whether the cluster's injection webhook covers a namespace. Otherwise the default configuration is assumed.
+    /// Records whether the cluster's injection webhook covers a namespace. For namespaces that are not recorded, the default
+    /// webhook configuration is assumed.
     pub fn set_coverage(&mut self, namespace: String, coverage: Coverage) {
         self.injection.coverage.insert(namespace, coverage);
     }

@@ -1,5 +1,5 @@
-//! Reports required Secrets that no scanned object creates or that the cluster lacks, and suggests the likely intended
-//! Secret.
+//! Reports required Secrets that are missing, from the scanned manifests or from the cluster. Suggests which Secret was
+//! probably meant.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,8 +30,8 @@ impl Estate {
             self.reserved.contains(secret)
                 || self.reserved.contains(&SecretName::new(SecretName::ANY_NAMESPACE, &secret.name))
         };
-        // Following a suggestion gives the workload that Secret's credentials. So suggest a Secret from the cluster only if
-        // nothing else owns or uses it.
+        // Suggest a Secret from the cluster only if nothing else owns or uses it. Otherwise the suggestion would give the
+        // workload someone else's credentials.
         for secret in self.listed.iter().filter(|_| !self.has_unread_users) {
             if candidates.concerns(secret) && !used.contains_key(secret) && !is_reserved(secret) {
                 candidates.insert(secret, Candidate { has_namespace: true, ..Candidate::default() });
@@ -56,8 +56,8 @@ impl Estate {
                 candidates.insert(secret, candidate);
             }
         }
-        // Match Secrets from other parts of the repository by name only. There are so many that equal keys would be a
-        // coincidence.
+        // Match Secrets from other parts of the repository by name, not by keys. Among so many Secrets, some would have the
+        // same keys by coincidence.
         for secret in self.spare.keys().filter(|it| !made.contains(it) && !used.contains_key(it)) {
             candidates.insert(secret, Candidate { has_namespace: true, ..Candidate::default() });
         }
@@ -81,7 +81,8 @@ impl Estate {
         let meant = meant.as_ref();
         let needed = needed(row, user);
         let effect = consequence(user, reference, false);
-        // Only warn if a custom resource is ready without the Secret. Its operator may look elsewhere, or may not need it.
+        // If a custom resource is ready without the Secret, downgrade to a warning. Its operator may look for the Secret
+        // elsewhere, or may not need it.
         let is_ready_without_it = reference.way == Way::Field && user.is_running;
         let severity = if is_ready_without_it { Severity::Warning } else { reference.severity() };
         let (reason, severity, summary) = if row.presence == Presence::Absent && row.presumed.is_none() {

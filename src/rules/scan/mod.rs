@@ -107,7 +107,7 @@ impl ObjectRef {
         self.api_version.split_once('/').map_or("", |(group, _)| group)
     }
 
-    /// The key that is equal for two manifests that define the same Kubernetes object.
+    /// The object's API group, kind, namespace and name. Manifests with the same identity define the same object.
     fn identity(&self) -> Identity {
         [self.group(), &self.kind, &self.namespace, &self.name].map(str::to_owned)
     }

@@ -95,7 +95,7 @@ fn resolve<'a>(
     });
     let (mount, below) = around.min_by_key(|(_, below)| below.len())?;
     let file = *below.first()?;
-    // The entry also exists if another volume is mounted at or below it, because mounting creates the parent folders.
+    // `file` also exists if another volume is mounted at or below that path, because mounting creates the parent folders.
     let on_the_way = path.get(..=path.len() - below.len())?;
     let is_folder = container
         .volume_mounts

@@ -55,7 +55,7 @@ pub enum Presence {
 pub enum Evaluation {
     /// The references were checked: it is known whether the Secret and the referenced keys will exist.
     Compared,
-    /// The Secret will be created, but its keys are not all known, and a reference needs a key that is not listed.
+    /// The Secret will be created, but only some of its keys are known. A reference needs a key that is not among them.
     KeysUnknown,
     /// No object is known to create the Secret, but there is a likely candidate.
     MakerPresumed,
@@ -89,7 +89,7 @@ impl Row<'_> {
             .collect()
     }
 
-    /// The reference that is most severely affected if the Secret is missing. `None` if all references are optional.
+    /// The reference that suffers the worst consequence if the Secret is missing. `None` if all references are optional.
     pub fn neediest(&self) -> Option<(&User, &Use)> {
         let uses = self.users.iter().flat_map(|(user, uses)| uses.iter().map(move |used| (*user, *used)));
         uses.filter(|(_, used)| !used.optional).min_by_key(|(user, used)| {
@@ -125,7 +125,8 @@ impl Row<'_> {
         self.users.iter().flat_map(|(_, references)| references.iter().copied())
     }
 
-    /// The Secret's type. For a Secret that does not exist yet, it is only known if all objects that create it agree.
+    /// The Secret's type, if known. For a Secret that does not exist yet, all objects that create it must state the same
+    /// type.
     pub(super) fn type_(&self) -> Option<&str> {
         if self.presence == Presence::Stored {
             return self.content.map(|content| content.type_.as_str());
@@ -248,14 +249,14 @@ impl Estate {
         secrets.iter().copied().min_by_key(rank).unwrap_or(wanted)
     }
 
-    /// Whether a field that looks like a Secret reference is treated as one. An ambiguous field only counts if a Secret with
-    /// that name is known, because the field may hold a password, which must not be printed.
+    /// Whether `used` counts as a reference to a Secret. An ambiguous field could hold a password, which must not be
+    /// printed. Such a field counts only if a Secret with that name is known.
     pub(super) fn counts(&self, used: &Use, secret: &SecretName) -> bool {
         match used.origin.grade {
             Grade::Sure | Grade::MaybeIdle => true,
             Grade::SecretOrConfigMap if self.config_maps.contains(secret) => false,
             _ if self.listed.contains(secret) => true,
-            // Require an exact name match. A name pattern could also match text that is not a Secret's name.
+            // Ignore Secrets whose name is known only as a wildcard pattern: a password could match the pattern too.
             _ => {
                 let (makers, _) = self.makers_of(secret);
                 !self.settings.is_cluster && makers.iter().any(|maker| maker.secret == secret.name)

@@ -28,8 +28,8 @@ pub(super) struct Candidate<'a> {
     pub(super) taken: Option<BTreeSet<&'a str>>,
     /// The keys that the Secret is known to have. The set may be incomplete.
     pub(super) keys: BTreeSet<String>,
-    /// Whether an operator creates this Secret as a side effect. Such a Secret is only suggested for a one-letter typo,
-    /// because people often give their own Secrets names that resemble the operator's.
+    /// Whether an operator creates this Secret as a side effect. People often give their own Secrets similar names on
+    /// purpose, so such a Secret is suggested only for a one-letter typo.
     pub(super) is_byproduct: bool,
     /// Whether the Secret's namespace is set explicitly rather than defaulted.
     pub(super) has_namespace: bool,
@@ -167,8 +167,8 @@ pub(crate) fn without_hash(name: &str) -> Option<&str> {
     (hash.len() == 10 && hash.chars().all(|letter| "2456789bcdfghkmt".contains(letter))).then_some(stem)
 }
 
-/// Whether `name` looks like a typo of `meant`. For names of up to four bytes, only two swapped letters count, because any
-/// two short names are within a small edit distance.
+/// Whether `name` looks like a typo of `meant`. Any two short names are only a few edits apart, so for names of up to four
+/// bytes, only a swap of two letters counts as a typo.
 fn is_mistyped(name: &str, meant: &str) -> bool {
     if name.len() > 4 {
         nearest(name, std::iter::once(meant)).is_some()

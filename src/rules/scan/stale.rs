@@ -66,8 +66,8 @@ fn started_at(pod: &Value, container: &str) -> Option<Timestamp> {
     word_at(status, "/state/running/startedAt")?.parse().ok()
 }
 
-/// Estimates from `managedFields` when `key` (or any key, if `None`) was last written. The API server keeps only one
-/// timestamp per field manager, so that write may have changed a different field.
+/// Estimates from `managedFields` when `key` (or any key, if `None`) was last written. The estimate can be too late, because
+/// the API server keeps only one timestamp for all fields of a field manager.
 fn last_write(managed_fields: &[Value], key: Option<&str>) -> Option<Timestamp> {
     let manages_key = |entry: &&Value| {
         let fields = keys_at(entry, "/fieldsV1/f:data").chain(keys_at(entry, "/fieldsV1/f:stringData"));

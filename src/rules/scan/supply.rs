@@ -36,7 +36,7 @@ impl Estate {
         };
         let (active, mut ineffective): (Vec<_>, Vec<_>) =
             self.makers.of_secret(&secret.namespace, &secret.name).into_iter().partition(is_active);
-        // If the reference may point to any namespace, the matches can be different Secrets, so none overrides another.
+        // Skip conflict resolution if the namespace is unknown: the objects may write different Secrets that share a name.
         let (makers, overruled) = if secret.is_anywhere() { (active, Vec::new()) } else { overrule(active) };
         ineffective.extend(overruled);
         (makers, ineffective)
@@ -100,8 +100,8 @@ impl Estate {
         self.settings.made_elsewhere.iter().filter(applies)
     }
 
-    /// Checks the cluster's version of an object that should create a Secret. If its status reports a failure and the
-    /// scanned manifest has the same spec, marks it as failed: applying the manifest will not create the Secret either.
+    /// Checks whether an object that should create a Secret is failing in the cluster. If it is, and its scanned manifest
+    /// has the same spec, marks it as failed. Applying that manifest would not create the Secret either.
     pub(crate) fn add_stored_maker(&mut self, object: &Value, reference: &ObjectRef) {
         let has_failed = has_condition(object, &["Ready", "Synced"], "False");
         let given = self.makers.of_object(reference);

@@ -50,8 +50,8 @@ pub struct Use {
 pub(super) struct Origin {
     pub(super) grade: Grade,
     pub(super) assumes_namespace: bool,
-    /// JSON pointers to the fields with the Secret's name and, below, its key. Empty if the manifest has no such field, as
-    /// for an injected variable.
+    /// JSON pointers to the fields that hold the Secret's name (`name`) and key (`key`). Empty if the manifest has no such
+    /// field, for example for an injected variable.
     name: Box<str>,
     key: Box<str>,
 }
@@ -154,8 +154,7 @@ impl User {
             .into_iter()
             .partition(|it| it.path.starts_with(&section) && known.contains(&it.secret));
         let mut paths: HashMap<(&SecretName, Option<&str>), &str> = HashMap::new();
-        // If a Secret is referenced several times, record the path of a non-optional reference, so that findings point
-        // there.
+        // If a Secret is referenced several times, prefer a non-optional reference as the place where findings are reported.
         for it in known.iter().filter(|it| !it.is_optional).chain(&known) {
             paths.entry((&it.secret, None)).or_insert(&it.path);
             for (key, path) in &it.keys {
@@ -222,8 +221,10 @@ pub(super) fn controller(object: &Value) -> Option<&str> {
     word_at(owners.find(|owner| owner.get("controller") == Some(&Value::Bool(true)))?, "/uid")
 }
 
-/// Deduplicates Secret references between a workload and its ReplicaSets, Jobs and Pods. A reference that the workload
-/// itself lacks, such as one added by a webhook, is kept on the first owned object that has it. Owners must be added first.
+/// Deduplicates Secret references between a workload and its ReplicaSets, Jobs and Pods. Owners must be added first.
+///
+/// An owned object may have an extra reference, for example from a webhook. That reference is kept on the first object that
+/// has it.
 #[derive(Debug, Default)]
 pub(super) struct Owners {
     /// Maps the UID of an owned object to the UID of its topmost owner.
@@ -248,7 +249,8 @@ impl Owners {
         if user.object.kind != "Pod" {
             self.roots.insert(uid.to_owned(), root.clone());
         }
-        // Only these kinds are copies of a template. Two Deployments owned by one custom resource are checked separately.
+        // Deduplicate only these kinds, which are copies of their owner's pod template. Two Deployments with the same owner
+        // are checked separately.
         let is_copy = matches!(user.object.kind.as_str(), "Pod" | "ReplicaSet" | "Job");
         let is_first = !self.seen.contains_key(&root);
         let seen = self.seen.entry(root).or_default();

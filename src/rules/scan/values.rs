@@ -25,7 +25,7 @@ pub(super) enum Suspicion {
     Expires(Timestamp),
 }
 
-/// Inspects each value of a Secret, and returns the possible problems with their keys.
+/// Inspects each value of a Secret, and returns (key, possible problem) pairs.
 pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
     let is_filled_in_later = secret.annotations.keys().any(|name| name.starts_with(VAULT_PLUGIN));
     let of_value = |key: &str, value: &[u8]| match plausibility::inspect(key, value) {
@@ -97,8 +97,8 @@ impl Estate {
         row: Option<&Row<'_>>,
     ) -> Option<(Implausible, String)> {
         let implausible = match suspicion {
-            // Only report a trailing line break if the value is used as a variable. Programs that read a file usually trim
-            // it.
+            // Report a trailing line break only for an environment variable. Programs that read a file usually trim the line
+            // break.
             Suspicion::Implausible(Implausible::LineBreak) => {
                 let user = variable_user(row?, key)?;
                 return Some((

@@ -30,8 +30,8 @@ fn portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
     }
 }
 
-/// Checks that no two keys map to the same environment variable. A key without `envName` maps to its own name. If that
-/// clashes with another key's `envName`, the error is reported on the `envName`, whichever key comes first.
+/// Checks that no two keys map to the same environment variable. A key without `envName` maps to its own name. If that name
+/// equals another key's `envName`, the error is always reported on the `envName`.
 fn unique(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     let written = written(object, &["requiredKeys"]).and_then(Value::as_array);
     let has_own = |key: &EffectiveKey<'_>| {

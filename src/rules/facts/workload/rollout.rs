@@ -15,7 +15,8 @@ pub struct Rollout {
     pub generation: i64,
     /// `spec.selector`.
     pub selector: Value,
-    /// The time of the Secret change for which Covenant last restarted the workload, from a pod template annotation.
+    /// The time of the Secret change that caused Covenant's last restart of this workload. Read from a pod template
+    /// annotation.
     pub restarted_for: Option<Timestamp>,
     /// Why a change of the pod template would not replace all Pods.
     pub obstacle: Option<Obstacle>,

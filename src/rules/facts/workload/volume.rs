@@ -102,7 +102,8 @@ impl VolumeSource {
 }
 
 impl SecretSource {
-    /// `name` says which field holds the Secret's name: `secretName` in a volume, `name` in a projected source.
+    /// Parses a Secret source. `name` is the field that holds the Secret's name: `"secretName"` in a volume, `"name"` in a
+    /// projected source.
     fn of_object(object: Option<&Value>, name: &str, mode: Option<i64>) -> Self {
         let item = |item| KeyToPath {
             key: text(Some(item), "key"),

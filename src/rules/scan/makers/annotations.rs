@@ -8,8 +8,7 @@ use crate::rules::scan::word;
 /// The keys that the Secret of an issued certificate always has.
 pub(super) const TLS_KEYS: [&str; 2] = ["tls.crt", "tls.key"];
 
-/// Annotations that ask an operator to create the Secret named in their value, each with the keys that Secret is known to
-/// get.
+/// Annotations whose value names a Secret for an operator to create. Each is paired with the known keys of that Secret.
 const NAMING: [(&str, &[&str]); 3] = [
     ("service.beta.openshift.io/serving-cert-secret-name", &TLS_KEYS),
     ("service.alpha.openshift.io/serving-cert-secret-name", &TLS_KEYS),
@@ -41,8 +40,8 @@ pub(super) fn asks_cert_manager(annotations: &Value) -> bool {
     ISSUERS.iter().any(|name| annotations.get(name).is_some())
 }
 
-/// The Secrets that operators create because of these annotations, which may be nested anywhere in an object. `tls` is the
-/// `tls` section that belongs to them, such as `ingress.tls` for `ingress.annotations` in Helm values.
+/// The Secrets that `annotations` ask an operator to create. The annotations may be nested anywhere in an object. `tls` is
+/// the matching TLS section: in Helm values, for example, `ingress.tls` matches `ingress.annotations`.
 pub(in crate::rules::scan) fn of_annotations(annotations: &Value, tls: Option<&Value>) -> Vec<Maker> {
     let maker = |name: &str, keys: &[&str]| Maker {
         listed_keys: keys.iter().map(|key| (*key).to_owned()).collect(),

@@ -110,7 +110,7 @@ impl Maker {
         }
     }
 
-    /// The Secret's namespace and name. For a copy in other namespaces, this is the original Secret.
+    /// The Secret's namespace and name. If the Secret is copied to other namespaces, this names the original.
     pub fn target(&self) -> SecretName {
         SecretName::new(self.target_namespace(), &self.secret)
     }
@@ -130,7 +130,8 @@ impl Maker {
         }
     }
 
-    /// The key under which `Makers` indexes this entry: the Secret's namespace and name, each left empty if it is not fixed.
+    /// The key under which `Makers` indexes this entry: the Secret's namespace and name. An empty namespace or name is a
+    /// wildcard.
     pub(super) fn slot(&self) -> SecretName {
         match self.reach {
             Reach::Namespace => self.target(),
@@ -160,9 +161,10 @@ pub(super) fn of_embedded(object: &Value, reference: &ObjectRef) -> impl Iterato
 #[derive(Debug, Default)]
 pub struct Makers {
     definitions: BTreeMap<Identity, Vec<Maker>>,
-    /// Maps each `Maker::slot` key to the objects that create that Secret. Entries stay when an object is redefined.
+    /// Maps a Secret's index key (`Maker::slot`) to the objects that create the Secret. Redefining an object does not remove
+    /// its old entries.
     slots: HashMap<SecretName, BTreeSet<Identity>>,
-    /// Maps each Secret name to its keys in `slots`.
+    /// Maps each Secret name to the index keys in `slots` that have this name.
     by_name: HashMap<String, BTreeSet<SecretName>>,
 }
 
@@ -183,7 +185,8 @@ impl Makers {
         earlier.unwrap_or_default()
     }
 
-    /// The objects that create or write one Secret. [`SecretName::ANY_NAMESPACE`] matches that name in every namespace.
+    /// The objects that create or write one Secret. If `namespace` is [`SecretName::ANY_NAMESPACE`], searches all
+    /// namespaces.
     pub fn of_secret(&self, namespace: &str, name: &str) -> Vec<&Maker> {
         let slots: Vec<_> = if namespace == SecretName::ANY_NAMESPACE {
             self.slots_named(name).cloned().collect()
@@ -198,7 +201,8 @@ impl Makers {
         makers.filter(|maker| maker.makes(namespace, name)).collect()
     }
 
-    /// The index keys (`Maker::slot`) of all Secrets with this name, including those of objects that were since redefined.
+    /// The index keys (`Maker::slot`) of all Secrets with this name. May include stale keys from objects that were later
+    /// redefined.
     pub(super) fn slots_named(&self, name: &str) -> impl Iterator<Item = &SecretName> {
         self.by_name.get(name).into_iter().flatten()
     }
@@ -214,7 +218,8 @@ impl Makers {
     }
 }
 
-/// Splits the objects that write one Secret into those whose keys end up in it, and those that lose to another object.
+/// Resolves conflicts between objects that write the same Secret. Returns the objects whose keys end up in the Secret, and
+/// the objects that have no effect.
 ///
 /// An ExternalSecret that owns its Secret overwrites the data of a plain Secret manifest. A SealedSecret refuses to
 /// overwrite a plain Secret.

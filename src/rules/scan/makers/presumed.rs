@@ -41,7 +41,7 @@ impl Presumptions {
             ("rbac.authorization.k8s.io", "Role") if may_create_secrets(object) => {
                 self.creating_roles.insert(SecretName::new(&reference.namespace, &reference.name));
                 let names = secret_rules(object).flat_map(|rule| items_at(rule, "/resourceNames"));
-                // `create` cannot be limited by name, so the names come from the Role's other rules.
+                // RBAC cannot restrict `create` to certain names, so take the Secret names from the Role's other rules.
                 names.filter_map(Value::as_str).collect()
             }
             ("rbac.authorization.k8s.io", "Role") => return,
@@ -69,13 +69,14 @@ impl Presumptions {
         self.objects.get(*self.by_secret.get(secret)?)
     }
 
-    /// Whether a Role in `namespace` allows creating Secrets, and `other` does not have that Role.
+    /// Whether `self` has a Role in `namespace` that allows creating Secrets and that `other` lacks.
     pub(in crate::rules::scan) fn has_extra_creator(&self, other: &Self, namespace: &str) -> bool {
         self.creating_roles.difference(&other.creating_roles).any(|role| role.namespace == namespace)
     }
 }
 
-/// If a Job's commands, arguments or variables contain "secret", returns all their words as possible Secret names.
+/// Guesses which Secrets a Job creates. If its commands, arguments or variables mention "secret", every word in them is
+/// returned as a possible Secret name.
 fn named_by_job<'a>(job: &'a Value, kind: &str) -> BTreeSet<&'a str> {
     let pod = WorkloadFacts::pod_spec_path(kind).iter().try_fold(job, |parent, name| parent.get(name));
     let containers =

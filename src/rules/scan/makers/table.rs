@@ -14,7 +14,7 @@ use crate::rules::scan::{ObjectRef, SecretName, items_at, keys_at, word, word_at
 /// Returns the Secrets that an object creates, given the object and its name.
 type Read = fn(&Value, &str) -> Vec<Maker>;
 
-/// For kinds whose Secret gets the object's own annotations.
+/// The JSON pointer to an object's own annotations, for kinds that pass them on to their Secret.
 const OWN: &[&str] = &["/metadata/annotations"];
 const VAULT: &[&str] = &["/spec/destination/annotations"];
 
@@ -162,8 +162,8 @@ fn certificate(object: &Value, _: &str) -> Vec<Maker> {
 
 fn tenant(object: &Value, _: &str) -> Vec<Maker> {
     let tenant = EffectiveTenant::of_object(object);
-    // The default Secret name contains the Instance's name. A Tenant with `databaseRef` does not state it, so use a
-    // wildcard.
+    // The default Secret name contains the Instance's name. A Tenant with `databaseRef` does not name its Instance, so use a
+    // wildcard for that part.
     let is_named = tenant.declared_secret_name.is_some() || tenant.instance().is_some();
     let secret = tenant.secret_name(tenant.instance().unwrap_or("*")).unwrap_or_default();
     let reach = if is_named { Reach::Namespace } else { Reach::Pattern };
@@ -254,8 +254,7 @@ fn vault_secret(object: &Value, name: &str) -> Vec<Maker> {
     if keys.is_empty() {
         keys.extend(items_at(object, "/spec/keys").filter_map(Value::as_str).map(str::to_owned));
     }
-    // The keys are not fully known with `Merge`, which keeps keys that others wrote, or with the PKI engine, which adds its
-    // own.
+    // The Secret may get further keys in two cases: `Merge` keeps keys that others wrote, and the PKI engine adds its own.
     let is_complete = !keys.is_empty()
         && word_at(object, "/spec/reconcileStrategy") != Some("Merge")
         && word_at(object, "/spec/secretEngine") != Some("pki");

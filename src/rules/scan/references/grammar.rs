@@ -41,8 +41,8 @@ pub(super) enum Meaning {
     SecretOrConfigMap,
 }
 
-/// A rule gives a meaning to fields whose value has the shape and whose name matches one of the patterns. The pattern
-/// `parent>field` also requires the parent field's name to match.
+/// A rule is a meaning, a value shape and a list of field name patterns. A field gets the meaning if it has that shape and
+/// matches a pattern. The pattern `parent>field` also matches on the parent field's name.
 type Rule = (Meaning, Shape, &'static [&'static str]);
 
 /// The first rule that matches applies.
@@ -110,7 +110,7 @@ const SKIPPED_KINDS: &[(&str, &str)] = &[
     ("*", "*Report"),
     ("apiextensions.crossplane.io", "Composit*"),
     ("kustomize.config.k8s.io", "*"),
-    // The next three hold copies of other objects' references, in namespaces where those Secrets do not exist.
+    // The next three kinds copy other objects' Secret references into namespaces where those Secrets do not exist.
     ("acme.cert-manager.io", "*"),
     ("operators.coreos.com", "ClusterServiceVersion"),
     ("packages.operators.coreos.com", "*"),
@@ -121,8 +121,8 @@ const SKIPPED_KINDS: &[(&str, &str)] = &[
     (DATABASE_GROUP, "PostgreSQLTenant"),
 ];
 
-/// The groups and kinds whose Secrets are in the namespace of an operator or a gateway. The object does not state that
-/// namespace.
+/// The groups and kinds that read Secrets from a namespace that the object does not state, such as an operator's or a
+/// gateway's.
 const ANY_NAMESPACE: &[(&str, &str)] = &[
     ("*", "Cluster*"),
     ("*", "*Class"),
@@ -132,8 +132,8 @@ const ANY_NAMESPACE: &[(&str, &str)] = &[
     (DATABASE_GROUP, "PostgreSQLInstance"),
 ];
 
-/// API groups whose objects are known to read Secrets from their own namespace, unless `ANY_NAMESPACE` lists the kind. A
-/// kind of any other group might be cluster-scoped, even if kustomize has given the object a namespace.
+/// API groups whose objects read Secrets from their own namespace, except for the kinds in `ANY_NAMESPACE`. An object of any
+/// other group might be cluster-scoped, even if kustomize has given it a namespace.
 const OWN_NAMESPACE: &[&str] = &[
     "",
     "*.fluxcd.io",
@@ -206,7 +206,7 @@ impl Shape {
         let text = |field| map.get(field).and_then(Value::as_str);
         let says_secret = |field| text(field).is_some_and(|it| it.eq_ignore_ascii_case("secret"));
         let has_only = |fields: &[&str]| map.keys().all(|field| fields.contains(&field.as_str()));
-        // If the map also has `secretName`, then `name` is not the Secret's name but, for example, a volume's.
+        // If the map also has `secretName`, then `name` names something else, such as a volume.
         let is_named = || {
             text("name").is_some()
                 && (text("kind").is_none() || says_secret("kind"))

@@ -15,7 +15,7 @@ pub(super) fn of_map(map: &Map<String, Value>) -> Vec<Key<'_>> {
 
 /// The keys named by the siblings of `field`, a string field that holds a Secret's name.
 pub(super) fn beside<'a>(field: Field<'_>, siblings: &'a Map<String, Value>, is_sure: bool) -> Vec<Key<'a>> {
-    // If the map names a second Secret, it is unclear which one a key belongs to, so no keys are returned.
+    // Return no keys if the map names a second Secret, because a key could then belong to either one.
     let is_reference = |(name, value): &(&String, &Value)| {
         let name = normalize(name);
         let other = Field { name: &name, ..field };
@@ -25,7 +25,8 @@ pub(super) fn beside<'a>(field: Field<'_>, siblings: &'a Map<String, Value>, is_
     };
     let is_alone = siblings.iter().filter(is_reference).count() == 1;
     let is_key = |name: &str| match name {
-        // Next to `existingSecret`, Helm charts use `key` for a literal value, so it counts only next to these fields.
+        // Accept `key` only next to `*secretName` or `*secretRef`. Next to `existingSecret`, Helm charts use it for a
+        // literal value.
         "key" => is_sure && field.is_any(&["*secretname", "*secretref"]),
         "secretkey" => is_sure && field.name == "secretname" && siblings.len() == 2,
         _ if name.starts_with("existingsecret") => {

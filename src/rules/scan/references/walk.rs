@@ -18,7 +18,7 @@ pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
     let Some(fields) = object.as_object().filter(|_| !grammar::is_skipped_kind(group, kind)) else {
         return Mentions::default();
     };
-    // Only an object read from the cluster reliably shows whether its kind is namespaced. A manifest may omit the namespace.
+    // A missing namespace means "cluster-scoped" only for an object read from the cluster. A manifest may simply omit it.
     let is_stored = word_at(object, "/metadata/uid").is_some();
     let has_namespace = word_at(object, "/metadata/namespace").is_some();
     let is_anywhere = match grammar::reads_any_namespace(group, kind) {
@@ -28,8 +28,8 @@ pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
     };
     let scope = Scope {
         namespace: if is_anywhere { SecretName::ANY_NAMESPACE } else { &reference.namespace },
-        // References in templates and in operator-owned objects may have no effect: these can be old revisions or unused
-        // copies.
+        // A template or an operator-owned object can be an old revision or an unused copy, so its references may have no
+        // effect.
         may_be_idle: kind.ends_with("Template") || controller(object).is_some(),
         ..Scope::default()
     };
@@ -173,8 +173,8 @@ impl<'a> Walk<'a> {
         }
         if let (Some((meaning, shape)), Some(name)) = (rule, text(map, "name")) {
             let is_list_of_secrets = field.name == "secrets";
-            // Treat two cases as uncertain. With `create` or `data`, a chart may create the Secret itself. And a deeply
-            // nested `secrets` list often names entries of an external store.
+            // The reference is uncertain in two cases. If the map has `create` or `data`, a chart may create the Secret
+            // itself. If a `secrets` list is deeply nested, it often names entries of an external store.
             let is_uncertain = ["create", "data"].iter().any(|field| map.contains_key(*field))
                 || (is_list_of_secrets && self.depth() > 2);
             let meaning = if is_uncertain { Meaning::Weak } else { meaning };
@@ -197,7 +197,7 @@ impl<'a> Walk<'a> {
     }
 
     fn text(&mut self, field: Field<'_>, name: &str, siblings: &'a Fields, scope: Scope<'_>) {
-        // Fast path: most field names are shorter than "secret", and no pattern for a string field matches those.
+        // Fast path: skip field names shorter than "secret". Most names are, and no rule for string fields matches them.
         if field.name.len() < "secret".len() || name.is_empty() || scope.below == Below::OtherStore {
             return;
         }
@@ -221,8 +221,8 @@ impl<'a> Walk<'a> {
         if meaning == Meaning::Output || scope.below == Below::Output {
             return self.output(name, namespace, None, scope);
         }
-        // The reference is uncertain next to `create: true`, and in `spec.secretName`, which some kinds read and others
-        // write.
+        // The reference is uncertain in two cases. With `create: true`, a chart may create the Secret itself. And
+        // `spec.secretName` is an input for some kinds, but an output for others.
         let is_uncertain = siblings.get("create") == Some(&Value::Bool(true))
             || (field.is_any(&["spec>secretname"]) && self.depth() == 2);
         let meaning = if is_uncertain { Meaning::Weak } else { meaning };
@@ -339,7 +339,8 @@ fn namespace_in<'a>(map: &'a Fields, scope: Scope<'a>) -> &'a str {
     written.map_or(scope.namespace, |namespace| valid_namespace(namespace, scope))
 }
 
-/// Resolves a namespace from a manifest. An invalid name, such as an unexpanded variable, could become any namespace.
+/// Resolves a namespace that is written in a manifest. Returns `ANY_NAMESPACE` for an invalid name, such as an unexpanded
+/// variable.
 fn valid_namespace<'a>(written: &'a str, scope: Scope<'a>) -> &'a str {
     if written == scope.namespace || written.contains(".Release.Namespace") {
         scope.namespace

@@ -29,7 +29,7 @@ pub struct Baseline {
 struct BaseRoot {
     holdings: Holdings,
     used: HashSet<SecretName>,
-    /// The Secrets that were created in this root or for it, each with the creating object and the id of that object's root.
+    /// Maps each referenced Secret to the object that created it, and to the id of the root that defines that object.
     made: HashMap<SecretName, (ObjectRef, String)>,
     /// The referenced Secrets that a Job or an operator was presumed to create.
     presumed: HashSet<SecretName>,
@@ -42,10 +42,10 @@ struct BaseRoot {
 struct Key {
     reason: &'static str,
     secret: Option<SecretName>,
-    /// The kind, namespace and name of the finding's object. `None` if the finding is that nothing creates the Secret,
-    /// because that is reported at only one of the objects that use it.
+    /// The kind, namespace and name of the finding's object. `None` for a missing Secret: that finding is attached to only
+    /// one of the objects that use the Secret, and which one may change.
     object: Option<[String; 3]>,
-    /// The Secret key that the finding is about or, if it is not about a Secret, its message.
+    /// The name of the affected Secret key. For a finding that is not about a Secret, the finding's message instead.
     detail: Option<String>,
 }
 
@@ -88,9 +88,8 @@ impl Baseline {
                 if let Some(maker) = row.makers.first().filter(|_| row.presence == Presence::Made) {
                     let lender = foreign.get(row.secret).and_then(|maker| roots.all.get(maker.root));
                     let made = (maker.object.clone(), lender.unwrap_or(root).id.clone());
-                    // Record the Secret under the name that each reference uses. A reference with an unknown namespace
-                    // resolves to a real one only while something creates the Secret, so it would not be found after the
-                    // change removes that object.
+                    // Record the Secret under the unresolved name in each reference. If the change removes the object that
+                    // creates the Secret, a reference with an unknown namespace no longer resolves to the real name.
                     let wanted =
                         row.users.iter().flat_map(|(_, uses)| uses).map(|used| root.unhashed(&used.secret));
                     former.made.extend(wanted.map(|secret| (secret, made.clone())));
@@ -150,7 +149,8 @@ impl Baseline {
     }
 }
 
-/// How a new, unused Secret can be related to a new, broken reference: by the same name, or by the same root and namespace.
+/// An index key for pairing a new, broken reference with a new, unused Secret. The two match if they have the same name, or
+/// the same root and namespace.
 #[derive(Hash, PartialEq, Eq)]
 enum Near<'a> {
     Name(&'a str),
@@ -165,7 +165,7 @@ pub(super) struct Changes<'a> {
     current: HashMap<&'a str, &'a Root>,
     /// The base version of each current root, by the current root's id.
     formers: HashMap<&'a str, &'a BaseRoot>,
-    /// The objects that create a Secret that is new in this revision and that nothing uses.
+    /// The objects that create the new, unused Secrets of this revision.
     new_makers: HashMap<Near<'a>, Vec<&'a Maker>>,
 }
 
@@ -222,8 +222,8 @@ impl<'a> Changes<'a> {
             return Some(finding);
         }
         if !self.baseline.roots.contains_key(&root.id) {
-            // Only warn, because this root is new. It may be a kustomize base that became a root when its last overlay was
-            // deleted.
+            // Downgrade to a warning, because this root is new. It may be an unused kustomize base, which counts as a root
+            // now that its last overlay is deleted.
             finding.severity = Severity::Warning;
         } else if self.current.get(holder.as_str()).is_some_and(|holder| holder.has_skipped(Skipped::Step)) {
             downgrade_to_warning(&mut finding);

@@ -73,8 +73,8 @@ impl<'a> Lenders<'a> {
         (all, foreign)
     }
 
-    /// Finds the objects in other roots that create `secret`, and adds to `borrowed` those that can be in the same cluster
-    /// as `root`. Returns the first one added, or else one from a root that cannot.
+    /// Finds the objects in other roots that create `secret`. Adds them to `borrowed` if they can be in the same cluster as
+    /// `root`. Returns the first object added or, if none was added, the first object found.
     fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<Foreign> {
         let (mut in_reach, mut out_of_reach) = (None, None);
         for (number, holder) in self.holders(&self.creating, secret) {
@@ -108,14 +108,14 @@ impl<'a> Lenders<'a> {
     }
 }
 
-/// Adds `keys` to the borrowed Secret's keys; if either set is unknown, so is the result. The union is used because we
-/// cannot tell which of the other roots is actually applied.
+/// Adds `keys` to `borrowed.keys`. If either set is unknown, the result is unknown too. The keys of all other roots are
+/// combined, because the scan cannot tell which of those roots is really applied.
 fn add_keys(borrowed: &mut Borrowed, keys: Option<BTreeSet<String>>) {
     borrowed.keys = borrowed.keys.take().zip(keys).map(|(all, keys)| all.into_iter().chain(keys).collect());
 }
 
-/// Injects environment variables into each root's workloads, using its own SecretContracts and those of the roots that can
-/// be in the same cluster.
+/// Injects environment variables into each root's workloads. A root uses its own SecretContracts, and those of other roots
+/// that can be applied to the same cluster.
 pub(super) fn lend_contracts(roots: &mut [Root]) {
     let mut by_namespace: HashMap<&str, Vec<_>> = HashMap::new();
     for root in roots.iter() {

@@ -31,7 +31,8 @@ pub struct Root {
     pub name: String,
     /// Whether the root is known to be applied. This decides which other roots may rely on its Secrets.
     pub role: Role,
-    /// The build steps that Covenant skipped for this root. If there are any, the applied objects may differ from ours.
+    /// The build steps that Covenant skipped for this root. If there are any, the scanned objects may differ from the
+    /// deployed ones.
     pub skipped: Skipped,
     /// The root's objects that use or create Secrets.
     pub estate: Estate,
@@ -56,8 +57,8 @@ pub enum Role {
     Named,
 }
 
-/// What Covenant skipped when it built a root's manifests. Each variant relaxes the checks further, and includes the effects
-/// of the variants above it. `--complete` disables all these effects.
+/// What Covenant skipped when it built a root's manifests. Each variant relaxes one more check than the variant above it.
+/// With `--complete`, no check is relaxed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Skipped {
     /// No build step was skipped.
@@ -76,8 +77,9 @@ impl Root {
         self.skipped >= skipped && !self.estate.is_complete()
     }
 
-    /// Whether a program in this root may create `secret` at run time, in place of the maker in its alternative `holder`.
-    /// An overlay for cert-manager, for example, removes the program that otherwise issues the certificate.
+    /// Whether a program in this root may create `secret` at run time. `holder` is an alternative root that creates the
+    /// Secret from a manifest instead. For example, an operator may issue its own certificate, unless an overlay switches to
+    /// cert-manager.
     fn may_create_instead_of(&self, holder: &Self, secret: &SecretName) -> bool {
         !self.estate.is_complete()
             && self.holdings.is_alternative_to(&holder.holdings)
@@ -198,7 +200,7 @@ fn lacks_maker(row: &Row<'_>) -> bool {
     row.presence == Presence::NoMaker && row.is_required()
 }
 
-/// Builds a finding for a Secret that nothing creates, located at the most severely affected reference. The summary is
+/// Builds a finding for a Secret that nothing creates, and attaches it to the worst affected reference. The summary is
 /// `start`, followed by the Secret's name and the object that needs it.
 fn unmade(row: &Row<'_>, reason: ScanReason, start: &str, remedy: &str) -> Option<Finding> {
     let (user, reference) = row.neediest()?;
@@ -243,7 +245,8 @@ fn not_listed(row: &Row<'_>, root: &Root) -> Option<Finding> {
     Some(unmade(row, reason, "nothing in this environment makes", &remedy)?.related_to(Some(&maker.object)))
 }
 
-/// Reports a Secret that is only created in the root `holder`, which is not applied to the cluster that needs the Secret.
+/// Reports a Secret that this cluster needs but will not get. Only the root `holder` creates it, and `holder` is not applied
+/// to this cluster.
 fn left_out(row: &Row<'_>, maker: &ObjectRef, holder: &Root, is_complete: bool) -> Option<Finding> {
     if holder.role == Role::Stray && !is_complete && is_only_for_flux(row) {
         return None;
@@ -266,7 +269,7 @@ fn is_about_maker(finding: &Finding) -> bool {
     matches!(finding.reason, SecretNotMade | SimilarSecret | MakerLeftOut | MakerRemoved)
 }
 
-/// Adds `finding`, and removes any less specific finding that nothing creates the same Secret.
+/// Adds `finding` in place of any other finding that reports the same Secret as missing.
 fn replace(findings: &mut Vec<Finding>, finding: Finding) {
     findings.retain(|other| !is_about_maker(other) || other.secret != finding.secret);
     findings.push(finding);

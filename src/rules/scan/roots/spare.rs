@@ -7,8 +7,8 @@ use super::{Role, Root, Skipped};
 use crate::rules::scan::SecretName;
 use crate::rules::scan::makers::{Maker, Reach};
 
-/// Fills each root's `estate.spare` with the unused Secrets of other roots that share a namespace or a name with one of its
-/// missing Secrets. The Secrets in `lent` are used across roots, so they are not candidates.
+/// Gives each root suggestions for its missing Secrets, in `estate.spare`. A suggestion is another root's unused Secret with
+/// the same namespace or name. `lent` lists the Secrets that are used across roots, which are never suggested.
 pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
     let mut index: HashMap<SecretName, Vec<(&Root, &Maker)>> = HashMap::new();
     for root in roots.iter().filter(|root| root.role != Role::Stray) {

@@ -30,8 +30,8 @@ pub(super) fn evaluate(contract: &EffectiveContract<'_>, facts: &ContractFacts, 
     }
 }
 
-/// Checks the ExternalSecret `name`. `Err` is the first problem found. `Ok` has the time when its status will become stale,
-/// if ever.
+/// Checks the ExternalSecret `name`, and returns the first problem as `Err`. Otherwise returns the time when the
+/// ExternalSecret's status will become stale, if ever.
 fn check(
     name: &str,
     secret_name: &str,
@@ -78,7 +78,7 @@ fn not_read(name: &str, lookup: &Lookup<ExternalSecretFacts>) -> Verdict {
     }
 }
 
-/// Reports an ExternalSecret that does not write the contract's Secret, but a different object or nothing at all.
+/// Reports an ExternalSecret that does not write the contract's Secret. It may write a different object, or nothing at all.
 fn other_target(name: &str, secret_name: &str, producer: &ExternalSecretFacts) -> Option<Verdict> {
     let message = if producer.creation_policy.as_deref() == Some("None") {
         format!(

@@ -56,8 +56,8 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// The default for `evaluation_steps`. It allows about ten regex steps per byte of the largest Secret, or a tenth of a
-    /// second.
+    /// The default for `evaluation_steps`: about ten regex steps per byte of the largest possible Secret. That many steps
+    /// take about 0.1 s.
     pub const EVALUATION_STEPS: u64 = 10_000_000;
     /// The default for `denied_types`: the cluster's own tokens, and Helm's release Secrets.
     pub const DENIED_TYPES: [&'static str; 3] =
@@ -261,7 +261,8 @@ pub struct WorkloadFinding {
 }
 
 impl WorkloadFinding {
-    /// Describes the problem in one sentence that names all of `keys`, so that callers can group findings.
+    /// Describes the problem in one sentence that names all of `keys`. Callers use it to merge findings that differ only in
+    /// their key.
     pub fn summary(&self, keys: &[&str]) -> String {
         let Self { kind, name, container, fault, .. } = self;
         let keys = match keys {
@@ -353,8 +354,7 @@ impl Report {
     }
 }
 
-/// Whether the finding is about an unknown enum value. A newer Covenant may support that value, so the spec is not called
-/// invalid.
+/// Whether the finding is about an unknown enum value, which a newer version of Covenant may support.
 fn is_of_a_later_version(finding: &Finding) -> bool {
     let word = finding.rule == RuleId::FieldEnum && finding.fault == Fault::NotSupported;
     word || finding.rule == RuleId::ContractInjectionMode

@@ -17,8 +17,8 @@ pub fn counts(check: ContractCondition, policy: EffectivePolicy) -> bool {
     }
 }
 
-/// Computes Ready: False if any required condition is False, otherwise Unknown if any is Unknown, otherwise True. The first
-/// condition with that status supplies the reason, and the message names all of them.
+/// Computes Ready: False if any required condition is False, otherwise Unknown if any is Unknown, otherwise True. The
+/// message names all conditions that caused a False or Unknown result, and the first of them supplies the reason.
 pub(super) fn evaluate(policy: EffectivePolicy, checks: &[(ContractCondition, Verdict)]) -> Verdict {
     let counted_checks = || checks.iter().filter(|(check, _)| counts(*check, policy));
     let with = |status| counted_checks().filter(move |(_, verdict)| verdict.status == status);

@@ -57,8 +57,8 @@ pub(super) fn content<'a>(
     }
 }
 
-/// Returns the keys of a Secret whose values are unavailable, because the manifests only have it in encrypted form, or only
-/// have the object that creates it. The second item describes the Secret for messages.
+/// Returns the keys that the Secret will have, as predicted from its encrypted manifest or from the object that creates it.
+/// The second item describes the Secret for messages.
 pub(super) fn future_keys(facts: &ContractFacts) -> Option<(&BTreeSet<String>, &'static str)> {
     let sealed = facts.sealed_keys.as_ref().map(|keys| (keys, "sealed Secret"));
     sealed.or_else(|| facts.produced_keys.as_ref().map(|keys| (keys, "Secret that will be made")))

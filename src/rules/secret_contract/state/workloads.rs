@@ -62,8 +62,8 @@ enum Arrival {
     Overwritten,
     /// The key's reference is optional, so the container would also start without the Secret.
     Optional,
-    /// The key's reference is not optional, so the container cannot start without the Secret. With `envFrom` or a whole
-    /// volume it could still start without the key, but `KeysValid` reports that case.
+    /// The reference is not optional, so the container cannot start without the Secret. With `envFrom` or a whole volume, a
+    /// missing key does not stop the container; `KeysValid` reports that key instead.
     Demanded,
 }
 
@@ -138,7 +138,8 @@ pub fn is_deleted_job(reference: &EffectiveWorkload<'_>, lookup: &Lookup<Workloa
         && matches!(lookup, Lookup::Absent | Lookup::Found(WorkloadFacts { terminating: true, .. }))
 }
 
-/// The reasons that apply to a whole workload, by precedence. Each has the condition's status and a noun for messages.
+/// The reasons that apply to a whole workload, highest precedence first. Each is listed with the resulting condition status,
+/// and a noun for messages.
 const REASONS: [(ContractReason, ConditionStatus, &str); 6] = [
     (ContractReason::WorkloadNotFound, False, "missing workload"),
     (ContractReason::WorkloadTerminating, False, "terminating workload"),
@@ -172,7 +173,8 @@ impl Outcome {
         self.sentences.entry(verdict.reason).or_default().insert(verdict.text.sentence());
     }
 
-    /// Records a workload's injection errors. Returns false if its variables are too uncertain to check its containers.
+    /// Records a workload's injection errors. Returns false if the containers cannot be checked, because the injected
+    /// variables are uncertain.
     fn injection(
         &mut self,
         contract: &EffectiveContract<'_>,
@@ -188,7 +190,8 @@ impl Outcome {
             );
         }
         if !injected.errors.is_empty() && !injected.pod.injection.is_labelled() {
-            // Also report wrong container names now. After the injection label is added, they would get the Pods rejected.
+            // Also report wrong container names now. Otherwise the user would add the `inject` label, and the webhook would
+            // then reject the Pods.
             for (container, finding) in selection::faults(reference, &injected.pod) {
                 self.finding(reference, container, finding);
             }
@@ -277,7 +280,8 @@ impl Outcome {
         self.advise(reference, container, finding, remedy);
     }
 
-    /// Records a finding, and applies the limit [`KEPT`] immediately: one workload's findings might not fit in memory.
+    /// Records a finding with its remedy. The limit [`KEPT`] is applied on every insert, because even one workload's
+    /// findings might not fit in memory.
     fn advise(
         &mut self,
         reference: &EffectiveWorkload<'_>,
@@ -303,7 +307,8 @@ impl Outcome {
     fn verdict(&self, contract: &EffectiveContract<'_>, declared: &Declared<'_>) -> Verdict {
         let findings = self.findings.iter().map(WorkloadFinding::message);
         let mut text = message::of_findings(findings, self.findings.len() + self.more_findings);
-        // Container findings decide the condition's reason. Without any, the first matching entry of `REASONS` does.
+        // If there are container findings, the condition's reason is ReferenceMissing. Otherwise it is the first matching
+        // entry of `REASONS`.
         let mut first = self.findings.first().map(|_| (False, ContractReason::ReferenceMissing));
         for (reason, status, noun) in REASONS {
             if let Some(sentences) = self.sentences.get(&reason) {

@@ -85,8 +85,8 @@ pub(super) struct Ways<'a> {
     pub(super) consumption: Consumption<'a>,
     pub(super) variables: Vec<Variable>,
     pub(super) file: File<'a>,
-    /// Whether any `secretKeyRef` to this key is non-optional. If so, the container cannot start without the key, so the
-    /// optional references are certain to get it too.
+    /// Whether any `secretKeyRef` to this key is non-optional. If so, the key exists whenever the container starts, and
+    /// optional references get its value too.
     has_mandatory_variable: bool,
 }
 
@@ -115,7 +115,8 @@ impl<'a> Ways<'a> {
         fitting.max_by_key(|variable| (variable.arrival, !variable.uncertain))
     }
 
-    /// The most reliable way in which the key reaches the container. The flag is false if another source might overwrite it.
+    /// The most reliable way in which the key reaches the container. The returned flag is false if another source might
+    /// overwrite the variable or file.
     fn best(&self) -> (Arrival, bool) {
         let mut variable =
             self.variable().map_or((Arrival::Never, true), |found| (found.arrival, !found.uncertain));

@@ -19,7 +19,7 @@ pub(super) fn of_workload(containers: &[&Container], pod: &PodTemplate, keys: us
         let sources = container.env_from.len().min(SOURCES);
         let environment = (keys.saturating_mul(sources).saturating_add(container.env.len()))
             .saturating_mul(sources.saturating_add(1));
-        // Checking a container scans all of the Pod's volumes, so the sum starts at their number.
+        // Start the sum at the number of volumes, because checking a container scans all of the Pod's volumes.
         let mounts = container.volume_mounts.iter().map(|mount| volumes.get(mount.name.as_str()));
         let files = mounts.fold(pod.volumes.len(), |sum, files| {
             let files = files.copied().unwrap_or(1);

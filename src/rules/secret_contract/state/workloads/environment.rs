@@ -103,15 +103,16 @@ impl<'a> Environment<'a> {
         variable
     }
 
-    /// Classifies an entry that sets a variable from the Secret's key `from`, when we are looking for `key`.
-    /// `through_source` is true for `envFrom`.
+    /// Determines whether an entry puts `key` into a variable. The entry reads the key `from` of the contract's Secret.
+    /// `through_source` is true for an `envFrom` entry.
     fn own(&self, from: &str, key: &str, optional: bool, through_source: bool) -> Write {
         if from == key {
             return Write::Key { optional };
         }
         let required = self.declared.required(from);
         if through_source && required.is_none() {
-            // Assume that the Secret has no keys beyond those in the contract, so this `envFrom` does not set the variable.
+            // The contract does not list the key `from`. Assume that the Secret lacks it, so this `envFrom` does not set the
+            // variable.
             Write::Nothing
         } else if required != Some(true) && (optional || through_source) {
             Write::Unknown
@@ -138,7 +139,7 @@ enum Write {
 impl Variable {
     fn write(&mut self, write: Write) {
         match write {
-            // The variable already holds this key, so a second, optional reference does not make it optional.
+            // The variable already holds this key. A second reference that is optional does not weaken the first one.
             Write::Key { optional: true } if self.arrival >= Arrival::Optional => self.uncertain = false,
             Write::Key { optional } => {
                 self.arrival = if optional { Arrival::Optional } else { Arrival::Demanded };

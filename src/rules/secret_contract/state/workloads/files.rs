@@ -27,8 +27,8 @@ pub(super) struct File<'a> {
     pub(super) miss: Option<(Miss, &'a str)>,
 }
 
-/// Why a key is not available as a file, although a volume references the Secret. Later variants are closer to working, and
-/// are preferred as hints.
+/// Why a key is not available as a file, although a volume references the Secret. If several variants apply, the message
+/// reports the last one, which is closest to a working setup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Miss {
     /// The container does not mount the volume.
@@ -222,7 +222,7 @@ pub(super) fn secrets<'a>(source: &'a VolumeSource, secret: &str) -> impl Iterat
     source.secrets().filter(move |source| source.name == secret)
 }
 
-/// Classifies an overwrite by another source. It is only certain if that source cannot be absent.
+/// Whether a file is surely or only perhaps overwritten, depending on whether the overwriting source may be absent.
 const fn replaced_by(may_be_absent: bool) -> Replaced {
     if may_be_absent { Replaced::Perhaps } else { Replaced::Surely }
 }

@@ -17,7 +17,8 @@ pub(super) const OVERRIDDEN: &str = "remove the variable from the container's en
 pub(super) struct Injector<'a> {
     contract: &'a EffectiveContract<'a>,
     facts: &'a InjectionFacts,
-    /// The contracts that inject variables: this one if it does, and the others that its workloads request.
+    /// The contracts that inject variables into the workloads: `contract`, if it enables injection, and any others that the
+    /// workloads name.
     contracts: Contracts,
 }
 
@@ -80,7 +81,7 @@ impl<'a> Injector<'a> {
 
     fn unread<T>(object: &str, lookup: &Lookup<T>) -> Verdict {
         let verdict = Verdict::unread(object, lookup);
-        // Override the default remedy. It recommends the role for reading Secrets and workloads, which would not help here.
+        // Replace the default remedy, which is to grant read access to Secrets and workloads. That would not help here.
         if matches!(lookup, Lookup::Forbidden) {
             return verdict.advising("an administrator can apply manifests/rbac again");
         }

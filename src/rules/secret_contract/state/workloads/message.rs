@@ -29,7 +29,7 @@ pub(super) fn missing(ways: &Ways<'_>) -> String {
     near(ways).map_or_else(|| problem.clone(), |near| format!("{problem} ({near})"))
 }
 
-/// Builds a hint about how the key almost reaches the container, for example under a different variable name.
+/// Builds a hint for a near miss, for example a key that reaches the container under a different variable name.
 fn near(ways: &Ways<'_>) -> Option<String> {
     let arrived = ways.variables.iter().find(|variable| variable.arrival >= Arrival::Optional);
     if let Some(variable) = arrived {
@@ -55,8 +55,8 @@ fn near(ways: &Ways<'_>) -> Option<String> {
     })
 }
 
-/// Builds a condition's message from workload findings. It quotes the first few of `first`, and counts the rest of the
-/// `total`.
+/// Builds a condition's message from workload findings. `first` yields their texts in order, and `total` is their number.
+/// Only the first few are shown; the rest are counted.
 pub fn of_findings(first: impl IntoIterator<Item = String>, total: usize) -> String {
     let mut message = String::new();
     append(&mut message, "finding", first, total);
@@ -76,8 +76,10 @@ pub fn has_note(message: &str) -> bool {
     message.contains(NOTE)
 }
 
-/// Appends the first few sentences of `first` to `message`, as far as they fit, and counts the rest of the `total` as "And 3
-/// more findings", with `noun` as the noun. An empty message always gets the first sentence.
+/// Appends the first few sentences of `first` to `message`, as far as they fit. If `message` is empty, it always gets at
+/// least one.
+///
+/// `total` is the number of all sentences. The omitted ones are counted with `noun`, as in "And 3 more findings".
 pub(super) fn append(
     message: &mut String,
     noun: &str,

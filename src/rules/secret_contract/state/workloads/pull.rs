@@ -27,8 +27,8 @@ pub(super) fn evaluate(pod: &PodTemplate, declared: &Declared<'_>) -> Vec<(Findi
     findings
 }
 
-/// Chooses the remedy for a container's finding. For an image pull Secret, it must not advise exposing the credentials to
-/// the container.
+/// Chooses the remedy for a container's finding. If the Pod uses the Secret to pull images, the default remedy is replaced:
+/// it would expose the registry credentials to the container.
 pub(super) fn remedy(
     reason: WorkloadFindingReason,
     pod: &PodTemplate,

@@ -176,7 +176,8 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
         let fails = if outer.has_sub_path() {
             lacks_mount_point(volume, &part_of(outer), rest, declared)
         } else {
-            // If a file is mounted onto itself, the kubelet has already replaced it with a directory, so the mount succeeds.
+            // Exception: a volume's file is mounted at its own place inside that volume. This succeeds, because the kubelet
+            // has already replaced the file with a directory.
             let is_folder = outer.name == inner.name
                 && part_of(inner).first().map(String::as_str) == rest.first().copied();
             !matches!(volume, VolumeSource::Other)
@@ -190,8 +191,8 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
     })
 }
 
-/// Whether a mount point is known to be missing: the volume's directory `part` has files, but none at or below the relative
-/// path `rest`.
+/// Whether the mount point `rest` is known to be missing from the volume's subdirectory `part`. That is the case if `part`
+/// has files, but none at or below `rest`.
 fn lacks_mount_point(volume: &VolumeSource, part: &[String], rest: &[&str], declared: &Declared<'_>) -> bool {
     let paths = listed(volume, declared).into_iter().filter_map(components);
     let is_in_part = |path: &Vec<&str>| {
@@ -238,7 +239,7 @@ fn mounts_single_file(mount: &VolumeMount, source: &VolumeSource, declared: &Dec
 /// Finds a path that a volume uses both as a file and as a directory.
 fn file_and_folder(source: &VolumeSource, declared: &Declared<'_>) -> Option<String> {
     let mut paths: Vec<Vec<&str>> = listed(source, declared).into_iter().filter_map(components).collect();
-    // Sorting puts a directory's entries directly after it.
+    // After sorting, each directory is directly followed by its entries, so comparing neighbours is enough.
     paths.sort_unstable();
     let mut pairs = paths.iter().zip(paths.iter().skip(1));
     let both = pairs.find(|(file, next)| file.len() < next.len() && next.starts_with(file));
