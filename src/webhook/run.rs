@@ -66,8 +66,8 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let stop = signals.stop.clone();
     tokio::spawn(async move {
         stop.cancelled().await;
-        // Stay ready during the drain delay. If the Service has no other endpoints, it routes to terminating Pods, but only
-        // to those that are still ready.
+        // Stay ready during the drain delay. If every Pod of a Service is terminating, traffic goes only to the Pods that
+        // still pass their readiness probe.
         tokio::time::sleep(arguments.drain_delay).await;
         serving.fail("the process is stopping");
     });

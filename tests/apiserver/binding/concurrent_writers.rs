@@ -113,7 +113,8 @@ fn a_database_is_not_bound_if_admission_strips_the_binding() {
     let rule = lab.rig.on(2, Fault::Change(change), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     eventually("it was changed", || (lab.rig.hits(rule) > 0).then_some(()));
-    // The injected mutation strips `tenantRef` from the first two writes. Binding must complete only after that.
+    // The proxy strips `tenantRef` from the first two writes. The binding must not complete until a write gets through
+    // intact.
     let shop = lab.until_bound("shop");
     lab.check();
     assert!(ready(&shop).is_some());

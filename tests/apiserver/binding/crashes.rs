@@ -49,7 +49,7 @@ fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) ->
         lab.start();
     }
     let tenant = lab.until_bound("shop");
-    // The Database's status can become Bound later than the Tenant's if a cache had not synced yet, so wait for it too.
+    // Wait for the Database too. If a cache lags, the Database can become Bound later than the Tenant.
     let database = tenant["status"]["databaseRef"]["name"].as_str().unwrap();
     lab.until(DATABASE, database, "Bound", |database| database["status"]["phase"] == "Bound");
     lab.check();
@@ -63,7 +63,8 @@ fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) ->
     assert_eq!(lab.steps().len(), before, "a restart writes nothing: {:?}", lab.steps());
 }
 
-/// Generates one test for each line. A line gives the kind of Tenant, the write to intercept, and the fault to inject.
+/// Generates one test per entry. An entry gives the test's name, whether the Tenant requests a new or an existing Database,
+/// the write to intercept, and the fault to inject.
 macro_rules! survives {
     ($($name:ident: $asks:ident, $at:literal, $fault:expr;)+) => {
         $(#[test]

@@ -100,7 +100,7 @@ fn a_forged_record_of_release_deletes_nothing() {
     );
 }
 
-/// The Tenant's status is cleared and the Instance is deleted, so only the Database shows that the two were bound.
+/// The Tenant's status is cleared and the Instance is deleted, so the binding is recorded only in the Database.
 #[test]
 #[ignore = "slow"]
 fn database_is_retained_without_tenant_status_and_instance() {
@@ -183,8 +183,8 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     assert_eq!(shop["status"]["databaseRef"], json!({"name": name, "uid": before}));
     let text = message(&shop);
     assert!(text.contains("stays bound") && text.contains(&name) && !text.contains("other\""), "{text}");
-    // The Database `other` holds the Lease only because of the edit, and uses different names. So the messages must advise
-    // deleting the Lease, not a Database.
+    // The messages must advise deleting the Lease, not a Database. The edit made the Database `other` hold a Lease for a
+    // name that it does not use.
     let text = message(&lab.until_reason(DATABASE, &name, "Conflict"));
     assert!(text.contains(&lease) && text.contains("its holder is PostgreSQLDatabase \"other\""), "{text}");
     assert!(text.contains("delete that Lease") && !text.contains("delete the PostgreSQLDatabase"), "{text}");

@@ -28,8 +28,8 @@ pub struct Version {
     pub is_gone: bool,
 }
 
-/// Object versions ordered by resourceVersion, which is a single counter for all of etcd. The `bool` is true for a deletion
-/// that was detected by a relist, so that it sorts after the object's last version.
+/// Object versions, ordered by resourceVersion, which is a single counter for all of etcd. The `bool` marks a deletion that
+/// a relist detected. It makes that deletion sort after the object's last version.
 type Versions = BTreeMap<(u64, bool), Version>;
 
 /// Records every version of all Tenants and Databases until [`History::stop`] is called.
@@ -147,9 +147,10 @@ impl History {
         self.writes_status.store(true, Ordering::Relaxed);
     }
 
-    /// Asserts that the recorded history satisfies the invariants. `requests` are the controllers' writes; if it is empty,
-    /// only the invariants for all writers are checked. `verified` lists the Databases that the fake server reported as
-    /// verified, if known.
+    /// Asserts that the recorded history satisfies the invariants.
+    ///
+    /// `requests` lists the controllers' writes. Pass an empty list to skip the invariants that apply only to the
+    /// controllers. `verified` lists the Databases that the fake server reported as verified, if known.
     #[track_caller]
     pub fn check(&self, requests: &[Write], verified: Option<&HashSet<Verified>>) {
         let forges = self.forges.load(Ordering::Relaxed);

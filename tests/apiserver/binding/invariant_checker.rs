@@ -220,8 +220,8 @@ fn release_is_required_even_if_database_records_are_lost() {
     let left = json!({"status": {"phase": "Bound", "tenantRef": reference("t")}});
     lost().database(left.clone(), true).ends().breaks(&[]);
     lost().database(left.clone(), true).ends().available().breaks(&["verified and free"]);
-    // Clearing the Database's status while the Tenant exists does not excuse a missing release. Clearing it after the Tenant
-    // is deleted does, because the controller then has no trace of the binding.
+    // If the Database's status is cleared while the Tenant exists, the checker still requires a release. If it is cleared
+    // after the Tenant is deleted, no trace of the binding remains, so no release is required.
     let emptied = json!({"status": {"phase": null, "tenantRef": null}});
     let empty = |story: Story| story.database(emptied.clone(), false);
     empty(Story::begin().binds("t").records().completes())
@@ -230,6 +230,6 @@ fn release_is_required_even_if_database_records_are_lost() {
         .ends()
         .breaks(&["verified and free"]);
     empty(lost().database(left, true).ends()).available().breaks(&[]);
-    // A missing release is also excused if the Tenant, which held the last trace of the binding, was force-deleted.
+    // No release is required either if the Tenant had the only trace of the binding and was force-deleted.
     lost().tenant(json!({"metadata": {"finalizers": null}}), false).available().breaks(&[]);
 }

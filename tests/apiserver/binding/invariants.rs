@@ -368,8 +368,8 @@ impl<'a> Checker<'a> {
         self.owed.insert(database.to_owned(), uid.to_owned());
     }
 
-    /// Checks the controller's removal of a Tenant's finalizer. By then, the Tenant's Database must have recorded the
-    /// release, or at least name its former Tenant in `status.tenantRef`.
+    /// Checks that the controller did not remove a Tenant's finalizer too early. The Tenant's Database must already be
+    /// released, or at least name the Tenant in `status.tenantRef`.
     fn released(&mut self, uid: &str) {
         let mut unrecorded = Vec::new();
         for (database, _) in self.owed.iter().filter(|(_, tenant)| *tenant == uid) {

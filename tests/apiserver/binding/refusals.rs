@@ -75,8 +75,8 @@ fn uid_with_special_characters_does_not_block_release() {
     lab.check();
 }
 
-/// Renaming a Database's `spec.database` leaves the claim Lease for the old name behind. The controller cannot distinguish
-/// it from a Lease for a recreated Instance, so it reports InstanceIdentityChanged.
+/// Changing a Database's `spec.database` leaves behind the Lease that reserved the old name. A recreated Instance leaves
+/// similar Leases behind, so the controller reports InstanceIdentityChanged.
 #[test]
 #[ignore = "slow"]
 fn corrected_database_reports_its_leftover_lease() {

@@ -190,7 +190,7 @@ fn another_instance_of_that_name_is_not_trusted() {
     lab.create(TENANT, "store", &spec);
     lab.until_reason(TENANT, "store", "Conflict");
     lab.check();
-    // Confirm the new Instance with the annotation that the Database's status message suggests.
+    // Tell the Database to accept the recreated Instance, by setting the annotation that its status message suggests.
     let text = message(&lab.get(DATABASE, "orders"));
     let (_, annotation) = text.rsplit_once(' ').unwrap();
     let (key, value) = annotation.split_once('=').unwrap();

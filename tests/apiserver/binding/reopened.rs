@@ -56,8 +56,8 @@ fn a_terminating_tenant_keeps_its_database() {
     lab.until(DATABASE, "orders", "Releasing", |database| database["status"]["phase"] == "Releasing");
     let text = denied(lab.reopen("orders", &first));
     assert!(text.contains("covenant-database-reopen") && text.contains("being released"), "{text}");
-    // The admission policy trusts the phase, so forging Released lets the reopening through. The controller must still
-    // notice that the Tenant exists.
+    // Forge the phase Released, so that the admission policy allows reopening the Database. The controller must still notice
+    // that the Tenant exists.
     lab.kill();
     lab.patch_status(DATABASE, "orders", &json!({"phase": "Released"}));
     lab.reopen("orders", &first).unwrap();

@@ -220,7 +220,7 @@ fn another_server_at_the_endpoint_is_not_trusted() {
     assert_eq!(bindings(lab), before, "an edit moves nothing");
     world.seen("main", "7002");
     assert_identity_changed(&world, &before);
-    // Restarting the controllers must not clear the error while the server does not respond.
+    // Make the server unresponsive and restart the controllers. The reason InstanceIdentityChanged must persist.
     world.controllers.servers.set("main", Found::Silence);
     world.restart();
     lab.check();

@@ -82,8 +82,8 @@ fn removed_without_the_webhook() {
     lab.check();
 }
 
-/// Removes `spec.tenantRef` just before the controller marks the Tenant `shop` as Bound. Holds that write back for up to
-/// four seconds, while a second Tenant tries to take the Database.
+/// Intercepts the write that marks the Tenant `shop` as Bound, and delays it for up to four seconds. Meanwhile, removes the
+/// Database's `spec.tenantRef` and lets a second Tenant try to take the Database.
 fn remove_tenant_ref_during_completion(id: &str, is_emptied: bool) {
     let lab = with_orders(id);
     let taken_off = just_before(&lab, move |lab| {
@@ -161,8 +161,8 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
     set_tenant_ref(&lab, &Value::Null);
     lab.patch_status(DATABASE, "orders", &Value::Null);
     lab.delete(TENANT, "shop");
-    // Only the Tenant's status still shows the binding. The controller must copy it to the Database's status before it
-    // removes the Tenant's finalizer, so that a crash cannot lose it.
+    // The binding is now recorded only in the Tenant's status. To survive a crash, the controller must copy the binding to
+    // the Database's status before removing the Tenant's finalizer.
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RecordBinding");
     lab.start();
     eventually("it is killed", || (!lab.is_running()).then_some(()));

@@ -16,8 +16,8 @@ fn read_errors() -> [Fault; 5] {
     [Fault::Answer(403), Fault::Answer(429), Fault::Answer(500), Fault::Answer(503), Fault::FailBefore]
 }
 
-/// For each kind of read error, makes the matching reads fail, calls `act` to trigger a reconcile, and asserts that the
-/// controllers write nothing. Finally calls `act` once more with working reads.
+/// Asserts that the controllers write nothing while the reads selected by `matches` fail. Tries each kind of read error, and
+/// calls `act` each time to trigger a reconcile. Finally lets the reads succeed and calls `act` again.
 #[track_caller]
 fn while_reads_fail(
     lab: &Lab,

@@ -31,15 +31,15 @@ fn kill_at_every_write(rig: &Rig, place: &Place) -> Arc<AtomicUsize> {
     rig.on(usize::MAX, Fault::KillBefore(kill.clone()), move |write| {
         is_persisted(write) && first.fetch_add(1, Ordering::Relaxed).is_multiple_of(2)
     });
-    // This rule catches the retry: the proxy evaluates it only for writes that the first rule did not match.
+    // Kill the controller again after it retries the write. The proxy evaluates this rule only if the rule above did not
+    // match.
     rig.on(usize::MAX, Fault::KillAfter(kill), move |write| {
         is_persisted(write) && second.load(Ordering::Relaxed).is_multiple_of(2)
     });
     count
 }
 
-/// A guard that stops the controller when the test ends. The proxy's callbacks also own the controller, and may outlive the
-/// test.
+/// A guard that stops the controller when the test ends. Without it, the proxy's callbacks could keep the controller alive.
 struct End(Place);
 
 impl Drop for End {

@@ -93,7 +93,7 @@ fn user_owned_fields_are_left_alone() {
     assert_eq!(found["webhooks"][0]["clientConfig"]["url"], url("validate"));
     assert_eq!(found["metadata"]["labels"]["team"], "platform");
     assert_eq!(writes(&lab), before, "nothing of it is the controller's");
-    // The controller still reverts edits of the fields that it owns, and keeps the user's URL when it does.
+    // The controller must still revert an edit to a field that it owns, without resetting the user's URL.
     edit(&lab, &json!([{"op": "replace", "path": "/webhooks/0/timeoutSeconds", "value": 29}]));
     eventually("the time limit is put back", || {
         (lab.configuration()["webhooks"][0]["timeoutSeconds"] == 5).then_some(())

@@ -99,8 +99,8 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     cluster.patch(&legacy, &bind(&second, &second_uid), &[]).success();
     let unrecorded = remove().failure();
     assert!(unrecorded.contains("cannot be removed before the release"), "{unrecorded}");
-    // The Database's `spec.tenantRef` and the `databaseRef` of `second` point to each other. So that binding is valid and
-    // cannot be removed, even though the Database's status names `first`.
+    // Make the Database and the Tenant `second` point to each other. That binding is valid, so `spec.tenantRef` cannot be
+    // removed, even though the Database's status names the Tenant `first`.
     cluster.set_status(&second, &has_it);
     cluster.set_status(&legacy, &json!({"phase": "Bound", "tenantRef": tenant_ref(&first, &first_uid)}));
     refused("the removal", || {
@@ -113,8 +113,8 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     let printed = cluster.patch(&legacy, &bind(&second, &second_uid), &[]).failure();
     assert!(printed.contains(recorded_only), "{printed}");
     cluster.patch(&legacy, &bind(&first, &first_uid), &[]).success();
-    // Repeat with an empty Database status. Removing `spec.tenantRef` is allowed only if the Tenant that records the binding
-    // is not the one in `spec.tenantRef`.
+    // Repeat with an empty Database status. `spec.tenantRef` cannot be removed while it names the Tenant that is bound to
+    // the Database. It can be removed if a different Tenant is bound.
     cluster.set_status(&first, &has_it);
     cluster.set_status(&legacy, &json!({"phase": null, "tenantRef": null}));
     let printed = remove().failure();
@@ -157,14 +157,14 @@ fn targets_are_frozen_from_phase_binding_on() {
         cluster.set_status(&orders, &json!({"phase": phase}));
         for (patch, line) in &edits {
             let printed = edit(patch).failure();
-            // The CRD's CEL rule rejects the edit before the webhook sees it. Its message is the same, but without
-            // "Forbidden".
+            // The CRD's CEL rule rejects the edit before the webhook sees it. The rule has the same message as the webhook,
+            // but without "Forbidden".
             let (field, words) = line.split_once(": Forbidden: ").unwrap();
             assert!(printed.contains(field) && printed.contains(words), "{phase}: {printed}");
         }
     }
-    // Binding has also begun if a Database names the Tenant's UID, even though the Tenant has no status yet. The CRD's rules
-    // cannot see other objects, so the webhook must reject the edit.
+    // A Tenant without a status also counts as binding if a Database names its UID. The webhook must reject edits to that
+    // Tenant, because the CRD's rules cannot see the Database.
     let legacy = database("legacy", "main", "old", "owner");
     cluster.create(&legacy).success();
     let asks = existing(&shop, "asks", "legacy");

@@ -18,8 +18,8 @@ use crate::support::{Finished as _, eventually};
 const FORMER_UID: &str = "00000000-0000-4000-8000-000000000000";
 const KEPT: &str = "tenant-00000000-0000-4000-8000-000000000000";
 
-/// A fake PostgreSQL server on which the database of the restored Database [`KEPT`] already exists. Provisioning any other
-/// Database fails with Conflict.
+/// A fake PostgreSQL server that reports only the restored Database [`KEPT`] as verified. Every other Database fails with
+/// Conflict.
 struct FakeRestoredServer(Verified);
 
 impl FakeServers for FakeRestoredServer {

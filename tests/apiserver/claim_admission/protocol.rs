@@ -65,7 +65,7 @@ impl Drop for Verifying {
 }
 
 impl Cluster {
-    /// Polls an object until `holds` returns true, and returns it. `object` holds the arguments for `kubectl get`.
+    /// Polls `kubectl get` with the arguments in `object` until the result satisfies `holds`. Returns that result.
     #[track_caller]
     pub(super) fn until(&self, object: &[&str], what: &str, holds: impl Fn(&Value) -> bool) -> Value {
         eventually(&format!("{object:?} {what}"), || self.get(object).filter(|found| holds(found)))
@@ -212,7 +212,7 @@ fn a_credential_location_belongs_to_one_database() {
     let thief = import("path-thief", "kv", "team/orders");
     let printed = refused("an import of another one's credential", || cluster.rehearse(&thief));
     assert_eq!(printed, invalid(&thief, &[line]));
-    // The path cannot be taken by editing a Database later, or by spelling the path differently.
+    // Another Database cannot take the credential path through a later edit, or by spelling the path differently.
     cluster.create(&import("path-thief", "kv", "team/other")).success();
     let edit = json!({"spec": {"credentialRef": {"path": "team/orders"}}});
     let printed = refused("the edit", || cluster.patch(&thief, &edit, &["--dry-run=server"]));
@@ -226,8 +226,8 @@ fn a_credential_location_belongs_to_one_database() {
     cluster.patch(&owner, &json!({"metadata": {"labels": {"a": "b"}}}), &[]).success();
     cluster.patch(&owner, &json!({"spec": {"reclaimPolicy": "Delete"}}), &[]).success();
     cluster.rehearse(&import("path-other", "secret", "team/orders")).success();
-    // A Database restored from a backup only gets a warning for the duplicate path. Its Tenant no longer exists, so it can
-    // only become Released.
+    // For a Database restored from a backup, a duplicate path is only a warning. Its Tenant no longer exists, so the
+    // Database will become Released.
     let gone = dynamic(&shop, "gone", "main");
     let mut restored = import("path-restored", "kv", "team/orders");
     restored["spec"]["tenantRef"] = tenant_ref(&gone, "00000000-0000-4000-8000-000000000000");

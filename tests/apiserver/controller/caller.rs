@@ -133,12 +133,12 @@ fn check_uses_stored_objects_and_existing_claims() {
     let findings = again.json()["results"][0]["findings"].to_string();
     assert!(!findings.contains("is taken on this Instance"), "{findings}");
     assert!(findings.contains("the controller has not looked at the stored object yet"), "{findings}");
-    // Both Tenants get the same note. The text output must print it only once.
+    // Both Tenants get the note "Ready cannot be told beforehand". The text output must print it only once.
     let both =
         [tenant("third", "third"), tenant("fourth", "fourth")].map(|tenant| tenant.to_string()).concat();
     let output = covenant(admin, &["check", "--server", "-"], &both);
     assert_eq!(output.out.matches("Ready cannot be told beforehand").count(), 1, "{}", output.out);
-    // As in admission, a validation error that the stored object already has is only a warning.
+    // If the stored object already has the same validation error, the check only warns, as the webhook does.
     let mut old = contract(namespace);
     old["spec"]["requiredKeys"] = json!([{"name": "a", "envName": "9A"}]);
     apply(&old.to_string());

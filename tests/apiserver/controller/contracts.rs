@@ -161,7 +161,7 @@ fn second_reconcile_and_restart_write_nothing() {
     assert_eq!(controller.stop(), Some(0));
 
     let controller = Controller::alone(namespace);
-    // Wait for at least one reconcile per contract. There may be two, as the contract and Secret watches both enqueue it.
+    // Wait for at least one reconcile per contract. A contract may be reconciled twice, because two watches enqueue it.
     eventually("every contract was looked at again", || (controller.passes() >= 10.0).then_some(()));
     // Make changes that do not affect any contract's result. They must not cause status writes.
     let passes = controller.passes();
@@ -257,7 +257,7 @@ fn status_writes_are_rate_limited_and_converge() {
         .collect();
     for pair in writes.windows(2) {
         let apart = pair[1].duration_since(pair[0]);
-        // The controller waits one second after the previous write's response, so the requests are at least that far apart.
+        // The controller waits one second between status writes. Allow 50 ms of tolerance.
         assert!(apart >= SignedDuration::from_millis(950), "two writes {apart} apart");
     }
     assert_eq!(controller.stop(), Some(0));

@@ -109,8 +109,7 @@ impl Site {
         self.report_through("v1", name, status);
     }
 
-    /// Writes an ExternalSecret's status through the given API version. Without one, `kubectl` would pick a version from its
-    /// discovery cache, which may be stale.
+    /// Writes an ExternalSecret's status through an explicit API version, because `kubectl`'s discovery cache may be stale.
     #[track_caller]
     fn report_through(&self, version: &str, name: &str, status: &Value) {
         let kind = format!("externalsecrets.{version}.external-secrets.io");
@@ -232,8 +231,8 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     site.kubectl(&["delete", "crd", "externalsecrets.external-secrets.io"]);
     site.until("web", "Unknown", "APINotServed");
     site.until("old", "Unknown", "APINotServed");
-    // Wait until the watch has logged that the CRD is gone. It may notice later than the contracts did, and would miss the
-    // deletion if the CRD were reinstalled first.
+    // Wait until the ExternalSecret watch has logged that the CRD is gone. The watch can lag behind the contracts' statuses,
+    // and would miss the deletion if the test reinstalled the CRD too soon.
     let absent = "the API server does not serve externalsecrets";
     eventually("that it is gone is told", || {
         states(&controller.log()).last().is_some_and(|state| state.starts_with(absent)).then_some(())
@@ -328,8 +327,8 @@ fn a_contract_follows_its_external_secret() {
     site.secret("web", Some(&uid));
     site.until("web", "True", "ExternalSecretReady");
 
-    // After a spec change, the ExternalSecret is stale until it syncs. Then report a sync that becomes too old in 20 s. The
-    // controller must requeue the contract for that moment, long before its periodic recheck.
+    // Change the spec, which makes the ExternalSecret stale. Then report a sync that expires in 20 s. The controller must
+    // notice the expiry without waiting for its periodic recheck.
     site.external_secret("web", V1, &json!({"refreshInterval": "1m"}));
     site.until("web", "Unknown", "ExternalSecretStale");
     let almost = clock::now() - SignedDuration::from_mins(6) + SignedDuration::from_secs(20);

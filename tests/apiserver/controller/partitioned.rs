@@ -163,8 +163,8 @@ fn mark_for_deletion(plane: &ControlPlane, tenants: &[String]) {
     }
 }
 
-/// Waits until there are exactly `tenants` bound Tenants with their Databases, `released` further Databases in phase
-/// Released, and two claim Leases per Database.
+/// Waits until exactly `tenants` Tenants are bound and `released` Databases are Released. Each Database must have two
+/// Leases, which reserve its database and role names.
 #[track_caller]
 fn until_settled(plane: &ControlPlane, tenants: usize, released: usize) {
     let last = std::cell::RefCell::new(String::new());
@@ -230,7 +230,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         }
         eventually("the other leads", || next.leads().then_some(()));
         let taken = taken_by(&next);
-        // End the partition only after the old leader has exited, so that it cannot have learned of the new leader from the
+        // Keep the partition until the old leader has exited. This shows that it exits without seeing the new leader in the
         // Lease.
         leader.until_exited();
         leader.heal();

@@ -108,7 +108,7 @@ fn references_are_compared_with_stored_secrets(plane: &ControlPlane) {
         app("weak", json!({"clientSecret": "hunter2", "ca": {"name": "shared", "key": "ca.crt"}})),
         object("example.com/v1", "Store", "vault", json!({"spec": taking("vault-login", "role")})),
     ];
-    // Add enough valid Apps that the scan must paginate. Some invalid Apps, such as `typo`, sort after them.
+    // Add enough valid Apps to make the scan paginate. Some invalid Apps, such as `typo`, come after them in the list.
     objects.extend((0..45).map(|number| app(&format!("fine-{number}"), taking("mail", "token"))));
     create(plane, "shop", &objects);
     create(plane, "operator", &[secret("vault-login")]);
@@ -236,8 +236,7 @@ fn a_large_cluster_is_scanned_in_256_mib() {
         ("/apis/apps/v1", "deployments".to_owned(), deployment)
     });
     let path = |root: &str, plural: String| format!("{root}/namespaces/default/{plural}");
-    // The first object references a missing Secret. The scan then has to consider every unused Secret as a possible
-    // suggestion.
+    // The first object references a missing Secret, which makes the scan search all unused Secrets for a name to suggest.
     let custom = (0..20_000).map(|number| {
         let ((group, kind), used) = (kind(number), if number == 0 { 99_999 } else { 10_000 + number });
         let spec = json!({"spec": {"tokenSecretRef": selector(used), "notes": "x".repeat(2_000)}});

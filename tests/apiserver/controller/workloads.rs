@@ -152,7 +152,7 @@ fn workload_status_change_triggers_no_reconcile() {
         (get(&["deployment", "web", "-n", namespace])["status"]["observedGeneration"] == 2).then_some(())
     });
     settle(&shadowed(), "False", "ReferenceMissing");
-    // Wait until no reconcile is queued. A reconcile that is requested while another runs starts up to a second later.
+    // Wait until no reconcile is queued. A queued reconcile can start up to a second after the previous one.
     eventually("no pass is left over", || {
         let passes = controller.passes();
         std::thread::sleep(std::time::Duration::from_secs(3));

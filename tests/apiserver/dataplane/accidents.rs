@@ -289,8 +289,8 @@ fn a_database_that_was_never_provisioned_is_not_handed_back() {
     assert_eq!(world.database_of("other"), format!("tenant-{}", uid(&waiting)));
 }
 
-/// After a restore without status, a Database that was never provisioned looks like any other, so the controller offers
-/// `hand-back` for it. That must not give it the existing role of the same name.
+/// After a restore without status, the controller suggests `hand-back` even for a Database that was never provisioned.
+/// Following that advice must not let the Database take over an existing role with the same name.
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_never_adopts_the_role_of_another_database() {
@@ -391,8 +391,8 @@ fn former_uid_cannot_take_over_an_existing_database() {
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let owner = uid(&lab.get(DATABASE, &world.database_of("shop")));
-    // Register the same server as a second Instance. The Leases that reserve database names are per Instance, so they do not
-    // stop a second Database from naming `shop`.
+    // Register the same server as a second Instance. Database names are reserved per Instance, so a second Database can then
+    // use the name `shop`.
     world.instance("twin", &world.server);
     lab.until_reason(INSTANCE, "twin", "Ready");
     let spec = json!({"instanceRef": {"name": "twin"}, "database": "shop", "loginRole": "shop", "source": "Provision"});

@@ -66,7 +66,7 @@ fn run_lifecycle(world: &World, case: &str, restart: &dyn Fn()) {
         (world.secret("shop")["password"] != first["password"]).then_some(())
     });
     ready();
-    // Retry the login: a second leader may briefly write the old password back to the Secret, until its next reconcile.
+    // Retry the login. With two active controllers, one may briefly write the old password back to the Secret.
     eventually(&|| world.logs_in(&world.secret("shop")).then_some(()));
     world.lab.delete(TENANT, "shop");
     eventually(&|| {

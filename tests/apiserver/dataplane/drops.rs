@@ -17,8 +17,8 @@ fn world(id: &str) -> World {
     World::new(id, *majors().last().unwrap())
 }
 
-/// Waits for an Event about this Database whose note contains `part`. It filters by name, because earlier tests' Events
-/// remain.
+/// Waits until an Event about `database` contains `part` in its note. Ignores other Events, which may be left over from
+/// earlier tests.
 fn until_event(world: &World, database: &str, part: &str) {
     eventually(part, || {
         let events = world.lab.events_in("default");
@@ -127,8 +127,8 @@ fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
     lab.create(TENANT, "shop", &new_database());
     eventually("the statement is held", || wire.is_over().then_some(()));
     lab.until_reason(TENANT, "shop", "BindingComplete");
-    // While `CREATE DATABASE` is held back, act as a new leader that has not seen the role: delete the credential, the
-    // Tenant and the Database without dropping anything.
+    // While `CREATE DATABASE` is held back, imitate a new leader that does not know the role was created. Delete the
+    // credential, the Tenant and the Database, but drop nothing in PostgreSQL.
     world.on_credential("shop", "delete", &[]);
     let database = world.drop_tenant("shop");
     lab.until_gone(TENANT, "shop");

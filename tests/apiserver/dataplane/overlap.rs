@@ -38,8 +38,8 @@ fn the_old_login_works_until_its_pods_and_sessions_are_gone() {
         world.until_rotation("shop", "PodsOutdated", "\"api\"");
         assert!(status(&[]).out.contains("RotationComplete is False (PodsOutdated)"));
         world.sql_as(&second, "CREATE TABLE by_twin (); ALTER TABLE by_owner ADD n int");
-        // The old login is still in use, so these two requests must wait. The controller then handles both with a single
-        // rotation.
+        // Request two more rotations while the old login is still in use. Both must wait, and a single rotation later
+        // satisfies both.
         world.ask(TENANT, "shop", "rotate", "2");
         world.ask(TENANT, "shop", "rotate", "3");
         world.delete_pod("api");

@@ -31,7 +31,8 @@ fn logins_are_verified_when_the_server_has_restarted() {
     let verifier = world.sql("postgres", "SELECT rolpassword FROM pg_authid WHERE rolname = 'shop'");
     world.rotate("shop", "1");
     world.lab.quiet();
-    // Simulate a restore that brings back the old password. It is so quick that the controller never sees the server down.
+    // Simulate a restore that brings back the old password. The server restarts too quickly for the controller to see an
+    // outage.
     world.sql("postgres", &format!("ALTER ROLE shop PASSWORD '{verifier}'"));
     world.server.restart().unwrap();
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");

@@ -128,8 +128,8 @@ fn readers_and_a_second_namespace_keep_their_access_until_it_is_revoked() {
             lab.until_gone(DATABASE, &world.drop_tenant(tenant));
         }
 
-        // Delete a reader's Tenant without revoking its grants. The drop is blocked until the SQL from the status message is
-        // run.
+        // Delete the Tenant `reports` while its role still has grants in the database `orders`. Dropping the role is blocked
+        // until an administrator runs the SQL from the status message.
         create(world, reports_manifest, &lab.namespace);
         as_owner(world, grant_reports);
         let (former, database) = (uri(&reports), world.drop_tenant(&reports));

@@ -7,7 +7,7 @@ use super::team::rotating_database;
 use super::world::{World, majors, new_database, on_each};
 use crate::binding::lab::{DATABASE, TENANT, ready};
 
-/// Starts a rotation that a Pod keeps from completing, so that two logins work. Returns the old and the new Secret data.
+/// Starts a rotation and blocks its completion with a Pod, so that two logins work. Returns the old and the new Secret data.
 fn with_two_logins(world: &World, request: &str) -> [Value; 2] {
     let before = world.secret("shop");
     world.pod(request, &["uri"]);
@@ -35,8 +35,8 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
         ] {
             let logins = with_two_logins(world, &format!("{annotation}-{}", kind.to_lowercase()));
             assert!(!is_marked_as_revoked(world));
-            // For `revoke`, simulate an intruder who tries to block it by locking the role in an open transaction in another
-            // database.
+            // Simulate an intruder who tries to block `revoke`. The intruder connects to another database and locks the role
+            // in an open transaction.
             let held =
                 if annotation == "revoke" { "BEGIN; ALTER ROLE shop PASSWORD 'mine'" } else { "SELECT 1" };
             let _sessions =

@@ -61,8 +61,8 @@ fn lost_database_is_not_recreated() {
         world.start();
         world.lab.until_reason(DATABASE, &database, "DatabaseLost");
         world.lab.until_reason(TENANT, "shop", "DatabaseLost");
-        // The database must not be recreated even if the status is lost too, because the stored credential also records its
-        // OID.
+        // Clear the status too. The controller must still not recreate the database, because the stored credential records
+        // the database's OID.
         world.lab.patch_status(DATABASE, &database, &json!({"identity": null, "attempt": null}));
         world.kill();
         world.start();
@@ -150,8 +150,8 @@ fn deleting_never_hangs_for_ever() {
         world.lab.until_gone(DATABASE, &kept);
         let waits = world.lab.until_reason(DATABASE, &dropped, "ServerUnreachable");
         assert!(message(&waits).contains("abandon"), "{}", message(&waits));
-        // Set `abandon` to the Kubernetes object's name rather than the database's. Users easily confuse them, so any value
-        // must work.
+        // The `abandon` annotation must accept any value. Use the PostgreSQLDatabase's name, which users easily confuse with
+        // the database's name on the server.
         world.lab.patch(DATABASE, &dropped, &annotate("abandon", &dropped)).unwrap();
         world.lab.until_gone(DATABASE, &dropped);
         eventually("an Event names what stays", || {
@@ -217,8 +217,8 @@ fn a_restored_cluster_takes_its_databases_over() {
         world.start();
         let spec = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
         world.lab.create(DATABASE, "shop", &spec);
-        // Wait for the message that suggests `former-uid`. At first, the old Database's Leases on the names may cause
-        // another error.
+        // Wait for the message that suggests the `former-uid` annotation. Another error may come first, while the old
+        // Database's Leases still reserve the database and role names.
         let hint = format!("former-uid={former}");
         let foreign = world.lab.until(DATABASE, "shop", &hint, |found| message(found).contains(&hint));
         assert_eq!(ready(&foreign).unwrap().1, "Conflict");
@@ -267,8 +267,8 @@ fn extensions_are_installed_as_the_teams_role() {
         let secret = world.tenant("shop", &spec);
         let owner = "SELECT pg_get_userbyid(extowner) FROM pg_catalog.pg_extension WHERE extname = 'pg_trgm'";
         assert_eq!(world.sql("shop", owner), "shop");
-        // A team can shadow built-in functions and catalogs through its database's `search_path`. Set such a trap, and check
-        // that the controller still installs the extension, as the team's role.
+        // Act as a malicious team that shadows built-in functions and catalogs through `search_path`. The controller must
+        // still install the extension, using the team's role.
         let (user, password) = (secret["username"].as_str().unwrap(), secret["password"].as_str().unwrap());
         let trap = "CREATE SCHEMA trap;
             CREATE FUNCTION trap.count(bigint) RETURNS bigint LANGUAGE sql AS $$ SELECT 1::bigint $$;

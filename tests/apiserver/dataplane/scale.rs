@@ -127,8 +127,8 @@ fn no_output_contains_a_password() {
         let first = world.tenant("shop", &new_database());
         world.rotate("shop", "1");
         let second = world.secret("shop");
-        // Make the controller's login fail, because it copies PostgreSQL's error into the status, where a password could
-        // leak.
+        // Make the controller's login fail. The controller copies PostgreSQL's error into the status, which must not leak a
+        // password.
         let database = world.database_of("shop");
         world.server.psql("postgres", "ALTER ROLE shop PASSWORD 'canary of the team'").success();
         world

@@ -77,7 +77,8 @@ fn a_new_database_is_ready_only_when_its_role_can_create_a_table() {
         world.lab.until_reason(TENANT, "wiki", "Ready");
         create_table(&world.secret("wiki"));
 
-        // If an existing database loses the privilege, the controller must only report that, and not grant it again.
+        // Revoke CREATE on `public` in an existing database. The controller must report the missing privilege, but not grant
+        // it again.
         world.sql("portal", "REVOKE CREATE ON SCHEMA public FROM portal");
         world.rotate("portal", "1");
         eventually("a note", || {

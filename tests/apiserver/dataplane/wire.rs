@@ -10,7 +10,7 @@ use std::time::Duration;
 /// The failure to inject when a statement matches.
 #[derive(Clone)]
 pub enum Fault {
-    /// The callback kills the controllers before the server sees the statement.
+    /// Runs the callback, which kills the controllers, before the server sees the statement.
     KillBefore(Arc<dyn Fn() + Send + Sync>),
     /// The server runs the statement, then the callback runs, and the response is dropped.
     KillAfter(Arc<dyn Fn() + Send + Sync>),
@@ -113,7 +113,8 @@ fn ask(
     delay: &AtomicU64,
     silent: &Mutex<bool>,
 ) -> io::Result<()> {
-    // `head` is the length of a message's type byte. In PostgreSQL's protocol, only the startup message has none.
+    // `head` is the number of bytes before a message's length field: 0 for the startup message, and 1 (the type byte) for
+    // all later messages.
     let mut head = 0;
     loop {
         let mut message = vec![0; head + 4];

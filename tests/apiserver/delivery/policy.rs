@@ -55,8 +55,8 @@ fn the_controller_writes_its_own_secrets_and_no_others() {
     refused(&["delete", "secret", "theirs", "--namespace", namespace], "");
     refused(&["create", "namespace", "another"], "");
 
-    // The controller may update a Secret that it delivered. Without the owner reference, it may delete that Secret but not
-    // update it.
+    // The controller may update a Secret that it delivered. If the Secret loses its owner reference, the controller may
+    // still delete it, but may no longer update it.
     team.deliver(&credential("first")).unwrap();
     controller.kubectl(&patch(namespace, SECRET), "").success();
     team.edit(&json!({"metadata": {"ownerReferences": null}}));

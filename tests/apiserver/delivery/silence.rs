@@ -39,8 +39,8 @@ fn password_appears_in_no_error_or_log() {
     let mut outputs = Vec::new();
     // The subscriber is thread-local, so use a single-threaded runtime to capture the HTTP client's log lines too.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    // Register a second dispatcher. With only one, `tracing` disables a log statement globally if another test's thread,
-    // which has no subscriber, reaches it first.
+    // Register a second dispatcher to work around `tracing`'s global callsite cache. With a single dispatcher, another
+    // test's thread could reach a log statement first and disable it for this test too.
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
     let guard = subscriber.set_default();
     runtime.block_on(async {

@@ -61,9 +61,11 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
     platform.vault.post(neighbour, &json!({"data": {"password": "theirs"}}));
     let before = platform.vault.get(neighbour);
     let count = || proxy.count("POST /v1/secret/") + proxy.count("DELETE /v1/secret/");
-    // A credential that stays in Vault takes five writes: store the password, record the server's identity, store the next
-    // password, confirm it, and delete the entry. Moving one into Vault and back takes four: copy it, confirm it, store the
-    // next password, and delete the entry.
+    // Each case gives the expected number of writes to Vault.
+    //
+    // "stays": store the password, record the server's identity, store the next password, confirm it, delete the entry.
+    //
+    // "moves": copy the credential into Vault, confirm it, store the next password, delete the entry.
     for (life, places, writes) in
         [("stays", &["openbao"; 2][..], 5), ("moves", &["cluster", "openbao", "cluster"], 4)]
     {

@@ -20,11 +20,11 @@ use crate::installation::shipped;
 use operator::Operator;
 use vault::{IN_MEMORY, Vault};
 
-/// The name of the ExternalSecret of the Tenant `shop`, and of its Secret.
+/// The name of both the ExternalSecret and the Secret of the Tenant `shop`.
 const DELIVERED: &str = "main-shop-postgresql";
 
-/// A test environment with a Vault server, in which the controllers store new passwords. The RBAC rules and the admission
-/// policy from `manifests/openbao` are installed.
+/// A test environment whose controllers store new passwords in a Vault server. The RBAC rules and the admission policy from
+/// `manifests/openbao` are installed.
 struct Platform {
     world: Arc<World>,
     vault: Arc<Vault>,

@@ -38,7 +38,7 @@ impl Proxy {
         proxy
     }
 
-    /// Lets this many writes to the mount `secret` pass, and injects `fault` at the next.
+    /// Lets `writes` writes to the Vault mount `secret` through, then injects `fault` at the next write.
     pub fn fail_after(&self, writes: usize, fault: Fault) {
         self.plan.lock().unwrap().fault = Some((writes, fault));
     }
@@ -47,8 +47,7 @@ impl Proxy {
         self.plan.lock().unwrap().fault.is_none()
     }
 
-    /// Adds a header to each request that makes a standby Vault node redirect it, instead of forwarding it to the active
-    /// node.
+    /// Makes a standby Vault node redirect requests instead of forwarding them to the active node.
     pub fn forbid_forwarding(&self) {
         self.plan.lock().unwrap().header = "X-Vault-No-Request-Forwarding: true\r\n";
     }

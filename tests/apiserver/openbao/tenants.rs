@@ -166,8 +166,8 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
         assert!(refusal.contains("needs the verb deliver"), "{refusal}");
     }
 
-    // The team may point the ExternalSecret at its own store and add fields. When the controller points it back at
-    // Covenant's store, it must remove those fields, or they could read another team's password.
+    // The team may point the ExternalSecret at the team's own store and add fields. The controller must remove those fields
+    // when it switches back to Covenant's store. Otherwise the team could read another team's password.
     let delivered = platform.object("externalsecret", DELIVERED)["spec"].clone();
     let edit =
         json!({"metadata": {"labels": {"team": "shop"}}, "spec": {"secretStoreRef": {"kind": "SecretStore"},

@@ -236,7 +236,7 @@ fn the_reclaim_policy_is_frozen_from_the_release_or_the_deletion_on() {
     let answer = refusal(&admin, "policy-1", &to_delete);
     // Check only the field name, because the CRD's CEL rule may reject the change before the admission policy does.
     assert!(answer.contains("spec.reclaimPolicy"), "{answer}");
-    // The reclaim policy cannot be changed in the same patch that removes `tenantRef` either.
+    // A patch that changes the reclaim policy and removes `tenantRef` at the same time is denied too.
     let both = json!({"spec": {"reclaimPolicy": "Delete", "tenantRef": null}});
     patch(&admin, "policy-1", &both).failure();
     patch(&admin, "policy-1", &json!({"metadata": {"labels": {"team": "shop"}}})).success();

@@ -1,5 +1,5 @@
-//! Tests the admission policy `covenant-required-keys`. It admits a Secret that lacks a key required by a contract, but
-//! warns.
+//! Tests the admission policy `covenant-required-keys`. If a Secret lacks a key that a contract requires, the policy admits
+//! the Secret with a warning.
 //!
 //! The policy applies to every Secret in the cluster, so each test starts a separate control plane.
 
@@ -72,7 +72,8 @@ fn a_secret_without_a_required_key_is_written_with_a_warning() {
     warning(&secret("web", &json!({"user": "changed"})), &[]);
 }
 
-/// Also prints how much the policy slows down Secret writes, for `docs/figures.md`. The timings are not asserted.
+/// This test also prints how much the admission policy slows down Secret writes, for `docs/figures.md`. The timings are not
+/// asserted.
 #[test]
 #[ignore = "slow"]
 #[expect(clippy::print_stderr, reason = "the figures are for a person to read")]

@@ -19,9 +19,10 @@ use crate::support::running::Running;
 /// Fake PostgreSQL servers. The test decides whether they report databases as verified.
 #[derive(Default)]
 pub struct Observer {
-    /// Instance UIDs. Every Database is reported as verified on the first of them, or as not observed if the list is empty.
+    /// A list of Instance UIDs. The fake reports every Database as verified on the first Instance. If the list is empty, it
+    /// reports every Database as not observed.
     verified: Mutex<Vec<String>>,
-    /// Every verification that was reported to the controllers. `None` until they first ask about a Database.
+    /// The Databases that this fake has reported as verified. `None` until the controllers first query it about a Database.
     said: Mutex<Option<HashSet<Verified>>>,
 }
 
@@ -31,8 +32,8 @@ impl Observer {
         self.verified.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Every verification that was reported to the controllers. `None` if they never asked, as when a test uses different
-    /// fake servers.
+    /// The Databases that this fake has reported as verified. `None` if the controllers never queried it, for example
+    /// because the test uses another fake.
     pub fn said(&self) -> Option<HashSet<Verified>> {
         self.said_mut().clone()
     }

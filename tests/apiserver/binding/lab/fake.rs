@@ -26,7 +26,7 @@ pub trait FakeServers: Send + Sync + 'static {
     /// The result of inspecting the Instance's server. `None` simulates a server that does not respond.
     fn instance(&self, instance: &Instance) -> Option<Result<ServerInfo, Unusable>>;
 
-    /// An arbitrary string that must change whenever the results of `database` change.
+    /// An arbitrary string that must change whenever [`Self::database`] starts returning different results.
     fn state(&self) -> String;
 }
 

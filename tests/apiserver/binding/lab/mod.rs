@@ -88,8 +88,10 @@ impl Lab {
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts the controllers behind the fault-injecting proxy. They may write during startup and trigger a fault that kills
-    /// them. Holding the lock makes such a fault wait until their handle is stored.
+    /// Starts the controllers behind the fault-injecting proxy.
+    ///
+    /// Holds the lock during startup, so that an injected fault cannot try to kill the controllers before their handle is
+    /// stored.
     pub fn start(&self) {
         let mut running = self.running_lock();
         assert!(running.is_none(), "they run already");
@@ -156,8 +158,7 @@ impl Lab {
     /// Waits until the controllers are idle: no new requests for 700 ms, and none in flight.
     #[track_caller]
     pub fn quiet(&self) {
-        // Count reads and in-flight requests too. On a busy machine, a reconcile can go longer than the pause without a
-        // write.
+        // Count reads and in-flight requests too. On a busy machine, a reconcile can run for 700 ms without writing.
         let requests = || self.rig.writes().len() + self.rig.reads();
         let mut before = requests();
         eventually("nothing is written any more", || {

@@ -126,8 +126,8 @@ fn actions(state: &State, name: Name, random: &mut Random) -> Vec<(u32, Action)>
     actions
 }
 
-/// Picks a value for a new `rotate` or `revoke` request. It picks small numbers on purpose, so that most values repeat an
-/// earlier request on this object, on its Tenant or Database, or by a former Tenant.
+/// Picks a value for a new `rotate` or `revoke` annotation. The numbers are small on purpose, so that they often repeat a
+/// value that a Tenant or the Database used earlier.
 fn request(database: &Database, annotation: Annotation, random: &mut Random) -> Action {
     let recent = &database.values(annotation).recent;
     let skipped = usize::from(random.below(4) == 0);

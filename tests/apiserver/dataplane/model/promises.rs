@@ -16,7 +16,7 @@ use crate::binding::lab::{DATABASE, TENANT};
 use crate::dataplane::team::rotation;
 use crate::support::{COVENANT, program};
 
-/// The Tenants, Databases and PostgreSQL catalog as one call to `Run::check` read them.
+/// The Tenants, Databases and PostgreSQL catalog that were read by one call to `Run::check`.
 pub struct Snapshot {
     objects: [Objects; 2],
     /// The server's roles and databases, or `None` while PostgreSQL is stopped.
@@ -162,8 +162,8 @@ impl Run {
         }
     }
 
-    /// If the RotationComplete condition is True, asserts that all logins older than the one in the Tenant's status are
-    /// refused.
+    /// If the RotationComplete condition is True, asserts that PostgreSQL refuses every login that predates the Tenant's
+    /// `status.login`.
     fn check_complete_rotation(
         &mut self,
         name: Name,

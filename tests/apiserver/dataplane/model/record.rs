@@ -43,7 +43,7 @@ pub struct Obligation {
 }
 
 impl Obligation {
-    /// The annotation whose value the status must echo, if completion is reported that way.
+    /// The `rotate` or `revoke` annotation whose value must appear in the status on completion, if any.
     pub fn annotation(&self) -> Option<Annotation> {
         match self.report? {
             Report::Answer(annotation, _) => Some(annotation),
@@ -57,7 +57,8 @@ pub struct Pod {
     pub step: usize,
     pub login: Login,
     pub session: Option<Client>,
-    /// Whether the Pod's login and session must still work. It is cleared when a step, such as a revocation, may end them.
+    /// Whether the Pod's login and session must still work. Steps that may invalidate them, such as a revocation, clear this
+    /// flag.
     pub is_protected: bool,
 }
 
@@ -81,11 +82,11 @@ pub struct Record {
     /// The `rotate` and `revoke` requests that were pending when the Tenant was deleted. They apply again if the `HandBack`
     /// step recreates the Tenant with the same annotations.
     pub owed_after_hand_back: Vec<Obligation>,
-    /// Whether the login in the Secret is allowed to fail. It is set by steps such as a revocation, and cleared when a new
-    /// login works.
+    /// Whether the login in the Secret is allowed to fail. Steps such as a revocation set this flag. It is cleared when a
+    /// new login works.
     pub may_lock_out: bool,
-    /// Whether a request may be pending although its annotation was removed or reverted, or its Tenant deleted. The status
-    /// can then look complete before the controller has finished.
+    /// Whether a `rotate` or `revoke` request may be pending without a visible annotation. That happens if the annotation is
+    /// removed or reverted, or the Tenant is deleted. The status can then look complete too early.
     pub has_hidden_request: bool,
 }
 
@@ -105,7 +106,8 @@ impl Record {
         }
     }
 
-    /// Stops expecting the status to echo the annotations that match `is_waived`. Their effects are still required.
+    /// Stops expecting the status to report completion for the annotations that match `is_waived`. The requested rotations
+    /// and revocations must still happen.
     pub fn waive_answers(&mut self, is_waived: impl Fn(Annotation) -> bool) {
         for owed in &mut self.owed {
             if owed.annotation().is_some_and(&is_waived) {
@@ -114,7 +116,8 @@ impl Record {
         }
     }
 
-    /// Stops expecting the Tenant's pending `rotate` requests to take effect. They need a Tenant with `spec.rotation`.
+    /// Stops expecting the Tenant's pending `rotate` requests to take effect. Such requests work only while the Tenant
+    /// exists and has `spec.rotation`.
     pub fn waive_rotations(&mut self) {
         self.owed.retain(|owed| owed.effect != Effect::NewPassword);
     }

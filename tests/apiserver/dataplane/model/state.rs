@@ -21,8 +21,8 @@ pub enum Stage {
 pub struct Values {
     pub current: Option<u32>,
     pub previous: Option<u32>,
-    /// Values that the controller may have recorded as the last completed request. Setting one again might have no effect,
-    /// so new requests avoid them.
+    /// Values that the controller may have recorded as already completed. New requests avoid these values, because the
+    /// controller might ignore them.
     pub recent: Vec<u32>,
     /// Whether the controller has seen the current value but may not have completed the request yet.
     pub may_be_waiting: bool,
@@ -32,7 +32,7 @@ pub struct Values {
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Database {
     pub stage: Stage,
-    /// Whether `stage` is only the target so far, because an outage keeps the controller from reaching it.
+    /// Whether an outage has kept the controller from reaching `stage` so far.
     pub is_delayed: bool,
     pub rotation: Rotation,
     had_max_overlap: bool,

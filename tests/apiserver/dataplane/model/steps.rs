@@ -114,7 +114,7 @@ pub enum Action {
     StopPod,
     /// The owner of the other database grants this database's role read access to a table.
     ReceiveGrant,
-    /// An administrator runs `DROP OWNED` to remove the grant from `ReceiveGrant`, which blocks dropping the role.
+    /// An administrator runs `DROP OWNED` to undo `ReceiveGrant`, so that the role can be dropped.
     DropOwned,
     DeleteTenant(Policy),
     Reopen,
@@ -122,7 +122,7 @@ pub enum Action {
     Bind(Rotation),
     /// Recreates the deleted Tenant from its manifest, and binds it to its old Database with the `hand-back` annotation.
     HandBack,
-    /// Deletes the Available Database with `reclaimPolicy: Delete`.
+    /// Sets `reclaimPolicy: Delete` on the Available Database, and deletes it.
     DeleteDatabase,
 }
 
@@ -138,8 +138,8 @@ pub enum Step {
     Lose(Outage),
     Recover,
     Restart,
-    /// Kills the controller at its `at_write`-th write from now, and restarts it. `is_applied` says whether that write
-    /// reaches the API server.
+    /// Kills the controller at write number `at_write`, counted from now, and restarts it. `is_applied` says whether that
+    /// write reaches the API server.
     Crash {
         at_write: u32,
         is_applied: bool,

@@ -16,8 +16,8 @@ use crate::support::PATIENCE;
 const POLL: Duration = Duration::from_millis(80);
 /// The controller counts as idle after this time without a request to the API server.
 const IDLE: Duration = Duration::from_millis(400);
-/// How long to wait for the controller to react to an annotation. If it writes nothing for this long, assume that it has
-/// seen it.
+/// How long to wait for the controller to react to an annotation. After this time, the test assumes that the controller has
+/// seen the annotation and had nothing to write.
 const SEEN: Duration = Duration::from_secs(10);
 
 /// The result of one poll: `Ok` if the awaited condition holds, otherwise a description of that condition.
@@ -70,8 +70,8 @@ impl Run {
         self.until_idle();
     }
 
-    /// Waits until a revocation has ended all access although the credential store is down. The Tenant must then either not
-    /// be Ready or have a login that works.
+    /// Waits until a revocation has ended all access while the credential store is down. If the Tenant is then Ready, its
+    /// login must work.
     pub fn until_revoked_without_store(&mut self, name: Name) {
         let step = self.step;
         self.until(|run, snapshot| {
@@ -92,8 +92,8 @@ impl Run {
                 .try_for_each(|name| run.settled(name, snapshot).map_err(|what| format!("{name:?}: {what}")))
         };
         self.until(all);
-        // Reverting an annotation to an older value counts as another request, which the controller may start right after
-        // the first. So wait until the controller is idle, and check again.
+        // Reverting an annotation to an older value counts as a second request, which may start right after the first one
+        // completes. Wait until the controller is idle, and check again.
         if self.records.iter().any(|record| record.has_hidden_request) {
             self.until_idle();
             self.until(all);
