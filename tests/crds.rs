@@ -197,7 +197,7 @@ fn can_fail(expression: &str) -> bool {
     call || index
 }
 
-/// No CEL rule may be able to raise an error. A rule on the whole object or on `spec` must also use `oldSelf`, so that an
+/// A CEL rule must never fail to evaluate. Rules on the whole object or on `spec` must also use `oldSelf`, so that an
 /// invalid stored object can still be updated.
 #[test]
 fn no_cel_rule_can_block_a_stored_object() {

@@ -44,7 +44,7 @@ const PURE: &[&str] = &[
     "controller/database/provision",
     "controller/database/rotation",
 ];
-/// Subfolders of `PURE` that execute plans, and so may do I/O.
+/// Exceptions to `PURE`: these subfolders carry out the planned changes, so they may do I/O.
 const EXECUTORS: &[&str] = &["controller/contract/restart/execute", "controller/database/rotation/execute"];
 
 /// Strings that must not appear in a pure module, each with an explanation.
@@ -188,7 +188,7 @@ fn provisioning_and_delivery_do_not_know_the_reconciler() {
     for source in
         sources().iter().filter(|source| outside.iter().any(|folder| source.path.starts_with(folder)))
     {
-        // In the `mod.rs` of one of these folders, `super::` also refers to `controller::database`.
+        // In a file `controller/database/<folder>/mod.rs`, `super::` also refers to `controller::database`.
         let parent = if source.path.ends_with("mod.rs") && source.path.iter().count() == 4 {
             "super"
         } else {

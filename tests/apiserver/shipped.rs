@@ -150,8 +150,8 @@ pub(crate) fn grant(namespace: &str, users: &[(&str, Value)]) {
     User::new(last).wait_until_granted(Some(namespace), &rules[0]);
 }
 
-/// The API server warns about Pod templates that violate the namespace's Pod Security level. Warnings are errors in this dry
-/// run, so the test covers that too.
+/// This also checks that the Pod templates meet the namespace's Pod Security level, because the API server warns about
+/// violations.
 #[test]
 fn api_server_accepts_every_object_without_a_warning() {
     install();

@@ -55,14 +55,16 @@ impl Cluster {
         Ok(Self { covenant, rest, runtime })
     }
 
-    /// Blocks on a future. The future must run on this runtime, because the REST client belongs to it.
+    /// Runs a future to completion on the Tokio runtime that the REST client is tied to.
     pub(crate) fn wait<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }
 
     /// Undoes the changes of earlier checks: restores `failurePolicy: Fail`, restarts the webhook if needed, and deletes all
-    /// Covenant objects. The webhook configuration is restored first, because the webhook is not ready while its `caBundle`
-    /// contains another CA.
+    /// Covenant objects.
+    ///
+    /// The webhook configuration must be restored first. The webhook cannot become ready while `caBundle` holds the wrong
+    /// CA.
     pub(crate) fn restore_defaults(&self) {
         let covenant = &self.covenant;
         covenant.configure_own("Fail");
@@ -180,8 +182,8 @@ fn shipped_schema(kind: Kind) -> Value {
     definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"].clone()
 }
 
-/// Strips value constraints and `required` from an OpenAPI schema, and keeps the types. Items of a list-map keep `required`,
-/// because Kubernetes demands it for their keys.
+/// Strips value constraints and `required` from an OpenAPI schema, and keeps the types. Items of a list with
+/// `x-kubernetes-list-type: map` keep `required`, because Kubernetes needs it for their key fields.
 fn strip_constraints(schema: &mut Value, is_keyed_item: bool) {
     let Some(keywords) = schema.as_object_mut() else { return };
     for rule in [

@@ -88,8 +88,9 @@ fn has_valid_name(object: &Value) -> bool {
 /// The name of the corpus case that combines all errors that only the webhook detects.
 const EVERYTHING: &str = "everything-at-once";
 
-/// Returns a small subset of [`all`] that still covers every rule and error type, preferring objects with few errors. Skips
-/// objects whose only errors are unknown fields, because the API server drops such fields unless the request is strict.
+/// Returns a small subset of [`all`] that still covers every rule and error type. Prefers objects with few errors.
+///
+/// Skips objects that have no errors except unknown fields, because the API server drops unknown fields by default.
 pub(crate) fn selection() -> Vec<Faulty> {
     let mut all = all();
     all.retain(|faulty| faulty.findings().errors().any(|finding| finding.rule != RuleId::FieldUnknown));

@@ -107,8 +107,8 @@ pub(crate) fn four_kib_faulty() -> Value {
     object
 }
 
-/// Builds a SecretContract with an annotation of `bytes` `<` characters. [`as_go`] escapes each to six bytes, which makes
-/// the review very large.
+/// Builds a SecretContract with an annotation that repeats `<` to a length of `bytes`. [`as_go`] escapes each `<` to six
+/// bytes, which makes the review very large.
 pub(crate) fn largest(bytes: usize) -> Value {
     let mut object = four_kib();
     object["metadata"]["annotations"] = json!({"payments.example/note": "<".repeat(bytes)});

@@ -1,8 +1,7 @@
 //! The fixture for one `cargo bar` check: a temporary folder, certificates, a Tokio runtime, and a kubeconfig for an
 //! unreachable cluster.
 //!
-//! The webhook validates from memory, so many checks need no API server. Those checks also show that the webhook keeps
-//! answering without one, although it reports that it is not ready.
+//! Many checks need no API server: without one, the webhook reports that it is not ready, but still answers reviews.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

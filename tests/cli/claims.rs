@@ -1,5 +1,7 @@
-//! Tests `covenant check` on the PostgreSQL kinds: conflicts between objects in the input, and updates that are forbidden
-//! because of the old object's status. A "claim" is a Tenant or Database that takes a database name on a server.
+//! Tests `covenant check` on the PostgreSQL kinds. Covers conflicts between objects in the input, and updates that the old
+//! object's status forbids.
+//!
+//! A "claim" is a Tenant or Database that reserves a database name on a server.
 
 use std::io::Write as _;
 use std::path::PathBuf;

@@ -65,7 +65,7 @@ struct RunningDemo {
 
 impl RunningDemo {
     fn start() -> Self {
-        // Do not capture standard error. On a first run, the demo reports there what it downloads or builds.
+        // Leave standard error uncaptured, so that the demo's download and build progress stays visible.
         let version = std::env::var("COVENANT_TEST_KUBERNETES").unwrap_or_default();
         let arguments = ["--kubernetes-version", &version];
         // The calling test stops the child process and waits for it, so it does not become a zombie.
@@ -157,8 +157,8 @@ fn steps(page: &str) -> Vec<(&str, Option<&str>)> {
     steps
 }
 
-/// Runs all commands of `docs/tutorial.md` in one shell. If the page shows a step's output, the step must print it, with `…`
-/// matching any text. Otherwise the step must exit with 0.
+/// Runs all commands of `docs/tutorial.md` in one shell. Each step must print the output that the page shows, where `…`
+/// matches any text. If the page shows no output, the step must exit with 0.
 #[test]
 #[ignore = "slow"]
 fn tutorial_works_as_written() {

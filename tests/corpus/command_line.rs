@@ -85,7 +85,8 @@ fn check(case: &Case, folder: &Path) -> Vec<String> {
     differ("verdict", &[text(entry, "verdict")], &[verdict(refused)], &mut differences);
     let ready = &expected.conditions["Ready"].is;
     differ("ready", &[text(entry, "ready")], &[status(ready)], &mut differences);
-    // An error that the old contract already had makes Ready false with `InvalidSpec`, but does not fail the command.
+    // `InvalidSpec` alone does not fail the command. If the contract was admitted, that reason comes from an error that its
+    // old version already had.
     let code = i32::from(refused || (ready.starts_with("False ") && !ready.ends_with(" InvalidSpec")));
     differ("exit code", &[output.status.code()], &[Some(code)], &mut differences);
     differences.extend(Outcome::of_status(entry).differences(&expected));

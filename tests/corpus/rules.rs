@@ -51,8 +51,8 @@ fn the_rules_pass_every_case() {
     assert!(wrong.is_empty(), "{} cases:\n{}", wrong.len(), wrong.join("\n"));
 }
 
-/// Validates the case's contract. Returns the findings as admission reports them, where errors of the old contract are only
-/// warnings, and the findings for the new contract alone.
+/// Validates the case's contract, and returns two versions of the findings. In the first, errors that the old contract
+/// already had are downgraded to warnings, as at admission. The second ignores the old contract.
 fn faults(case: &Case) -> (Vec<Fault>, Findings) {
     let installation = Installation::default();
     let judge = |object: &Value| -> Findings {

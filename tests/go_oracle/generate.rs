@@ -215,8 +215,8 @@ const LONG_NAMES: &[&str] = &[
 
 /// Fragments of the values that patterns are matched against.
 ///
-/// Code points whose category or case folding (U+FB05) changed after Unicode 15 are omitted, because Go releases disagree on
-/// them. Lone surrogates are omitted from patterns, because Go wrongly matches `^\x{D800}` against U+FFFD.
+/// Go releases disagree on code points whose category or case folding changed after Unicode 15, such as U+FB05, so these are
+/// omitted. The patterns also omit lone surrogates, because Go wrongly matches `^\x{D800}` against U+FFFD.
 const BYTES: &[&[u8]] = &[
     b"a",
     b"b",
@@ -327,8 +327,8 @@ pub fn texts(count: usize) -> Vec<String> {
     samples(count, &prop::collection::vec(known, 0..12).prop_map(String::from_iter).boxed())
 }
 
-/// Whether the character may have been added in Unicode 17. The `regex` crate has Unicode 16, and treats those as
-/// unassigned.
+/// Whether the character may have been added in Unicode 17. The `regex` crate only knows Unicode 16, so it treats such
+/// characters as unassigned.
 fn is_newly_assigned(character: char) -> bool {
     // These ranges are wider than necessary, and cover all blocks that Unicode 17 extended.
     matches!(u32::from(character), 0x0870..=0x08FF | 0x0C00..=0x0CFF | 0x1AB0..=0x1AFF | 0x20A0..=0x2BFF | 0xA700..=0xA7FF

@@ -77,8 +77,8 @@ fn rule_errors(holder: &str, rule: &Value) -> Vec<String> {
         errors.push("a name cannot limit create or deletecollection".to_owned());
     }
     let reads_only = verbs.iter().all(|verb| READ.contains(&verb.as_str()));
-    // The `-secrets` role is read-only, with one exception: the controller deletes a Tenant's ExternalSecret when the Tenant
-    // is deleted.
+    // `covenant-controller-secrets` is read-only, except that it may delete ExternalSecrets. The controller needs that to
+    // clean up after a deleted Tenant.
     let removes_deliveries = holder == "covenant-controller-secrets"
         && resources == ["externalsecrets"]
         && verbs == ["get", "list", "watch", "delete"];
@@ -123,8 +123,8 @@ fn binding_errors(binding: &Document, roles: &[&Document]) -> Vec<String> {
     if binding.name() != role {
         errors.push(format!("{} is not named after {role}", binding.name()));
     }
-    // The webhook's roles may be bound only to its service account, and likewise for the controller. Roles meant for users
-    // must not be bound at all.
+    // The webhook and the controller may each be bound only to their own roles. Roles meant for users must not be bound at
+    // all.
     let process =
         if role.starts_with("covenant-webhook") { "covenant-webhook" } else { "covenant-controller" };
     let expected = json!([{"kind": "ServiceAccount", "name": process, "namespace": "covenant-system"}]);

@@ -14,9 +14,10 @@ pub const ADDRESS: &str = "10.88.78.1";
 /// The timeout for commands and polling. It only guards against hangs.
 const TIMEOUT: Duration = Duration::from_mins(4);
 
-/// Runs `test` in a new cluster. To do so, it re-executes the calling test under the script `tests/node/cluster`, so that
-/// every process the test starts shares the cluster's network and stops with it. In a shell started with `tests/node/cluster
-/// bash`, it uses the existing cluster.
+/// Runs `test` in a new cluster, by re-executing the calling test under the script `tests/node/cluster`. That way, the
+/// test's child processes share the cluster's network and stop with the cluster.
+///
+/// Inside a `tests/node/cluster bash` shell, runs `test` in the existing cluster instead.
 pub fn on_node(test: fn()) {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _guard = ONE_AT_A_TIME.lock();
@@ -51,8 +52,8 @@ fn describe_cluster() {
     eprintln!("{text}");
 }
 
-/// Runs a shell script in the repository, with `kubectl`, `helm` and Covenant's programs on the `PATH`. Returns its stdout,
-/// or stdout and stderr as the error if a command fails.
+/// Runs a shell script in the repository, with `kubectl`, `helm` and Covenant's programs on the `PATH`, and returns its
+/// stdout. If a command fails, the error contains both stdout and stderr.
 pub fn try_sh(script: &str) -> Result<String, String> {
     run(script, "")
 }

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use crate::harness::{eventually, on_node, register, sh, start_postgresql, try_sh};
 
-/// The containers' shell script. It takes three seconds to shut down, so that a test sees the old password if `covenant
-/// status --wait` ignores terminating Pods.
+/// The containers' shell script. It prints the password, and takes three seconds to shut down. The delay lets a test notice
+/// if `covenant status --wait` returns while old Pods are still terminating.
 const PROGRAM: &str =
     "echo $password; [ $password != crashes ] || exit 1; trap 'sleep 3; exit' TERM; sleep 99999 & wait";
 
@@ -113,8 +113,8 @@ fn each_change_reaches_all_pods_with_one_restart_and_nothing_else_restarts() {
             sh(&format!("kill {killer}; grep -c 'starts as' $TMPDIR/controller.log"))
         );
 
-        // Replace the key that the controller hashes Secret contents with. The fingerprint in the status changes, but no Pod
-        // may restart.
+        // Replace the controller's key for hashing Secrets. This changes the fingerprint in the contract's status, but must
+        // not restart any Pod.
         let fingerprint = "kubectl get sctr/web -o jsonpath={.status.content.fingerprint} | cut -d: -f2";
         let before = sh(fingerprint);
         let key = serde_json::json!({"stringData": {"key": "k".repeat(32)}});

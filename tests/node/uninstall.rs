@@ -13,8 +13,8 @@ pub const OBJECTS: &str = "kubectl delete pgt --all -A; kubectl delete pgdb --al
 pub const KEPT: &str =
     "crd,validatingadmissionpolicy,validatingadmissionpolicybinding -l app.kubernetes.io/name=covenant";
 
-/// Waits until Kubernetes' garbage collector knows the Tenant kind; it discovers new kinds only every 30 seconds. Once the
-/// controller is gone, the garbage collector has to delete the Tenants' Secrets.
+/// Waits until Kubernetes' garbage collector has discovered the Tenant kind, which can take 30 seconds. After the controller
+/// is uninstalled, the garbage collector has to delete the Tenants' Secrets.
 pub fn wait_for_the_garbage_collector() {
     apply(
         "
@@ -30,7 +30,7 @@ spec: {databaseRef: {name: none}}",
 pub fn delete_and_follow_the_warning(what: &str) {
     let output = sh(&format!("kubectl delete {what} --ignore-not-found --wait=false 2>&1"));
     let (_, remedy) = output.lines().find_map(|line| line.split_once(", run: ")).expect(&output);
-    // The command fails if the controller removes an object or a CRD at the same time, so retry until no CRD is left.
+    // Retry until no CRD is left. The cleanup command fails if the controller removes an object or a CRD at the same time.
     eventually(&format!("{remedy} || true; test -z \"$(kubectl get crd -o name)\""));
 }
 

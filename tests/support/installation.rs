@@ -1,5 +1,5 @@
-//! A control plane with the shipped manifests and a running webhook. It is separate from the control plane that other tests
-//! share, so that the webhook cannot reject their objects.
+//! A control plane with the shipped manifests and a running webhook. Other tests share a different control plane, so that
+//! this webhook cannot reject their objects.
 
 use std::path::Path;
 use std::process::Command;
@@ -126,7 +126,7 @@ impl Installation {
         self.plane.processes().wait("webhook", Duration::from_secs(10)).unwrap();
     }
 
-    /// Waits until the API server calls the webhook successfully, by retrying an invalid contract until the webhook rejects
+    /// Waits until the API server can call the webhook. Submits an invalid contract repeatedly, until the webhook rejects
     /// it.
     pub fn wait_until_asked(&self) {
         let faulty = shipped("samples/refused/contract-five-faults.yaml");

@@ -119,8 +119,10 @@ pub fn namespace(prefix: &str) -> String {
     name
 }
 
-/// Writes an executable shell script, using a child process. If this process opened the file, a fork in another thread could
-/// inherit the descriptor, and running the script would fail with ETXTBSY.
+/// Writes an executable shell script.
+///
+/// A child process does the writing, to avoid ETXTBSY when the script runs. If this process opened the file, a fork in
+/// another thread could inherit the open descriptor.
 pub fn script(path: &Path, text: &str) -> PathBuf {
     let mut command = Command::new("/bin/sh");
     command.args([

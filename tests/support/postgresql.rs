@@ -3,9 +3,10 @@
 use covenant::controlplane::postgresql::{MAJORS, PostgreSql, is_in_reach, newest};
 use rustix::process::{Pid, Signal, kill_process};
 
-/// Returns the PostgreSQL major versions to test, from `COVENANT_TEST_POSTGRESQL` (such as `15,16,17`). The default is the
-/// oldest and the newest supported version, each only if it is installed or can be downloaded. If neither is available, the
-/// newest installed version is used.
+/// Returns the PostgreSQL major versions to test, from `COVENANT_TEST_POSTGRESQL` (such as `15,16,17`).
+///
+/// The default is the oldest and the newest supported version. A version is skipped if it is not installed and cannot be
+/// downloaded. If both are skipped, the newest installed version is used.
 pub fn majors() -> Vec<u32> {
     let asked = std::env::var("COVENANT_TEST_POSTGRESQL").unwrap_or_default();
     if !asked.is_empty() {

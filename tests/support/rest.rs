@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::support::{PATIENCE, admin_client, control_plane};
 
-/// The content type of a JSON merge patch. The next two are for JSON patch and server-side apply.
+/// The content types of a JSON merge patch, a JSON patch and a server-side apply.
 pub const MERGE: &str = "application/merge-patch+json";
 pub const JSON: &str = "application/json-patch+json";
 pub const APPLY: &str = "application/apply-patch+yaml";

@@ -51,7 +51,8 @@ impl Counts {
         self.sum(|series| series == "covenant_tenants{phase=\"Bound\"}")
     }
 
-    /// Counts the controller's writes to Tenants and Databases. Excludes the "Claim" steps, which write Leases.
+    /// Counts the controller's writes to Tenants and Databases. Excludes steps with `Claim` in their name, because those
+    /// write Leases.
     fn writes(&self) -> usize {
         self.sum(|series| {
             series.starts_with("covenant_binding_steps_total")
@@ -86,7 +87,7 @@ fn requests(cluster: &Cluster) -> usize {
 }
 
 /// Returns the total CPU time used so far by the control plane, Covenant and this test program. On a busy machine, CPU time
-/// is more reliable than wall time. On two cores, the wall time is at least half of it.
+/// is more reliable than wall time.
 fn processor_time(cluster: &Cluster) -> Duration {
     let folder = cluster.covenant.plane.folder().display().to_string();
     let is_part = |pid: &u32| {

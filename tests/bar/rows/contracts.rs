@@ -1,6 +1,8 @@
-//! Measures the controller's memory and CPU use with many SecretContracts and many unrelated Secrets, and how long a
-//! reconcile is queued after a Secret changes. The end-to-end latency is printed but has no limit, because it mostly depends
-//! on the API server, which runs on the same cores.
+//! Measures the controller with many SecretContracts and many unrelated Secrets: its memory, its CPU use, and how long a
+//! reconcile waits in the queue after a Secret changes.
+//!
+//! The end-to-end latency is printed, but cannot fail the check. It mostly depends on the API server, which runs on the same
+//! cores.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -67,7 +69,7 @@ fn secret(name: &str, user: &str) -> Value {
         "stringData": {"DATABASE_URL": "postgres://db.example.com/shop", "PASSWORD": "long-enough-at-last", "USER": user}})
 }
 
-/// Creates every `USERS`th Secret and SecretContract, starting at index `user`, so that several clients can share the work.
+/// Creates one client's share of the Secrets and SecretContracts. `user` is the client's index, below `USERS`.
 async fn create_objects(cluster: &Cluster, user: usize) {
     for number in (user..NAMESPACES * FOREIGN).step_by(USERS) {
         let (namespace, number) = (namespace(number / FOREIGN), number % FOREIGN);
@@ -107,8 +109,8 @@ async fn verdicts(
     validated
 }
 
-/// Patches Secrets at a steady rate. Returns two lists: how long each patch took, and how long the contract's status then
-/// took to follow. The first list shows whether the API server itself was slow.
+/// Patches Secrets at a steady rate. Returns the duration of each patch request, and the delay until the contract's status
+/// reflected each patch. The first list shows whether the API server itself was slow.
 async fn latencies(cluster: &Cluster) -> (Vec<Duration>, Vec<Duration>) {
     let kind = Kind::SecretContract;
     let client = client::connect(Some(cluster.covenant.plane.kubeconfig()), "bar").await.expect("a client");

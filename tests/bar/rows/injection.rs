@@ -1,5 +1,6 @@
-//! Measures what injecting environment variables into Pods costs the webhook. Compares the CPU time of an injection with
-//! that of a validation of the same size, and measures the memory used for SecretContracts that have injection disabled.
+//! Measures the webhook's cost of injecting environment variables into Pods. Compares the CPU time of an injection and a
+//! validation, with requests of the same size. Also measures the memory used for SecretContracts that have injection
+//! disabled.
 
 use std::time::Duration;
 
@@ -111,8 +112,8 @@ fn measure(rig: &Rig, cluster: &Cluster) -> Outcome {
     cluster.wait(create(cluster, ["payments".to_owned()].into_iter(), &injecting));
     let [validation, injection] = cpu_times(rig, &start(rig));
 
-    // Measure two webhooks and take the larger memory: one runs while the contracts are created, the other starts
-    // afterwards.
+    // Measure the memory of two webhook processes, and use the larger value. One runs while the contracts are created, and
+    // the other starts afterwards.
     let running = start(rig);
     let before = running.memory();
     let names = |user| (user..CONTRACTS).step_by(USERS).map(|number| format!("web-{number}"));

@@ -29,8 +29,8 @@ pub(super) fn rows() -> Vec<Row> {
 }
 
 const TENANTS: usize = 1_000;
-/// The size of a small batch of Tenants. Comparing it with the large batch shows whether the cost per Tenant grows with
-/// their number.
+/// The number of Tenants in a small batch. Comparing it with a batch of `TENANTS` shows whether the cost per Tenant grows
+/// with the batch size.
 const FEW: usize = 100;
 const CPU_EACH: Duration = Duration::from_millis(25);
 const NEIGHBOUR_WAITS: Duration = Duration::from_secs(3);

@@ -25,7 +25,7 @@ const RENEWALS: usize = 10;
 /// The lifetime of the webhook's certificate. It is renewed when a third of the lifetime remains.
 const LIFE: Duration = Duration::from_mins(1);
 
-/// The index of the renewal during which the issuer is suspended. `WEBHOOK_SLEEPS` is the same for the webhook.
+/// The issuer is suspended during renewal number `CA_SLEEPS`, and the webhook during renewal number `WEBHOOK_SLEEPS`.
 const CA_SLEEPS: usize = 4;
 const WEBHOOK_SLEEPS: usize = 8;
 
@@ -45,7 +45,7 @@ pub(super) fn rows() -> Vec<Row> {
     }]
 }
 
-/// Runs the certificate issuer for `authority KUBECONFIG`. Its certificates are valid for one minute.
+/// The entry point of the subcommand `authority KUBECONFIG`. Issues webhook certificates that are valid for one minute.
 pub(crate) fn main(arguments: &[&str]) -> ExitCode {
     let [kubeconfig] = arguments else { return ExitCode::from(2) };
     let lifetimes = Lifetimes {
@@ -160,8 +160,8 @@ fn check(_: &Rig) -> Outcome {
     )
 }
 
-/// Suspends the issuer from before a renewal is due until a quarter of the renewal window has passed. Returns the time at
-/// which it was resumed.
+/// Suspends the certificate issuer shortly before a renewal is due, and resumes it when the renewal is overdue. Returns the
+/// time at which it was resumed.
 fn while_ca_sleeps(issuer: &Issuer) -> Instant {
     std::thread::sleep(LIFE / 2);
     issuer.signal("STOP");

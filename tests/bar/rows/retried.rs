@@ -63,8 +63,8 @@ fn retried(rig: &Rig) -> Outcome {
             let late = async {
                 let is_full = || async { IS_FULL.load(Ordering::Relaxed).then_some(()) };
                 within(PATIENCE, is_full).await.expect("the slow review arrives");
-                // The API server retries after whole seconds. Start 400 ms late, so that no retry arrives just as the slow
-                // review finishes.
+                // The API server waits a whole number of seconds before a retry. Delay these requests by 400 ms, so that no
+                // retry arrives just as the slow review finishes.
                 tokio::time::sleep(Duration::from_millis(400)).await;
                 tokio::join!(post("again-1"), post("again-2"), post("again-3"))
             };
@@ -77,8 +77,8 @@ fn retried(rig: &Rig) -> Outcome {
             (others.iter().map(|(_, took)| *took).min(), others.iter().map(|(_, took)| *took).max());
         let (least, most) = (least.unwrap_or_default(), most.unwrap_or_default());
         let validated = VALIDATED.load(Ordering::Relaxed) - before;
-        // The slow review blocks the webhook for about 1.5 seconds after these requests start. Require at least one second,
-        // to prove that each of them got a 429 first.
+        // The slow review blocks the webhook for about 1.5 seconds after the other three requests start. Each of the three
+        // must take at least one second, which proves that it got a 429 and was retried.
         let holds = slow.0.code == 201
             && passed == 3
             && validated == 3

@@ -146,8 +146,8 @@ pub(super) fn until_leading(port: u16) {
     });
 }
 
-/// Builds a SecretContract whose length, pattern and format rules [`CANARY`] violates. Also returns the names of its
-/// required keys.
+/// Builds a SecretContract that rejects the value [`CANARY`] for its length, pattern and format. Also returns the names of
+/// the required keys.
 pub(super) fn broken_contract(namespace: &str) -> (Value, Vec<String>) {
     let formats = ["JSON", "URI", "PEM", "None"];
     let names: Vec<String> = formats.iter().map(|format| format!("key-{}", format.to_lowercase())).collect();
@@ -160,7 +160,7 @@ pub(super) fn broken_contract(namespace: &str) -> (Value, Vec<String>) {
     (object(Kind::SecretContract, namespace, "web", &spec), names)
 }
 
-/// Has the controller evaluate a Secret whose values are all [`CANARY`]. Returns the contract's status, and the controller's
+/// Runs the controller on a Secret in which every value is [`CANARY`]. Returns the contract's status, and the controller's
 /// metrics, log and Events.
 fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
     let namespace = cluster.namespace("canaries");

@@ -1,5 +1,6 @@
-//! Tests that `covenant check` catches mistakes from publicly reported incidents: a workload that no contract lists needs a
-//! missing key, a value is still encrypted, or a SealedSecret creates the wrong type of Secret.
+//! Tests that `covenant check` catches the mistakes behind publicly reported incidents. One is a missing key in a workload
+//! that no contract lists. Others are a value that is still encrypted, and a SealedSecret that creates the wrong type of
+//! Secret.
 
 use super::harness::{GOOD, SECRET, check_input};
 

@@ -182,8 +182,8 @@ fn metadata_is_validated_as_by_the_api_server() {
     let report = run.json();
     assert_eq!(report["results"][0]["name"], Value::Null);
     assert_eq!(fields(&report["results"][0]), ["metadata.name", "metadata.namespce"]);
-    // kubectl reads an unquoted `on` as a boolean. So the label's key becomes the string `true`, and its value has the wrong
-    // type.
+    // kubectl reads an unquoted `on` as a boolean. In the label `on: on`, the key becomes the string `true`, and the value
+    // has the wrong type.
     assert_eq!(fields(&report["results"][1]), ["metadata.name", "metadata.labels[true]"]);
 }
 

@@ -36,8 +36,8 @@ fn a_patch_does_not_replace_the_object_that_it_changes() {
             assert_eq!(run.code, 0, "{kustomization}: {}", run.out);
             let output = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
             assert!(output.contains("contracts: 1 Ready") && !output.contains("given twice"), "{}", run.out);
-            // `check` builds the kustomizations in a folder itself. Only for individually named files does it suggest piping
-            // in `kubectl kustomize`.
+            // Given a folder, `check` builds the kustomizations itself. Given individual files, it suggests piping in the
+            // output of `kubectl kustomize`.
             assert_eq!(
                 output.contains("overlays/prod | covenant check -"),
                 arguments != ["."],
@@ -103,7 +103,7 @@ fn duplicate_key_in_an_unvalidated_object_is_a_warning() {
     let run = check_input(&["-o", "json", "-"], claim);
     let finding = run.json()["results"][0]["findings"][0].clone();
     assert_eq!((run.code, &finding["reason"]), (0, &json!("DuplicateKey")), "{}", run.out);
-    // In a list, only the item with the duplicate key is affected.
+    // In a `kind: List`, a duplicate YAML key affects only the item that contains it.
     let indented = |text: &str| format!("- {}\n", text.trim_end().replace('\n', "\n  "));
     let list = |items: &[&str]| {
         let items: String = items.iter().map(|item| indented(item)).collect();

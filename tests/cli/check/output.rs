@@ -213,7 +213,7 @@ fn existing_error_is_ratcheted_and_a_new_one_is_not() {
     let new = folder.check(&["--old", "old.yaml", "new.yaml", "-o", "json"]);
     assert_eq!(new.code, 1);
     assert_eq!(new.json()["summary"]["errors"], 1);
-    // `--old` only excuses errors of the same object. The same error in a contract with another name still fails.
+    // `--old` matches objects by name. The same error in a contract with another name counts as new, and fails the check.
     folder.file("other.yaml", contract("other", &spec(&[key("a", "9A")])));
     assert_eq!(folder.check(&["--old", "old.yaml", "other.yaml"]).code, 1);
 }

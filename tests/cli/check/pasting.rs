@@ -1,5 +1,5 @@
-//! Checks that input cannot inject commands into the output. Suggested shell commands must quote file names, and no input
-//! text may start a line as a GitHub workflow command.
+//! Checks that input cannot inject commands into the output. Suggested shell commands must quote file names. Text from the
+//! input must never form a GitHub workflow command at the start of a line.
 
 use std::path::Path;
 use std::process::Command;

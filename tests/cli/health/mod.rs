@@ -80,8 +80,8 @@ fn cases() -> Vec<Case> {
         add(kind, json!({}), Progressing);
         add(kind, not_ready("OfALaterRelease"), Progressing);
     }
-    // The cases above take their expected health from `reason.health()`. These are hard-coded, to catch a mistake in that
-    // function.
+    // The cases above take their expected health from `reason.health()`. The cases below hard-code it, to catch a mistake in
+    // that function.
     for (kind, reason, health) in [
         (Kind::SecretContract, "SecretNotFound", Progressing),
         (Kind::SecretContract, "WorkloadNotFound", Progressing),

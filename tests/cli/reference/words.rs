@@ -4,8 +4,8 @@ use covenant::cli::words::{self, Word};
 
 use super::{Page, code};
 
-/// Groups the terms of `covenant explain` under Markdown headings, in definition order. Returns only the rule identifiers if
-/// `are_rules` is true, and only the other terms otherwise.
+/// Groups the terms of `covenant explain` under Markdown headings, in definition order. `are_rules` selects either the rule
+/// identifiers or all other terms.
 fn groups(are_rules: bool) -> Vec<(String, Vec<Word>)> {
     let mut groups: Vec<(String, Vec<Word>)> = Vec::new();
     for word in words::all().into_iter().filter(|word| word.word.contains('/') == are_rules) {

@@ -1,5 +1,5 @@
-//! Tests `check` on kustomizations. It builds them like `scan`, but does not turn errors into warnings when it has to skip a
-//! build step.
+//! Tests `covenant check` on kustomizations, which it builds in the same way as `covenant scan`. Unlike `scan`, `check` does
+//! not downgrade errors to warnings when a build step is skipped.
 
 use super::{Repository, external};
 use crate::check::harness::{GOOD, SECRET};

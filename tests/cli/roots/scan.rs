@@ -36,7 +36,8 @@ fn an_overlay_with_its_own_role_for_creating_secrets_may_leave_a_maker_out() {
     repository.overlay("prod", "", &[("role.yaml", &creator)]);
     assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
     assert_eq!(repository.scan(&["--complete"]), expected(1, "error SecretNotMade base/web.yaml:10 [prod]"));
-    // A Role that both overlays have does not explain why only one of them has the maker.
+    // The warning returns when both overlays have the Role that may create Secrets. The Role then no longer explains why
+    // `prod` lacks the ExternalSecret.
     repository.overlay("dev", "", &[("mail.yaml", &maker), ("role.yaml", &creator)]);
     assert_eq!(repository.scan(&[]), left_out);
 }
@@ -48,7 +49,7 @@ fn makers_in_other_roots_count_unless_the_root_has_its_own() {
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [base]"));
     repository.kustomization("secrets/prod", "", &[("mail.yaml", &external("mail", "token"))]);
     assert_eq!(repository.scan(&["--complete"]), expected(0, ""));
-    // If an overlay has its own ExternalSecret for the Secret, the ExternalSecrets in other folders are ignored.
+    // If an overlay has its own ExternalSecret for `mail`, the scan ignores the ExternalSecrets in other folders.
     repository.overlay("prod", "", &[("mail.yaml", &external("mail", "other"))]);
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [prod]"));
 }

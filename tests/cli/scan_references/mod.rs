@@ -107,7 +107,8 @@ fn helm_values_give_warnings_at_most() {
         "metadata": {"name": "web", "namespace": "argocd"},
         "spec": {"destination": {"namespace": "default"}, "sources": [{"helm": {"values": values}}]}});
     assert_eq!(findings(&[], &[application, external("db", "password", json!({}))]), "warning KeyNotMade");
-    // A chart may modify an object passed in its values, so a key that this ExternalSecret lacks is not reported.
+    // A chart may modify the objects in its values. So the scan does not report that this ExternalSecret lacks the key
+    // `user`.
     let extra = release(json!({"extraObjects": [external("db", "password", json!({}))]}));
     assert_eq!(found(&["--complete"], &[extra, web(taking("db", &["user"]))]), "");
 }
@@ -146,7 +147,7 @@ fn a_secret_without_a_maker_gets_a_warning_only_with_evidence() {
             ],
             note,
         ),
-        // No warning: the ExternalSecret has no namespace, so it may be applied to the Deployment's.
+        // No warning: the ExternalSecret has no namespace, so it may end up in the same namespace as the Deployment.
         (vec![user("mail", "a"), external("mail", "a", json!({}))], note),
     ] {
         assert_eq!(found(&[], &objects), expected, "{objects:?}");

@@ -40,7 +40,7 @@ pub struct Case {
     /// case.
     #[serde(default)]
     pub except: BTreeMap<Place, String>,
-    /// Whether an API server that has the CRD but no webhook accepts the contract. If false, the API server must report the
+    /// Whether the contract passes the CRD's own validation, without the webhook. If false, the API server must report the
     /// expected schema errors.
     #[serde(default = "yes")]
     #[allow(dead_code, reason = "only an API server stores")]
@@ -53,8 +53,10 @@ pub struct Case {
     #[serde(default)]
     pub facts: Facts,
     pub expect: Expected,
-    /// The rules that this case is a passing example for. The coverage test checks that the case violates none of them. An
-    /// entry is a rule identifier, a key constraint such as `minLength`, or the reason of a workload finding.
+    /// The rules for which this case is an example of valid input. The coverage test checks that the case violates none of
+    /// them.
+    ///
+    /// Each entry is a rule identifier, a key constraint such as `minLength`, or the reason of a workload finding.
     #[serde(default)]
     pub keeps: Vec<String>,
 }
@@ -126,8 +128,8 @@ pub struct Expected {
     pub faults: Vec<Fault>,
     /// The expected status conditions.
     pub conditions: Conditions,
-    /// Overrides `conditions` when the case is evaluated from files. In that mode, an omitted object is unknown, because it
-    /// may still exist in the cluster.
+    /// Overrides entries of `conditions` when the case is evaluated from files. An object that is missing from the files
+    /// counts as unknown, because it may exist in the cluster.
     #[serde(default)]
     pub offline: BTreeMap<String, Said>,
     #[serde(default)]
@@ -176,13 +178,13 @@ impl Case {
         case
     }
 
-    /// Whether the component `place` runs this case.
+    /// Whether this case applies to the given component: the controller, the webhook or the CLI.
     pub fn is_for(&self, place: Place) -> bool {
         !self.except.contains_key(&place)
     }
 
-    /// Returns the expected outcome. Set `offline` for an evaluation from files, where an omitted object is unknown instead
-    /// of absent.
+    /// Returns the expected outcome. Pass `offline` as true if the case is evaluated from files, where a missing object
+    /// counts as unknown.
     pub fn expected(&self, offline: bool) -> Outcome {
         let mut conditions = self.expect.conditions.all(&self.name);
         if offline {

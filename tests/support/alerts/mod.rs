@@ -33,8 +33,8 @@ pub fn text<'a>(alert: &'a Value, field: &str) -> &'a str {
     alert[field].as_str().unwrap_or_else(|| panic!("{field} of {alert}"))
 }
 
-/// Builds one promtool test case. At time `at`, the alert must be firing with the labels of `fires`, or must not be firing
-/// if that is `None`.
+/// Builds one promtool test case. If `fires` is `Some`, the alert must be firing at time `at`, with that case's labels.
+/// Otherwise the alert must not be firing.
 fn test(series: &[(&str, &str)], alert: &Value, at: &str, fires: Option<&Case>) -> Value {
     let series: Vec<Value> =
         series.iter().map(|(series, values)| json!({"series": series, "values": values})).collect();

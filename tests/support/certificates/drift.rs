@@ -60,8 +60,10 @@ pub fn entries(lab: &Lab) -> Vec<Value> {
     entries
 }
 
-/// Applies a JSON patch to the live webhook configuration. The patch's indexes refer to the shipped order of `webhooks`.
-/// They are translated to the live order, because the controller re-adds a deleted webhook at the end.
+/// Applies a JSON patch to the live webhook configuration.
+///
+/// Write the patch for the order of `webhooks` in `manifests/`. This function translates the indexes, because the live order
+/// changes when the controller restores a deleted webhook.
 pub fn edit(lab: &Lab, patch: &Value) {
     let shipped = lab.shipped_configuration();
     let found = lab.configuration();

@@ -101,8 +101,8 @@ async fn exchange(port: u16, config: ClientConfig) -> std::io::Result<Certificat
     let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?;
     let name = ServerName::try_from(SERVICE_NAME).unwrap();
     let mut stream = TlsConnector::from(Arc::new(config)).connect(name, stream).await?;
-    // Send a request, because a TLS client only learns that its certificate was rejected after it has finished its side of
-    // the handshake.
+    // Send a request to find out whether the server accepted the client certificate. The handshake can succeed on the
+    // client's side even if the server rejects it.
     stream.write_all(b"GET / HTTP/1.1\r\nHost: webhook\r\nConnection: close\r\n\r\n").await?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer).await?;

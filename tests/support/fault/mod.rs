@@ -99,8 +99,7 @@ struct Plan {
     kept: Vec<String>,
     /// The number of requests that a [`Cut::Kept`] partition delayed, and that have not completed yet.
     on_their_way: usize,
-    /// Each forwarded request holds a clone until the API server responds, so the reference count shows whether any is in
-    /// flight.
+    /// Counts the requests in flight: each forwarded request holds a clone of this `Arc` until the API server responds.
     unanswered: Arc<()>,
     /// Every write that the proxy received, including its body.
     requests: Vec<Write>,
@@ -114,7 +113,7 @@ impl Plan {
         self.decide(write, false)
     }
 
-    /// Counts a get or list, and returns the fault to inject if a rule matches. Ignores watches.
+    /// Counts a get or list request, and returns the fault to inject if a rule matches. Ignores watches.
     fn meet_read(&mut self, target: &str) -> Option<Fault> {
         let read = Write { method: "GET".to_owned(), target: target.to_owned(), body: Value::Null };
         if read.is_watch() {

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde_json::Value;
 
-/// A request that the proxy received. Despite the name, the rules of `Rig::on_reads` also use this type for reads.
+/// A request that the proxy received. Despite its name, this type also represents reads, for `Rig::on_reads`.
 #[derive(Clone, Debug)]
 pub struct Write {
     /// The HTTP method.
@@ -50,9 +50,11 @@ impl fmt::Display for Write {
     }
 }
 
-/// Names the step of binding or releasing a Database that a write performs. CamelCase names match the controller's metrics,
-/// except that creating a Database is also `BindDatabase`. Creating the Lease that reserves a database or role name is
-/// `claim-database` or `claim-role`. Unrelated requests are `other`.
+/// Returns a name for `write`: the step that it performs in binding or releasing a Database. Returns `other` for unrelated
+/// requests.
+///
+/// The CamelCase names match the step names in the controller's metrics, except that `BindDatabase` also covers
+/// `CreateDatabase`. The steps `claim-database` and `claim-role` create the Lease that reserves a name.
 pub fn point(write: &Write) -> &'static str {
     let phase = write.body.pointer("/status/phase").and_then(Value::as_str);
     let bound = write.body.pointer("/spec/tenantRef").is_some_and(|reference| !reference.is_null());

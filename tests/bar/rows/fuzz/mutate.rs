@@ -3,7 +3,7 @@
 
 use super::tree::{Node, quoted};
 
-/// The response's uid is only checked if the request's uid is within this many bytes of the start of the body.
+/// The webhook must echo a request's uid if the uid lies within the first `UID_WINDOW` bytes of the body.
 const UID_WINDOW: usize = 4096;
 
 /// When a mutation duplicates a list item, the copies may add at most this many bytes.
@@ -284,7 +284,7 @@ fn token(dice: &mut Dice) -> String {
     }
 }
 
-/// Applies one random byte-level mutation to `body`. Returns the offset before which `body` is unchanged.
+/// Applies one random byte-level mutation to `body`. Returns how many leading bytes are certain to be unchanged.
 fn edit(body: &mut Vec<u8>, dice: &mut Dice, other: &[u8]) -> usize {
     let at = dice.below(body.len() + 1);
     let most = *dice.one_of(&[2, 8, 64, 4_096]);

@@ -13,7 +13,7 @@ use crate::row::Outcome;
 use crate::support::rest::{APPLY, JSON, MERGE, Rest};
 use crate::support::{claims, eventually};
 
-/// The resource to leave out of the comparison. Leases change all the time, for leader election and API server identity.
+/// Leases are ignored when looking for side effects, because leader election and the API server renew them all the time.
 const IGNORED_RESOURCE: &str = "leases";
 
 /// Lists every object in the cluster except Leases. Maps each object's resource, namespace and name to its resourceVersion.
@@ -55,7 +55,7 @@ fn valid_objects(name: &str) -> Vec<(Kind, Value)> {
     Kind::ALL
         .into_iter()
         .map(|kind| {
-            // Derive the database name from the object's name and kind, because it must be unique on a PostgreSQL server.
+            // Database names must be unique on a PostgreSQL server, so derive each from the object's name and kind.
             let own = format!("{}_{}", name.replace('-', "_"), kind.as_str().to_lowercase());
             let spec = match kind {
                 Kind::SecretContract => json!({"secretRef": {"name": "web"}}),

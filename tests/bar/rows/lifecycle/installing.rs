@@ -1,6 +1,6 @@
-//! Installs and uninstalls Covenant twenty times. Each install is a single `kubectl apply` that also contains
-//! SecretContracts. The uninstalls delete the namespace, the webhook configuration and the CRDs in every possible order,
-//! while one contract has a finalizer.
+//! Installs and uninstalls Covenant twenty times. Each install applies the manifests together with SecretContracts, one of
+//! which has a finalizer. The uninstalls delete the namespace, the webhook configuration and the CRDs in every possible
+//! order.
 
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -27,11 +27,11 @@ const TIMEOUT: Duration = Duration::from_mins(5);
 /// The time limit for one complete uninstall.
 const UNINSTALL_LIMIT: Duration = Duration::from_mins(1);
 
-/// The message that kubectl prints when the webhook refuses the invalid SecretContract that is applied along with Covenant.
+/// Each install also applies an invalid SecretContract. kubectl prints this message when the webhook refuses that contract.
 const REFUSED: &str =
     "The SecretContract \"faulty\" is invalid: spec.requiredKeys[0].envName: Invalid value: \"9BAD\"";
 
-/// The name of a namespace that plays the role of an application team's.
+/// The namespace of a simulated application team.
 const TEAM: &str = "team";
 
 /// A part of the installation that an uninstall deletes in one step.
@@ -70,7 +70,7 @@ struct Fixture {
 struct Round {
     /// How many dry-run creates succeeded during the install.
     asked: usize,
-    /// Whether the invalid SecretContract in the applied file was stored before the webhook became active.
+    /// Whether the invalid SecretContract was stored, because `kubectl apply` sent it before the webhook was active.
     slipped_in: bool,
     strict_after: Duration,
     gone_after: Duration,
@@ -170,8 +170,9 @@ impl Fixture {
         round
     }
 
-    /// Applies Covenant's manifests together with two SecretContracts, and starts the webhook and the controller. Repeats
-    /// the apply as a user would, because kubectl does not know a kind whose CRD is created by the same apply.
+    /// Applies Covenant's manifests together with two SecretContracts, and starts the webhook and the controller.
+    ///
+    /// Retries `kubectl apply` as a user would: the first attempt cannot create the contracts, because their CRD is new.
     fn install(&self, is_slow: bool, round: &mut Round) {
         let mut file = self.objects.clone();
         file.push(json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": TEAM}}));
@@ -190,7 +191,7 @@ impl Fixture {
             for line in applied.stderr.lines().filter(|line| !is_expected(line)) {
                 round.wrong.push(format!("apply: {line}"));
             }
-            // The apply is done when all kinds are known. It may still fail, if the webhook is already up and refuses the
+            // Stop retrying when kubectl knows all kinds. The command may still fail, because a running webhook refuses the
             // invalid contract.
             let rest = applied.stderr.lines().filter(|line| line.contains("no matches for kind")).count();
             (rest == 0 && (applied.is_success() || applied.stderr.contains(REFUSED))).then_some(())
@@ -278,8 +279,8 @@ impl Fixture {
         }
     }
 
-    /// Deletes the installation's parts in `order`. After the first part, also deletes the team's namespace and waits until
-    /// it is gone.
+    /// Deletes Covenant's namespace, webhook configuration and CRDs in the given order. After the first of these, also
+    /// deletes the namespace `TEAM` and waits until it is gone.
     fn uninstall(&self, order: [Part; 3], round: &mut Round) {
         let begun = Instant::now();
         for (number, part) in order.into_iter().enumerate() {

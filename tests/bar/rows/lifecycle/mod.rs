@@ -1,5 +1,5 @@
-//! Checks that create, update and delete objects on a real API server, with its garbage collector and namespace controller
-//! running.
+//! The checks in this module create, update and delete objects on a real API server. The garbage collector and the namespace
+//! controller are running.
 
 mod dry_run;
 mod installing;

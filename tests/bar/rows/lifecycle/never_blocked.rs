@@ -352,8 +352,8 @@ fn run<'a>(cluster: &Cluster, cells: impl Iterator<Item = &'a Cell>) -> Vec<Cell
     })
 }
 
-/// Counts the UPDATE reviews that reached the slow stub. It must be zero: the API server should skip the webhook if the spec
-/// is unchanged.
+/// Counts the UPDATE reviews that the fake webhook received. The count must be zero, because the API server should skip the
+/// webhook if the spec is unchanged.
 fn update_reviews(probe: &Probe) -> usize {
     let calls = probe.calls();
     calls.iter().filter(|call| call.review["request"]["operation"] == "UPDATE").count()

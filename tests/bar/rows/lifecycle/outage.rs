@@ -104,8 +104,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
             plane.processes().start_again(part).unwrap();
         }
         plane.wait_until_ready().unwrap();
-        // First confirm that requests fail if they need the webhook. A later write that succeeds then proves that it skipped
-        // the webhook.
+        // First confirm that the webhook is unreachable. Any write that succeeds after this must have bypassed the webhook.
         cluster.until("our kinds are not written", &good_contract("outage-new"), |answer| {
             answer.code == 500 && answer.body.to_string().contains("failed calling webhook")
         });

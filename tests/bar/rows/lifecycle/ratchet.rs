@@ -110,8 +110,8 @@ fn valid_object(kind: Kind) -> Value {
     object(kind, "default", "right", &spec)
 }
 
-/// Returns the name of the list and the index at which the object's first error is. For `spec.requiredKeys[3].envName`, that
-/// is `requiredKeys` and 3.
+/// Locates the object's first error as (list name, index). For example, `spec.requiredKeys[3].envName` gives
+/// `("requiredKeys", 3)`.
 fn list_of(faulty: &Faulty) -> Option<(String, usize)> {
     let field = faulty.findings().errors().next()?.field.to_string();
     let (list, rest) = field.strip_prefix("spec.")?.split_once('[')?;
@@ -119,7 +119,7 @@ fn list_of(faulty: &Faulty) -> Option<(String, usize)> {
     (!list.contains('.') && faulty.object["spec"][list].is_array()).then(|| (list.to_owned(), place))
 }
 
-/// Returns a valid item for the spec's list of this name. Inserting it at the front shifts the other items' indexes.
+/// Returns a valid item for the list `spec.<list>`. The check inserts it at the front, to shift the other items' indexes.
 fn valid_item(list: &str) -> Option<Value> {
     match list {
         "requiredKeys" => Some(json!({"name": "first-of-all", "envName": "FIRST_OF_ALL"})),
@@ -130,7 +130,7 @@ fn valid_item(list: &str) -> Option<Value> {
     }
 }
 
-/// The object before and after an edit, or `None` if the edit does not apply to this error.
+/// Returns the object before and after `edit`, or `None` if that edit is not possible for the object's error.
 fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
     let (bad, good) = (faulty.object.clone(), valid_object(faulty.kind));
     match edit {
@@ -143,8 +143,8 @@ fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
         }
         Edit::Moved => {
             let (list, place) = list_of(faulty)?;
-            // Skip items without a name. Ratcheting identifies those by index alone, so it cannot recognize them after a
-            // move.
+            // Skip items without a name. The webhook identifies them by index, so after a move it would treat the old error
+            // as new.
             bad["spec"][&list][place]["name"].as_str().filter(|name| !name.is_empty())?;
             let mut moved = bad.clone();
             moved["spec"][&list].as_array_mut()?.insert(0, valid_item(&list)?);

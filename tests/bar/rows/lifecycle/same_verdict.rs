@@ -13,8 +13,8 @@ use crate::row::Outcome;
 use crate::support::claims;
 use crate::support::rest::{APPLY, Answer, JSON, MERGE};
 
-/// The errors of a refusal, as (field, message) pairs. A response without causes gives the single pair (status code,
-/// message).
+/// The errors in a response, as (field, message) pairs. If the response has no `details.causes`, the set holds one pair:
+/// (status code, message).
 type Causes = BTreeSet<(String, String)>;
 
 fn errors(answer: &Answer) -> Causes {
@@ -28,12 +28,12 @@ fn errors(answer: &Answer) -> Causes {
     }
 }
 
-/// Errors on this field are left out of the comparison. The field is immutable, so an update can fail on it where a create
+/// An immutable field. Its errors are ignored when comparing responses, because an update can get errors that a create
 /// cannot.
 const IMMUTABLE: &str = "spec.instanceRef";
 
-/// Whether server-side apply failed to parse the object. It reports that in its own format, as for built-in kinds, so such
-/// responses are not compared.
+/// Whether server-side apply failed to parse the object. The check skips such responses, because the API server uses a
+/// different error format for them.
 fn is_unreadable(answer: &Answer) -> bool {
     answer.body["message"].as_str().is_some_and(|text| text.contains("failed to create typed patch object"))
 }

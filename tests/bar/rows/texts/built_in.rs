@@ -68,8 +68,8 @@ fn objects() -> [(&'static str, &'static str, &'static str, Value); 2] {
     ]
 }
 
-/// kubectl's normalized error output for built-in kinds, keyed by the kubectl command and by whether there are several
-/// errors.
+/// kubectl's error output for built-in kinds, with names and messages replaced by placeholders. The key is (kubectl command,
+/// whether there are several errors).
 pub(super) struct Forms(BTreeMap<(&'static str, bool), String>);
 
 impl Forms {

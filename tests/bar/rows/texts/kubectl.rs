@@ -71,7 +71,8 @@ struct Texts {
     printed: Vec<(Form, Output)>,
     /// The causes in the API server's response, as (reason, (field, message)).
     causes: Vec<(String, Cause)>,
-    /// The causes for the object's renamed copy. They can differ from `causes`, because some errors depend on the name.
+    /// The API server's errors for a copy of the object named `second`. They can differ from `causes`, because some errors
+    /// depend on the name.
     of_second: Vec<Cause>,
     by_webhook: bool,
 }
@@ -153,8 +154,8 @@ impl Texts {
             {
                 continue;
             }
-            // If the renamed copy is valid, only one of the two objects is refused. kubectl then uses its format for a
-            // single object.
+            // `Form::Two` submits the object and a renamed copy. If the copy is valid, expect kubectl's format for a single
+            // refused object.
             let form = if *form == Form::Two && self.of_second.is_empty() { Form::Apply } else { *form };
             let text = without_prefix(&output.stderr);
             let printed = Printed {
@@ -173,8 +174,8 @@ impl Texts {
         wrong
     }
 
-    /// Returns the errors that the library finds but the API server's response lacks. Returns none if a schema error stopped
-    /// validation early.
+    /// Returns the library's validation errors that are missing from the API server's response. The result is empty if a
+    /// schema error stopped validation early.
     fn missing_violations(&self) -> Vec<String> {
         let reported: BTreeSet<String> =
             self.causes.iter().map(|(_, (field, message))| format!("{field}: {message}")).collect();
@@ -183,7 +184,7 @@ impl Texts {
             return Vec::new();
         }
         if !self.by_webhook {
-            // The CRDs word their messages differently, so compare only the fields.
+            // The CRDs' error messages differ from the library's, so compare only the field paths.
             let fields: BTreeSet<&str> = self.causes.iter().map(|(_, (field, _))| field.as_str()).collect();
             let findings = self.faulty.findings();
             let missing = findings.errors().map(|finding| finding.field.to_string());

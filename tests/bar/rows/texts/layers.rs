@@ -26,8 +26,8 @@ pub(super) fn wording(_: &Rig) -> Outcome {
     Outcome::of(wrong.is_empty() && rows >= 200, format!("{rows} rows; wrong: {wrong:?}"))
 }
 
-/// Disables the webhook, and creates the invalid SecretContracts that only it would refuse. Returns each test case with its
-/// stored object.
+/// Bypasses the webhook to store the invalid SecretContracts that the CRD accepts. Returns each test case with its stored
+/// object.
 fn store_invalid_contracts(cluster: &Cluster, namespace: &str) -> Vec<(Faulty, Value)> {
     let mut stored = Vec::new();
     cluster.namespace(namespace);
@@ -130,8 +130,8 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
         };
         let rule = Some("contract/env-name-grammar".to_owned());
         let version = Some(env!("CARGO_PKG_VERSION").to_owned());
-        // `seen` keeps only the last audit event per verb and status code. For a successful create, that is the contract
-        // `good`, and not `old`, which bypassed the webhook.
+        // `seen` keeps only the last audit event per verb and status code. So `("create", 201)` refers to the contract
+        // `good`, which was created after `old`.
         let found = [
             ("allowed, version", note("create", 201, "version"), version.clone()),
             ("allowed, rule-ids", note("create", 201, "rule-ids"), None),
