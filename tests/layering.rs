@@ -1,5 +1,5 @@
-//! Checks the structure of `src`: modules use only lower layers, pure modules have no I/O, and files stay within the size
-//! limit.
+//! Enforces the dependency direction between layers, the absence of import cycles in `cli`, the purity of the pure modules,
+//! and the limit on file size.
 //!
 //! The tests read the source as text, so they also see code behind disabled features.
 
@@ -11,7 +11,7 @@
     clippy::string_slice
 )]
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -65,6 +65,9 @@ const BANNED_IN_PURE: &[(&str, &str)] = &[
     ("rand::", "a rule is not random"),
     ("static mut", "a rule has no memory"),
 ];
+
+/// The folders of `cli` whose files still import each other. No cycle may leave such a folder.
+const WITH_INNER_CYCLES: &[&str] = &["cli/demo", "cli/repository", "cli/status"];
 
 /// The maximum number of lines in a file, not counting its unit tests.
 const LINES: usize = 400;
@@ -138,6 +141,87 @@ fn modules_used(line: &str) -> BTreeSet<String> {
         }
     }
     used
+}
+
+/// Every path with a `::` in `code`. Groups are expanded, so `a::{b, c::d}` gives `a::b` and `a::c::d`.
+fn paths_in(code: &str) -> Vec<String> {
+    let (mut paths, mut prefixes, mut path) = (Vec::new(), Vec::new(), String::new());
+    for letter in code.chars() {
+        if letter.is_alphanumeric() || matches!(letter, '_' | ':') {
+            path.push(letter);
+            continue;
+        }
+        let prefix: String = prefixes.last().cloned().unwrap_or_default();
+        let full = prefix + &std::mem::take(&mut path);
+        if letter == '{' {
+            prefixes.push(if full.ends_with("::") { full } else { String::new() });
+            continue;
+        }
+        if full.contains("::") && !full.ends_with("::") {
+            paths.push(full);
+        }
+        if letter == '}' {
+            prefixes.pop();
+        }
+    }
+    paths
+}
+
+/// For each module, such as `cli/scan/text`, the other modules whose items it names. `mod child;` alone is not an import.
+fn imports(code_of: &BTreeMap<PathBuf, String>) -> BTreeMap<&Path, BTreeSet<&Path>> {
+    let resolve = |from: &Path, path: &str| {
+        let mut target = from.to_owned();
+        for segment in path.split("::") {
+            match segment {
+                "crate" => target.clear(),
+                "super" => _ = target.pop(),
+                "self" => {}
+                name => target.push(name),
+            }
+        }
+        target
+            .ancestors()
+            .find_map(|module| code_of.get_key_value(module))
+            .map(|(module, _)| module.as_path())
+    };
+    let of_module = |module: &Path, code: &str| {
+        paths_in(code)
+            .iter()
+            .filter_map(|path| resolve(module, path))
+            .filter(|used| *used != module)
+            .collect()
+    };
+    code_of.iter().map(|(module, code)| (module.as_path(), of_module(module, code))).collect()
+}
+
+/// The imports that are part of a cycle, each as the importing and the imported module.
+fn cyclic_imports(code_of: &BTreeMap<PathBuf, String>) -> Vec<(&Path, &Path)> {
+    let imports = imports(code_of);
+    let leads_back = |(from, to): &(&Path, &Path)| {
+        let (mut seen, mut queue) = (BTreeSet::new(), vec![*to]);
+        while let Some(module) = queue.pop() {
+            queue.extend(imports[module].iter().filter(|next| seen.insert(**next)));
+        }
+        seen.contains(from)
+    };
+    imports.iter().flat_map(|(from, used)| used.iter().map(|to| (*from, *to))).filter(leads_back).collect()
+}
+
+#[test]
+fn the_files_of_cli_have_no_import_cycle() {
+    let mut code_of = BTreeMap::new();
+    for source in sources().iter().filter(|source| source.module == "cli") {
+        let file = source.path.with_extension("");
+        let module = if file.ends_with("mod") { file.parent().unwrap() } else { &file };
+        code_of.insert(module.to_owned(), code(source).flat_map(|(_, line)| [line, "\n"]).collect());
+    }
+    let mut wrong = String::new();
+    for (from, to) in cyclic_imports(&code_of) {
+        if !WITH_INNER_CYCLES.iter().any(|folder| from.starts_with(folder) && to.starts_with(folder)) {
+            writeln!(wrong, "{} imports {}", from.display(), to.display()).unwrap();
+        }
+    }
+    assert!(wrong.is_empty(), "these imports form a cycle; move the shared item to its own file:\n{wrong}");
 }
 
 #[test]
@@ -255,4 +339,20 @@ fn the_import_parser_finds_dependencies() {
     assert_eq!(used("use crate::rules::field::FieldPath;"), "rules");
     assert_eq!(used("use crate::{api::Kind, go, webhook::App};"), "api go webhook");
     assert_eq!(used("    crate::cluster::client()"), "cluster");
+}
+
+#[test]
+fn the_cycle_check_follows_groups_parents_and_inline_paths() {
+    let cycle = |last: &str| {
+        let modules = [
+            ("cli", "mod a; mod b; fn run() { a::run() }"),
+            ("cli/a", "use super::{\n    b::{self, inner::Item},\n};"),
+            ("cli/b", "pub mod inner;"),
+            ("cli/b/inner", last),
+        ];
+        cyclic_imports(&modules.map(|(module, code)| (module.into(), code.to_owned())).into()).len()
+    };
+    assert_eq!(cycle("use super::Shared;"), 0);
+    assert_eq!(cycle("use crate::cli::a::Item;"), 2);
+    assert_eq!(cycle("fn run() { super::super::print() }"), 3);
 }

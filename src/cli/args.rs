@@ -1,15 +1,12 @@
 //! The command-line arguments and their parsing.
 
 use std::ffi::OsString;
-use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
-use super::exit::Failure;
-use super::server::Server;
+pub use super::flags::{ClusterFlags, input_paths, namespace};
 use super::{check, crds, scan, status};
-use crate::format;
 
 /// What `--version` says: the version, the Kubernetes releases that Covenant is made for and tested with, and the Go
 /// release whose regular expressions a contract's patterns follow.
@@ -91,50 +88,6 @@ pub enum Command {
     /// Exit code: 0 at the end, 1 when something shown was not as expected, 2 when it cannot start.
     #[cfg(feature = "demo")]
     Demo(super::demo::Flags),
-}
-
-/// Selects the cluster, with the same flags as kubectl.
-#[derive(Clone, Debug, Default, clap::Args)]
-pub struct ClusterFlags {
-    /// Context of the kubeconfig; by default the current one.
-    #[arg(long, value_name = "NAME")]
-    pub context: Option<String>,
-
-    /// Kubeconfig file; by default $KUBECONFIG, else ~/.kube/config.
-    #[arg(long, value_name = "FILE")]
-    pub kubeconfig: Option<PathBuf>,
-}
-
-impl ClusterFlags {
-    /// Connects to the cluster if `--server` is given.
-    pub fn connect_if(&self, server: bool) -> Result<Option<Server>, Failure> {
-        if !server && (self.context.is_some() || self.kubeconfig.is_some()) {
-            let what = "--context and --kubeconfig say which cluster --server asks, and it is not given";
-            return Err(Failure::new(what, "add --server, or leave them out"));
-        }
-        server.then(|| Server::connect(self)).transpose()
-    }
-}
-
-/// The paths of `-f` and of the operands; without any, standard input if something is piped in.
-pub fn input_paths(files: &[PathBuf], paths: &[PathBuf], command: &str) -> Result<Vec<PathBuf>, Failure> {
-    match [files, paths].concat() {
-        all if !all.is_empty() => Ok(all),
-        _ if io::stdin().is_terminal() => {
-            let what = format!("nothing to {command}: no PATH is given and nothing is piped in");
-            Err(Failure::new(what, "name a file or folder, or pipe manifests in; see --help"))
-        }
-        _ => Ok(vec![PathBuf::from("-")]),
-    }
-}
-
-/// Parses the value of `--namespace`.
-pub fn namespace(text: &str) -> Result<String, &'static str> {
-    if format::dns_label(text).is_empty() {
-        Ok(text.to_owned())
-    } else {
-        Err("must be the name of a namespace: at most 63 lower-case letters, digits and '-'")
-    }
 }
 
 /// Parses a command line that starts with the program name. Help and version are returned as errors.

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use super::args::namespace;
 use super::exit::Failure;
+use super::flags::namespace;
 use super::input::object::{Object, Place};
 use super::input::source;
 use super::input::yaml::{self, Unreadable, repeated_keys};
@@ -73,7 +73,7 @@ impl Config {
         let is_whole = paths.iter().any(|path| path.canonicalize().is_ok_and(|path| path == folder));
         let mut config = Self { folder, is_whole, ..Self::default() };
         if let Some(object) = read(&absolute, &name)? {
-            let mut reader = Reader { object: &object, errors: Vec::new() };
+            let mut reader = ConfigReader { object: &object, errors: Vec::new() };
             reader.sections(command, &mut config);
             if !reader.errors.is_empty() {
                 reader.errors.sort_by_key(|(line, _)| *line);
@@ -124,12 +124,12 @@ fn read(path: &Path, name: &str) -> Result<Option<Object>, Failure> {
 }
 
 /// Reads the settings, and collects every error with its line.
-struct Reader<'a> {
+struct ConfigReader<'a> {
     object: &'a Object,
     errors: Vec<(u32, String)>,
 }
 
-impl Reader<'_> {
+impl ConfigReader<'_> {
     /// All sections are validated, so that one command finds a mistake in the section of the other.
     fn sections(&mut self, command: &str, config: &mut Config) {
         self.keys(&[], &KEYS.map(|(section, _)| section));

@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 use super::report::Finding;
 use crate::api::raw;
 use crate::cli::input::object::{Object, Place, malformed_keys};
-use crate::cli::text_at;
+use crate::cli::json::text_at;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{OwnerReference, SecretBytes, SecretFacts};
 use crate::rules::secret_contract::state::is_sops_ciphertext;

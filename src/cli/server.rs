@@ -11,8 +11,8 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use tokio::runtime::Runtime;
 
-use super::args::ClusterFlags;
 use super::exit::Failure;
+use super::flags::ClusterFlags;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cluster::discovery::{self, Discovery};
@@ -44,6 +44,17 @@ pub(super) struct Metadata {
 pub struct Server {
     runtime: Runtime,
     client: Client,
+}
+
+impl ClusterFlags {
+    /// Connects to the cluster if `--server` is given.
+    pub fn connect_if(&self, server: bool) -> Result<Option<Server>, Failure> {
+        if !server && (self.context.is_some() || self.kubeconfig.is_some()) {
+            let what = "--context and --kubeconfig say which cluster --server asks, and it is not given";
+            return Err(Failure::new(what, "add --server, or leave them out"));
+        }
+        server.then(|| Server::connect(self)).transpose()
+    }
 }
 
 impl Server {

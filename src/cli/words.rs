@@ -7,7 +7,7 @@ use crate::api::conditions::{
     PodsReason, RotationReason, TenantReason, ViolationReason, ViolationRule, WorkloadFindingReason,
 };
 use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
-use crate::cli::check::report::CheckReason;
+use crate::api::words::closed_words;
 use crate::rules::finding::Fault;
 use crate::rules::id::{Layer, RuleId};
 use crate::rules::scan::ScanReason;
@@ -32,6 +32,30 @@ pub struct Word {
     pub meaning: String,
     /// What to do about it; may be empty.
     pub next_step: &'static str,
+}
+
+closed_words! {
+    /// The reasons that only the command line gives, beside those of admission and of conditions.
+    pub enum CheckReason {
+        /// A file or a document cannot be read, so nothing is known of what is in it. The message says where and why.
+        InputUnreadable,
+        /// Only the controller can determine Ready of a PostgreSQL kind. `--server` shows the status of the stored
+        /// object; this reason appears if there is none.
+        ReadyNotJudged,
+        /// A map has a key several times, in an object that is not validated. The last one counts, as for kubectl.
+        DuplicateKey,
+        /// A file is a patch of kustomize or a template of Helm, and so only a part of an object. It is not validated: check
+        /// what the tool builds from it.
+        PartOfObject,
+        /// An object is given twice, by kind, namespace and name. The last one counts, as when one is applied after the
+        /// other.
+        DuplicateObject,
+        /// With `--affected`: applying a Secret would replace the values of these keys, or the stored Secret could not be
+        /// read to compare them.
+        ValueChanges,
+        /// Values of a Secret are ciphertext of SOPS, although the Secret has no `sops` field. They are not checked.
+        StillEncrypted,
+    }
 }
 
 macro_rules! words {

@@ -27,13 +27,13 @@ use std::path::PathBuf;
 
 use jiff::Timestamp;
 
-use super::args::{ClusterFlags, input_paths, namespace};
 use super::config::Config;
 use super::exit::{Code, Failure, tell};
+use super::flags::{ClusterFlags, input_paths, namespace};
 use super::paths::Named;
-use super::print;
 use super::report::exit_code;
 use super::server::Server;
+use super::stdout::print;
 use crate::format::rfc3339;
 use crate::process::clock;
 use crate::process::flags::RuleFlags;

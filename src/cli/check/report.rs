@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::api::conditions::ConditionStatus;
 use crate::cli::report;
 pub use crate::cli::report::{
-    CheckReason, Condition, Entry, Finding, Part, Verdict, Violation, WorkloadFinding,
+    API_VERSION, CheckReason, Condition, Entry, Finding, Part, Verdict, Violation, WorkloadFinding,
 };
 use crate::rules::finding::Severity;
 
@@ -82,6 +82,3 @@ pub struct Summary {
     #[serde(skip)]
     pub not_ready: usize,
 }
-
-/// Version of the report format.
-pub const API_VERSION: &str = "covenant/v1";

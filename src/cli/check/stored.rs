@@ -6,7 +6,8 @@ use serde_json::Value;
 use super::report::{CheckReason, Finding};
 use crate::api::Kind;
 use crate::api::conditions::READY;
-use crate::cli::{conditions, words};
+use crate::cli::json::conditions;
+use crate::cli::words;
 use crate::rules::finding::Severity;
 
 /// A note about an object's Ready condition, taken from its `stored` version.

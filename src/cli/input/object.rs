@@ -9,7 +9,7 @@ use super::yaml::{
     Document, Lines, MISSING_SPACE, Node, RepeatedKey, Root, Tree, lacks_space, repeated_keys,
 };
 use crate::api::Message;
-use crate::cli::text_at;
+use crate::cli::json::text_at;
 use crate::format::secret_key;
 
 /// A position in the input.

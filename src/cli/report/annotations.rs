@@ -3,8 +3,8 @@
 //! The format is `::level key=value,…::message`. Delimiters are escaped, so that a name in a manifest cannot end a
 //! command or start another.
 
-use super::files::Files;
-use super::{Entry, Finding, findings};
+use super::entry::{Entry, Finding, findings};
+use super::files::FileNames;
 use crate::cli::exit::printable;
 use crate::rules::finding::Severity;
 
@@ -12,7 +12,7 @@ use crate::rules::finding::Severity;
 const SHOWN: usize = 10;
 
 /// One command for each finding.
-pub fn render(entries: &[Entry], files: &Files) -> String {
+pub fn render(entries: &[Entry], files: &FileNames) -> String {
     let mut text: String = findings(entries).map(|(entry, finding)| command(entry, finding, files)).collect();
     let count = |severity| findings(entries).filter(|(_, finding)| finding.severity == severity).count();
     if [Severity::Error, Severity::Warning, Severity::Note].into_iter().any(|level| count(level) > SHOWN) {
@@ -22,7 +22,7 @@ pub fn render(entries: &[Entry], files: &Files) -> String {
     text
 }
 
-fn command(entry: &Entry, finding: &Finding, files: &Files) -> String {
+fn command(entry: &Entry, finding: &Finding, files: &FileNames) -> String {
     let level = if finding.severity == Severity::Note { "notice" } else { finding.severity.as_str() };
     let place = match files.name(entry.file_of(finding)) {
         Some(file) => format!("file={},line={},", property(&file), entry.line_of(finding)),

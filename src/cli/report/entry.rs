@@ -7,14 +7,17 @@ use serde::Serialize;
 
 use crate::api::Message;
 use crate::api::conditions::ConditionStatus;
-use crate::api::words::closed_words;
 use crate::cli::exit::printable;
 use crate::cli::input::object::{Object, Place};
+use crate::cli::words::CheckReason;
 use crate::rules::finding::Severity;
 use crate::rules::text::first_of;
 
 /// How many roots a hint names before it counts the rest.
 const ROOTS: usize = 3;
+
+/// File, line, kind, namespace and name: one object of one environment.
+pub(crate) type Identity = (String, u32, [Option<String>; 3]);
 
 /// One object, or one thing that could not be read.
 #[derive(Debug, Default, JsonSchema, Serialize)]
@@ -166,30 +169,6 @@ pub struct Part {
     pub remedy: String,
 }
 
-closed_words! {
-    /// The reasons that only the command line gives, beside those of admission and of conditions.
-    pub enum CheckReason {
-        /// A file or a document cannot be read, so nothing is known of what is in it. The message says where and why.
-        InputUnreadable,
-        /// Only the controller can determine Ready of a PostgreSQL kind. `--server` shows the status of the stored
-        /// object; this reason appears if there is none.
-        ReadyNotJudged,
-        /// A map has a key several times, in an object that is not validated. The last one counts, as for kubectl.
-        DuplicateKey,
-        /// A file is a patch of kustomize or a template of Helm, and so only a part of an object. It is not validated: check
-        /// what the tool builds from it.
-        PartOfObject,
-        /// An object is given twice, by kind, namespace and name. The last one counts, as when one is applied after the
-        /// other.
-        DuplicateObject,
-        /// With `--affected`: applying a Secret would replace the values of these keys, or the stored Secret could not be
-        /// read to compare them.
-        ValueChanges,
-        /// Values of a Secret are ciphertext of SOPS, although the Secret has no `sops` field. They are not checked.
-        StillEncrypted,
-    }
-}
-
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "the signature that serde wants")]
 fn severity<S: serde::Serializer>(severity: &Severity, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_str(severity.as_str())
@@ -233,6 +212,10 @@ impl Entry {
     pub fn title(&self) -> String {
         let name = self.name.as_deref().unwrap_or("(without a name)");
         self.namespace.as_ref().map_or_else(|| name.to_owned(), |namespace| format!("{namespace}/{name}"))
+    }
+
+    pub(crate) fn identity(&self) -> Identity {
+        (self.file.clone(), self.line, [&self.kind, &self.namespace, &self.name].map(Clone::clone))
     }
 
     /// Its findings of one severity.
@@ -373,4 +356,9 @@ impl Finding {
     pub fn identifier(&self) -> &str {
         self.rule.as_deref().unwrap_or(self.reason)
     }
+}
+
+/// Every finding with its entry.
+pub fn findings(entries: &[Entry]) -> impl Iterator<Item = (&Entry, &Finding)> {
+    entries.iter().flat_map(|entry| entry.findings.iter().map(move |finding| (entry, finding)))
 }

@@ -3,7 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 
 /// What the names of files are relative to.
-pub struct Files {
+pub struct FileNames {
     /// The working directory.
     folder: PathBuf,
     /// The repository root: `GITHUB_WORKSPACE`, or else the working directory.
@@ -12,7 +12,7 @@ pub struct Files {
     pub in_workflow: bool,
 }
 
-impl Files {
+impl FileNames {
     /// Reads the working directory and the environment.
     pub fn of_process() -> Self {
         let folder = std::env::current_dir().unwrap_or_default();
@@ -54,7 +54,7 @@ mod tests {
 
     #[test]
     fn files_are_named_from_the_root_of_the_repository() {
-        let files = Files {
+        let files = FileNames {
             folder: PathBuf::from("/checkout/app/deploy"),
             root: PathBuf::from("/checkout/app/"),
             in_workflow: true,

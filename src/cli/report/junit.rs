@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use super::{Entry, Finding};
+use super::entry::{Entry, Finding};
 use crate::cli::exit::printable;
 use crate::cli::input::source;
 use crate::go::quote::is_print;

@@ -10,17 +10,17 @@ use std::io::{self, IsTerminal as _};
 
 use schemars::JsonSchema;
 
-pub use self::entry::{CheckReason, Condition, Entry, Finding, Part, Verdict, Violation, WorkloadFinding};
-use self::files::Files;
+pub(crate) use self::entry::Identity;
+pub use self::entry::{Condition, Entry, Finding, Part, Verdict, Violation, WorkloadFinding, findings};
+use self::files::FileNames;
 use super::exit::{Code, Failure};
 use super::layout::{Paint, Style};
-use super::{print, print_json};
+use super::stdout::{print, print_json};
+pub use super::words::CheckReason;
 use crate::rules::finding::Severity;
 
-/// Every finding with its entry.
-pub fn findings(entries: &[Entry]) -> impl Iterator<Item = (&Entry, &Finding)> {
-    entries.iter().flat_map(|entry| entry.findings.iter().map(move |finding| (entry, finding)))
-}
+/// Version of the report format.
+pub const API_VERSION: &str = "covenant/v1";
 
 /// The exit code that these entries call for.
 pub fn exit_code(entries: &[Entry]) -> Code {
@@ -40,12 +40,12 @@ pub fn is_for_workflow() -> bool {
 
 /// The workflow commands that annotate the findings in GitHub.
 pub fn annotations(entries: &[Entry]) -> String {
-    annotations::render(entries, &Files::of_process())
+    annotations::render(entries, &FileNames::of_process())
 }
 
 /// Prints the findings as a SARIF log.
 pub fn print_sarif(entries: &[Entry]) -> Result<Code, Failure> {
-    print_json(&sarif::log(entries, &Files::of_process()))
+    print_json(&sarif::log(entries, &FileNames::of_process()))
 }
 
 /// Prints the entries as the JUnit report of `command`.

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, HashMap};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::files::Files;
-use super::{Entry, Finding, findings};
+use super::entry::{Entry, Finding, findings};
+use super::files::FileNames;
 use crate::cli::exit::printable;
 use crate::cli::words;
 use crate::format::uri;
@@ -22,7 +22,7 @@ const FINGERPRINT: &str = "covenantFinding/v1";
 const GITHUB_FINGERPRINT: &str = "primaryLocationLineHash";
 
 /// The report as a SARIF log.
-pub fn log(entries: &[Entry], files: &Files) -> Value {
+pub fn log(entries: &[Entry], files: &FileNames) -> Value {
     let (ids, descriptors): (Vec<_>, Vec<_>) = rules().into_iter().unzip();
     // How often each fingerprint has occurred.
     let mut fingerprints = HashMap::new();
@@ -79,7 +79,7 @@ fn rules() -> Vec<(String, Value)> {
 fn result(
     entry: &Entry,
     finding: &Finding,
-    files: &Files,
+    files: &FileNames,
     rule_ids: &[String],
     fingerprints: &mut HashMap<u128, usize>,
 ) -> BTreeMap<&'static str, Value> {
@@ -113,7 +113,7 @@ fn result(
 
 /// GitHub refuses the whole upload if one result has no physical location. So an object of the cluster gets the place in the
 /// input that causes its finding, or else a path made from its name.
-fn locate(entry: &Entry, finding: &Finding, files: &Files) -> Value {
+fn locate(entry: &Entry, finding: &Finding, files: &FileNames) -> Value {
     if entry.has_position() {
         return physical(entry.file_of(finding), entry.line_of(finding), files);
     }
@@ -125,7 +125,7 @@ fn locate(entry: &Entry, finding: &Finding, files: &Files) -> Value {
     json!({"artifactLocation": {"uri": format!("cluster/{}", path.join("/"))}, "region": {"startLine": 1}})
 }
 
-fn physical(file: &str, line: u32, files: &Files) -> Value {
+fn physical(file: &str, line: u32, files: &FileNames) -> Value {
     let artifact = match files.name(file) {
         None => json!({"uri": "stdin"}),
         Some(name) if name.starts_with('/') => json!({"uri": format!("file://{}", encoded(&name))}),
@@ -149,7 +149,12 @@ fn logical(entry: &Entry, finding: &Finding) -> Value {
 }
 
 /// Identifies a finding across versions of a file, ignoring lines and messages. Identical findings are numbered.
-fn fingerprint(entry: &Entry, finding: &Finding, files: &Files, given: &mut HashMap<u128, usize>) -> String {
+fn fingerprint(
+    entry: &Entry,
+    finding: &Finding,
+    files: &FileNames,
+    given: &mut HashMap<u128, usize>,
+) -> String {
     let file = files.name(&entry.file).unwrap_or_default();
     let parts = [
         Some(file.as_str()),

@@ -68,7 +68,6 @@ pub struct Repository {
 }
 
 /// A set of objects that are applied together, such as the output of one overlay or a folder that Flux deploys.
-#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct Root {
     /// An identifier that is unique in the repository, and stable between Git revisions.
     pub id: String,
@@ -79,8 +78,6 @@ pub struct Root {
     pub folder: String,
     /// Whether the objects come from a kustomize build, and not directly from the manifests in the folder.
     pub is_kustomized: bool,
-    /// Whether a Flux Kustomization or an Argo CD Application deploys the folder.
-    pub is_deployed: bool,
     /// Whether the folder is possibly unused. This is true if neither Flux nor Argo CD deploys it, and it has no
     /// kustomization or is inside another kustomization's folder.
     pub is_stray: bool,

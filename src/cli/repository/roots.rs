@@ -268,7 +268,7 @@ impl Finder<'_> {
                 Origin::Deployed(by) => {
                     let files = std::mem::take(&mut output.files);
                     if output.is_kustomized { &mut kustomized } else { &mut deployed_files }.extend(files);
-                    let root = Root { is_deployed: true, hashed_names, ..self.root(&folder, output) };
+                    let root = Root { hashed_names, ..self.root(&folder, output) };
                     if root.is_kustomized || !root.resources.is_empty() || !root.problems.is_empty() {
                         drafts.push(Draft { root, by, reached_from: self.location.display(reached_from) });
                     }
@@ -308,7 +308,6 @@ impl Finder<'_> {
             name: folder.clone(),
             folder,
             is_kustomized,
-            is_deployed: false,
             is_stray: false,
             is_broken,
             problems: problems.into_iter().collect(),
@@ -336,7 +335,7 @@ impl Finder<'_> {
         }
         let mut output = Output::default();
         output.build.report(ProblemKind::Missing, &path, PATH_MISSING);
-        let root = Root { is_deployed: true, ..self.root(&folder, output) };
+        let root = self.root(&folder, output);
         Some(Draft { root, by, reached_from: self.location.display(reached_from) })
     }
 }

@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal as _, Write as _};
 
 use serde_json::{Value, json};
 
-use super::inventory::Inventory;
+use super::indexer::Indexer;
 use super::kinds::{self, Unread};
 use crate::api::{Kind, names};
 use crate::cli::exit::Failure;
@@ -17,16 +17,16 @@ use crate::rules::scan::makers::Maker;
 use crate::rules::scan::{Estate, ObjectRef, SecretName};
 
 /// Scans one namespace, or all.
-pub fn scan(server: &Server, namespace: Option<&str>, inventory: &mut Inventory) -> Result<(), Failure> {
+pub fn scan(server: &Server, namespace: Option<&str>, indexer: &mut Indexer) -> Result<(), Failure> {
     if let Some(namespace) = namespace.filter(|namespace| server.lacks_namespace(namespace)) {
         return Err(Failure::new(
             format!("the cluster has no namespace {namespace}"),
             "name another with -n, or use -A",
         ));
     }
-    let mut reader = Reader::new(server, inventory);
+    let mut reader = ClusterReader::new(server, indexer);
     let is_listed = reader.list_contracts(namespace, Estate::add);
-    reader.inventory.estate.finish_contracts(is_listed);
+    reader.indexer.estate.finish_contracts(is_listed);
     for resource in reader.kinds() {
         let add = |estate: &mut Estate, object: &Value, reference: &ObjectRef| match namespace {
             Some(namespace) if !resource.is_namespaced => {
@@ -42,17 +42,17 @@ pub fn scan(server: &Server, namespace: Option<&str>, inventory: &mut Inventory)
 }
 
 /// Adds what the input lacks: the Secrets and contracts that it uses, and the objects that use what it makes.
-pub fn complete(server: &Server, inventory: &mut Inventory) -> Result<(), Failure> {
-    let mut reader = Reader::new(server, inventory);
-    let estate = &reader.inventory.estate;
+pub fn complete(server: &Server, indexer: &mut Indexer) -> Result<(), Failure> {
+    let mut reader = ClusterReader::new(server, indexer);
+    let estate = &reader.indexer.estate;
     let (mut namespaces, mut are_listed) = (estate.namespaces_of_makers(), true);
     for namespace in estate.namespaces_with_injection().union(&namespaces) {
         are_listed &= reader.list_contracts(Some(namespace), Estate::add_stored_contract);
     }
-    reader.inventory.estate.finish_contracts(are_listed);
+    reader.indexer.estate.finish_contracts(are_listed);
     reader.read_coverage();
     // Only the users of a namespace tell which of its Secrets may be suggested for a missing one.
-    namespaces.extend(reader.inventory.estate.namespaces_in_use());
+    namespaces.extend(reader.indexer.estate.namespaces_in_use());
     let add = |estate: &mut Estate, object: &Value, reference: &ObjectRef| {
         if reference.namespace.is_empty() || namespaces.contains(&reference.namespace) {
             estate.add_stored_maker(object, reference);
@@ -80,22 +80,22 @@ fn is_custom(resource: &Resource) -> bool {
     resource.group().contains('.')
 }
 
-struct Reader<'a> {
+struct ClusterReader<'a> {
     server: &'a Server,
-    inventory: &'a mut Inventory,
+    indexer: &'a mut Indexer,
     progress: Progress,
     unread: Unread,
 }
 
-impl<'a> Reader<'a> {
-    fn new(server: &'a Server, inventory: &'a mut Inventory) -> Self {
-        Self { server, inventory, progress: Progress::new(), unread: Unread::default() }
+impl<'a> ClusterReader<'a> {
+    fn new(server: &'a Server, indexer: &'a mut Indexer) -> Self {
+        Self { server, indexer, progress: Progress::new(), unread: Unread::default() }
     }
 
     fn kinds(&mut self) -> Vec<Resource> {
         let kinds = kinds::to_list(self.server, &mut self.unread, || self.progress.count("schemas"));
         if !self.unread.unavailable.is_empty() {
-            self.inventory.estate.set_unread_users();
+            self.indexer.estate.set_unread_users();
         }
         kinds
     }
@@ -115,11 +115,11 @@ impl<'a> Reader<'a> {
                     ("kind".to_owned(), json!(kind)),
                 ]);
             }
-            let mut reference = self.inventory.reference(&object);
+            let mut reference = self.indexer.reference(&object);
             if !is_namespaced {
                 reference.namespace.clear();
             }
-            let estate = &mut self.inventory.estate;
+            let estate = &mut self.indexer.estate;
             if Kind::of(api_version, kind) == Some(Kind::PostgreSQLTenant) {
                 for maker in Maker::of_object(&object, &reference) {
                     estate.reserve(maker.target());
@@ -143,7 +143,7 @@ impl<'a> Reader<'a> {
         };
         // Few people may list the kinds without namespaces, and those rarely use the Secrets of a team.
         if resource.is_namespaced {
-            self.inventory.estate.set_unread_users();
+            self.indexer.estate.set_unread_users();
         }
         Ok(())
     }
@@ -156,8 +156,8 @@ impl<'a> Reader<'a> {
     ) -> bool {
         let kind = Kind::SecretContract;
         let listed = self.server.for_each(&kind.api_version(), kind.plural(), namespace, |object| {
-            let reference = self.inventory.reference(&object);
-            add(&mut self.inventory.estate, &object, &reference);
+            let reference = self.indexer.reference(&object);
+            add(&mut self.indexer.estate, &object, &reference);
             self.progress.count(kind.plural());
         });
         matches!(listed, Ok(()) | Err(ReadFailure::Status(404)))
@@ -165,9 +165,9 @@ impl<'a> Reader<'a> {
 
     /// Asks whether the cluster injects where workloads need it.
     fn read_coverage(&mut self) {
-        for namespace in self.inventory.estate.namespaces_with_injection() {
+        for namespace in self.indexer.estate.namespaces_with_injection() {
             if let Some(coverage) = self.server.injection_coverage(&namespace) {
-                self.inventory.estate.set_coverage(namespace, coverage);
+                self.indexer.estate.set_coverage(namespace, coverage);
             }
         }
     }
@@ -176,7 +176,7 @@ impl<'a> Reader<'a> {
     fn list_secrets<'n>(&mut self, namespaces: &[Option<&'n str>]) -> Vec<Option<&'n str>> {
         let mut list = |namespace: Option<&str>| {
             let listed = self.server.for_each_metadata("secrets", namespace, |name, metadata| {
-                let estate = &mut self.inventory.estate;
+                let estate = &mut self.indexer.estate;
                 if metadata.labels.get(names::MANAGED_BY_LABEL).is_some_and(|it| it == names::MANAGED_BY) {
                     estate.reserve(name.clone());
                 }
@@ -191,7 +191,7 @@ impl<'a> Reader<'a> {
 
     /// Looks in all namespaces for the Secrets whose references name none. Returns whether that was allowed.
     fn find_namesakes(&mut self) -> bool {
-        let estate = &mut self.inventory.estate;
+        let estate = &mut self.indexer.estate;
         let wanted = estate.secrets_to_read().into_iter().filter(SecretName::is_anywhere);
         let wanted: BTreeSet<_> = wanted.map(|secret| secret.name).collect();
         let add = |name: SecretName, _: &_| {
@@ -204,7 +204,7 @@ impl<'a> Reader<'a> {
 
     /// Looks for ConfigMaps that a `{name, key}` may mean instead of the Secret of that name.
     fn find_config_maps(&mut self) {
-        let estate = &mut self.inventory.estate;
+        let estate = &mut self.indexer.estate;
         let ambiguous = estate.ambiguous_names();
         for namespace in ambiguous.iter().map(|it| it.namespace.as_str()).collect::<BTreeSet<_>>() {
             let mut found = BTreeSet::new();
@@ -222,7 +222,7 @@ impl<'a> Reader<'a> {
         let has_all = listed.contains(&None);
         let has_namesakes = has_all || self.find_namesakes();
         self.find_config_maps();
-        let estate = &mut self.inventory.estate;
+        let estate = &mut self.indexer.estate;
         let mut present = Vec::new();
         for name in estate.secrets_to_read() {
             if name.is_anywhere() {
@@ -243,7 +243,7 @@ impl<'a> Reader<'a> {
             failed.is_none()
         });
         let note = self.unread.note().map(|note| Entry { findings: vec![note], ..Entry::default() });
-        self.inventory.entries.extend(note);
+        self.indexer.entries.extend(note);
         failed.map_or(Ok(()), |what| Err(Failure::new(what, "try again")))
     }
 }

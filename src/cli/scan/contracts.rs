@@ -53,7 +53,7 @@ pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
         text += "---\n";
         text += &serde_saphyr::to_string(&manifest).map_err(Failure::internal)?;
     }
-    crate::cli::print(&text)?;
+    crate::cli::stdout::print(&text)?;
     let report = scan.report(&Config::default(), false);
     // What makes the contracts incomplete.
     let gaps = [

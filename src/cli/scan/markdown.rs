@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use super::report::{Report, position};
+use super::report::{ScanReport, position};
 use super::text::{COLUMNS, counts, references, rest, rows};
 use crate::cli::exit::printable;
 use crate::cli::report::{Entry, Finding};
@@ -18,7 +18,7 @@ const SPAN: usize = 2_000;
 
 /// The report in GitHub Flavored Markdown. If it is too long, the rows of the table are left out first, then the least
 /// severe findings.
-pub fn render(report: &Report, all: bool) -> String {
+pub fn render(report: &ScanReport, all: bool) -> String {
     let mut budget = BUDGET;
     let findings = report.by_severity();
     let (findings, findings_left) = fit(findings.into_iter().map(|(entry, it)| item(entry, it)), &mut budget);

@@ -1,13 +1,13 @@
 //! `covenant scan`: checks every reference to a Secret against what makes the Secret, without a contract.
 //!
-//! `side` reads the roots of the work tree, and with `--base` those of a `revision`. `inventory` hands their objects to
+//! `side` reads the roots of the work tree, and with `--base` those of a `revision`. `indexer` hands their objects to
 //! [`rules::scan`](crate::rules::scan), and `cluster` those of `--server`. `collect` makes one `report` of the results of all
 //! roots, which `text`, `markdown` and the writers shared with `check` print.
 
 mod cluster;
 mod collect;
 mod contracts;
-mod inventory;
+mod indexer;
 mod kinds;
 mod markdown;
 mod report;
@@ -20,16 +20,17 @@ use std::path::PathBuf;
 use clap::ValueEnum;
 
 use self::collect::{Base, Scan};
-use self::inventory::Inventory;
-use self::report::Report;
-use self::side::Reader;
-use super::args::{ClusterFlags, input_paths, namespace};
+use self::indexer::Indexer;
+use self::report::ScanReport;
+use self::side::SideReader;
 use super::config::Config;
 use super::exit::{Code, Failure, tell};
+use super::flags::{ClusterFlags, input_paths, namespace};
 use super::layout::Style;
 use super::paths::Named;
+use super::report as shared;
 use super::server::Server;
-use super::{print, print_json, report as shared};
+use super::stdout::{print, print_json};
 use crate::process::clock;
 use crate::rules::scan::roots::Baseline;
 use crate::rules::scan::{Declaration, Settings};
@@ -128,7 +129,7 @@ pub enum Output {
 /// Runs the command.
 pub fn run(flags: &Flags) -> Result<Code, Failure> {
     if flags.print_schema {
-        return print(&shared::schema::<Report>());
+        return print(&shared::schema::<ScanReport>());
     }
     let is_cluster = flags.server && flags.paths.is_empty() && flags.files.is_empty();
     let paths = if is_cluster { Vec::new() } else { input_paths(&flags.files, &flags.paths, "scan")? };
@@ -167,17 +168,17 @@ fn read(
     namespace: &str,
     server: Option<&Server>,
 ) -> Result<Scan, Failure> {
-    let mut inventory = Inventory::new(settings.clone(), namespace);
+    let mut indexer = Indexer::new(settings.clone(), namespace);
     let mut base = None;
     if let Some(name) = &flags.base {
-        let mut reader = Reader::new(&mut inventory, settings, None);
+        let mut reader = SideReader::new(&mut indexer, settings, None);
         reader.revision(paths, name)?;
         let (roots, side) = reader.finish();
         base = Some(Base { name: name.clone(), baseline: Baseline::new(&roots), side });
-        inventory.skipped = 0;
+        indexer.skipped = 0;
     }
     let joined_for = flags.server.then_some("--server").or(flags.contracts.then_some("--contracts"));
-    let mut reader = Reader::new(&mut inventory, settings, joined_for);
+    let mut reader = SideReader::new(&mut indexer, settings, joined_for);
     reader.work_tree(paths)?;
     let (roots, side) = match (joined_for, server) {
         (None, _) => reader.finish(),
@@ -189,12 +190,12 @@ fn read(
             Ok(())
         })?,
     };
-    inventory.diagnostics.iter().for_each(tell);
-    let Inventory { sources, skipped, .. } = inventory;
+    indexer.diagnostics.iter().for_each(tell);
+    let Indexer { sources, skipped, .. } = indexer;
     Ok(Scan { roots, side, base, sources, skipped, is_complete: settings.is_complete })
 }
 
-fn print_report(report: &Report, flags: &Flags) -> Result<Code, Failure> {
+fn print_report(report: &ScanReport, flags: &Flags) -> Result<Code, Failure> {
     let output =
         flags.output.unwrap_or(if shared::is_for_workflow() { Output::Github } else { Output::Text });
     let counts = text::counts(&report.summary) + "\n";

@@ -3,9 +3,8 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::cli::check::report::API_VERSION;
 use crate::cli::exit::printable;
-use crate::cli::report::{self as shared, Entry, Finding};
+use crate::cli::report::{self as shared, API_VERSION, Entry, Finding};
 use crate::cli::repository::Problem;
 use crate::rules::scan::Tally;
 
@@ -13,18 +12,18 @@ use crate::rules::scan::Tally;
 #[derive(JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(title = "Report of covenant scan", deny_unknown_fields)]
-pub struct Report {
+pub struct ScanReport {
     /// Version of this form.
     #[schemars(extend("const" = API_VERSION))]
     pub api_version: &'static str,
     /// Every Secret that is used, by namespace and name. With --base, those that are newly used or have a new finding.
     pub secrets: Vec<Secret>,
     /// All errors, warnings and notes.
-    pub findings: Vec<Located>,
+    pub findings: Vec<JsonFinding>,
     /// Every build step and file that could not be followed or read. With --base, the new ones.
     pub gaps: Vec<Gap>,
     /// The counts.
-    pub summary: Summary,
+    pub summary: ScanSummary,
     /// The findings by object, and an entry for each user without any.
     #[serde(skip)]
     pub entries: Vec<Entry>,
@@ -44,11 +43,11 @@ pub struct Secret {
     /// Its keys; null where they are not known.
     pub keys: Option<Vec<String>>,
     /// The objects that make it.
-    pub made_by: Vec<Object>,
+    pub made_by: Vec<JsonObject>,
     /// Whether --made-elsewhere covers it.
     pub made_elsewhere: bool,
     /// The objects that use it.
-    pub used_by: Vec<Object>,
+    pub used_by: Vec<JsonObject>,
     /// The roots that use it. The result is the worst of theirs, and the keys are those that it has in all of them.
     pub roots: Vec<String>,
 }
@@ -76,8 +75,8 @@ pub enum Outcome {
 
 /// An object that makes or uses a Secret.
 #[derive(Clone, Hash, PartialEq, Eq, JsonSchema, Serialize)]
-#[schemars(deny_unknown_fields)]
-pub struct Object {
+#[schemars(rename = "Object", deny_unknown_fields)]
+pub struct JsonObject {
     /// Its kind.
     pub kind: String,
     /// Its name.
@@ -90,8 +89,8 @@ pub struct Object {
 
 /// One finding, with its object.
 #[derive(JsonSchema, Serialize)]
-#[schemars(deny_unknown_fields)]
-pub struct Located {
+#[schemars(rename = "Located", deny_unknown_fields)]
+pub struct JsonFinding {
     /// How much it weighs.
     #[schemars(extend("enum" = ["error", "warning", "note"]))]
     pub severity: &'static str,
@@ -134,8 +133,8 @@ pub struct Gap {
 /// The counts.
 #[derive(JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[schemars(deny_unknown_fields)]
-pub struct Summary {
+#[schemars(rename = "Summary", deny_unknown_fields)]
+pub struct ScanSummary {
     /// Objects with a Pod template.
     pub pod_templates: usize,
     /// Secrets that are used.
@@ -158,7 +157,7 @@ pub struct Summary {
     pub older: usize,
 }
 
-impl Report {
+impl ScanReport {
     /// The findings for people: errors first.
     pub fn by_severity(&self) -> Vec<(&Entry, &Finding)> {
         let mut findings: Vec<_> = shared::findings(&self.entries).collect();
@@ -167,7 +166,7 @@ impl Report {
     }
 }
 
-impl Located {
+impl JsonFinding {
     /// A finding of an entry.
     pub fn new((entry, finding): (&Entry, &Finding)) -> Self {
         Self {

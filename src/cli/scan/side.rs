@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::Path;
 
-use super::inventory::Inventory;
+use super::indexer::Indexer;
 use super::revision::Revision;
 use crate::cli::exit::Failure;
 use crate::cli::gaps::Effect;
@@ -46,9 +46,9 @@ pub struct Built {
     pub problems: Vec<(Effect, Problem)>,
 }
 
-/// Hands the objects of one side to the inventory, root by root.
-pub struct Reader<'a> {
-    inventory: &'a mut Inventory,
+/// Hands the objects of one side to the indexer, root by root.
+pub struct SideReader<'a> {
+    indexer: &'a mut Indexer,
     settings: &'a Settings,
     /// The flag for which all roots must be one input.
     joined_for: Option<&'static str>,
@@ -57,21 +57,10 @@ pub struct Reader<'a> {
     side: Side,
 }
 
-impl<'a> Reader<'a> {
-    /// With `joined_for`, the objects of all roots stay in the estate of the inventory.
-    pub fn new(
-        inventory: &'a mut Inventory,
-        settings: &'a Settings,
-        joined_for: Option<&'static str>,
-    ) -> Self {
-        Self {
-            inventory,
-            settings,
-            joined_for,
-            roots: Vec::new(),
-            ids: HashSet::new(),
-            side: Side::default(),
-        }
+impl<'a> SideReader<'a> {
+    /// With `joined_for`, the objects of all roots stay in the estate of the indexer.
+    pub fn new(indexer: &'a mut Indexer, settings: &'a Settings, joined_for: Option<&'static str>) -> Self {
+        Self { indexer, settings, joined_for, roots: Vec::new(), ids: HashSet::new(), side: Side::default() }
     }
 
     /// Reads the folders in the work tree, and then all named files as one input.
@@ -83,8 +72,8 @@ impl<'a> Reader<'a> {
                 Named::Folder(folder) => {
                     let repository = folder.read();
                     if Folder::is_empty(&repository) {
-                        self.inventory.add(input::empty_path(&folder.path));
-                        self.side.entries.append(&mut self.inventory.entries);
+                        self.indexer.add(input::empty_path(&folder.path));
+                        self.side.entries.append(&mut self.indexer.entries);
                     }
                     self.folder(folder, repository);
                 }
@@ -127,12 +116,12 @@ impl<'a> Reader<'a> {
     /// All roots as one. `complete` adds what the cluster has.
     pub fn finish_joined(
         mut self,
-        complete: impl FnOnce(&mut Inventory) -> Result<(), Failure>,
+        complete: impl FnOnce(&mut Indexer) -> Result<(), Failure>,
     ) -> Result<(Roots, Side), Failure> {
-        complete(self.inventory)?;
-        self.side.entries.append(&mut self.inventory.entries);
+        complete(self.indexer)?;
+        self.side.entries.append(&mut self.indexer.entries);
         let skipped = self.roots.iter().map(|root| root.skipped).max().unwrap_or_default();
-        let estate = std::mem::take(&mut self.inventory.estate);
+        let estate = std::mem::take(&mut self.indexer.estate);
         Ok((Roots::single(Root { role: Role::Named, skipped, estate, ..Root::default() }), self.side))
     }
 
@@ -171,8 +160,8 @@ impl<'a> Reader<'a> {
             if !self.settings.is_complete {
                 secret::encode_placeholders(&mut object);
             }
-            holdings.insert(&object.value, &self.inventory.namespace, &root.hashed_names);
-            self.inventory.add(Item::Object(object));
+            holdings.insert(&object.value, &self.indexer.namespace, &root.hashed_names);
+            self.indexer.add(Item::Object(object));
         }
         let role = if root.is_stray { Role::Stray } else { Role::Applied };
         let skipped = root.problems.iter().map(skipped).max().unwrap_or_default();
@@ -180,7 +169,7 @@ impl<'a> Reader<'a> {
         // A plugin may read any file.
         let has_plugin = root.problems.iter().any(|problem| problem.kind == ProblemKind::Plugin);
         for object in root.unlisted_objects().take_while(|_| !has_plugin) {
-            let makers = self.inventory.unlisted_makers(&object);
+            let makers = self.indexer.unlisted_makers(&object);
             unlisted.extend(makers.into_iter().map(|maker| (maker, object.place.file.to_string())));
         }
         let repository::Root { name, hashed_names, .. } = root;
@@ -194,9 +183,9 @@ impl<'a> Reader<'a> {
         for file in files {
             input.each(file, |item| {
                 if has_roots && let Item::Object(object) = &item {
-                    holdings.insert(&object.value, &self.inventory.namespace, &BTreeMap::new());
+                    holdings.insert(&object.value, &self.indexer.namespace, &BTreeMap::new());
                 }
-                self.inventory.add(item);
+                self.indexer.add(item);
             })?;
         }
         self.side.charts.extend(input.unrendered_charts);
@@ -212,7 +201,7 @@ impl<'a> Reader<'a> {
     /// Begins the estate of a root.
     fn open(&mut self, substitutes_variables: bool) {
         if self.joined_for.is_none() {
-            self.inventory.estate = Estate::new(Settings { substitutes_variables, ..self.settings.clone() });
+            self.indexer.estate = Estate::new(Settings { substitutes_variables, ..self.settings.clone() });
         }
     }
 
@@ -220,14 +209,14 @@ impl<'a> Reader<'a> {
     fn close(&mut self, mut root: Root) {
         if root.skipped != Skipped::Nothing && !self.settings.is_complete {
             // The skipped step may write the values that a Secret cannot have as they are.
-            let findings = self.inventory.entries.iter_mut().flat_map(|entry| &mut entry.findings);
+            let findings = self.indexer.entries.iter_mut().flat_map(|entry| &mut entry.findings);
             findings.filter(|it| it.key.is_some()).for_each(|it| it.severity = Severity::Warning);
         }
         let roots = if root.role == Role::Named { Vec::new() } else { vec![root.name.clone()] };
-        let entries = self.inventory.entries.drain(..).map(|entry| Entry { roots: roots.clone(), ..entry });
+        let entries = self.indexer.entries.drain(..).map(|entry| Entry { roots: roots.clone(), ..entry });
         self.side.entries.extend(entries);
         if self.joined_for.is_none() {
-            root.estate = std::mem::take(&mut self.inventory.estate);
+            root.estate = std::mem::take(&mut self.indexer.estate);
         }
         self.roots.push(root);
     }

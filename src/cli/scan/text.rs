@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::fmt::Write as _;
 
-use super::report::{Object, Outcome, Report, Secret, Summary, position};
+use super::report::{JsonObject, Outcome, ScanReport, ScanSummary, Secret, position};
 use crate::cli::exit::printable;
 use crate::cli::layout::{Paint, Style, remedy};
 use crate::cli::report::painted;
@@ -23,7 +23,7 @@ const USERS: usize = 2;
 const WIDEST: usize = 60;
 
 /// The report without its counts.
-pub fn render(report: &Report, all: bool, style: Style) -> String {
+pub fn render(report: &ScanReport, all: bool, style: Style) -> String {
     let mut text = table(&rows(report, all), style);
     text.extend(rest(report, all).map(|rest| rest + "\n"));
     let findings = report.by_severity();
@@ -69,7 +69,7 @@ pub fn references(tally: Tally) -> Option<String> {
 }
 
 /// The cells of the rows that are shown, the worst first.
-pub fn rows(report: &Report, all: bool) -> Vec<[String; 5]> {
+pub fn rows(report: &ScanReport, all: bool) -> Vec<[String; 5]> {
     let mut shown: Vec<_> = report.secrets.iter().filter(|it| all || it.result <= Outcome::Warning).collect();
     shown.sort_by_key(|secret| secret.result);
     if all {
@@ -93,7 +93,7 @@ pub fn rows(report: &Report, all: bool) -> Vec<[String; 5]> {
 }
 
 fn cells(secret: &Secret, most: usize) -> [String; 5] {
-    let list = |objects: &[Object]| {
+    let list = |objects: &[JsonObject]| {
         // Each overlay may define the object in a file of its own.
         let mut seen = HashSet::new();
         let titles = objects.iter().map(|it| format!("{}/{}", printable(&it.kind), name(&it.name)));
@@ -129,7 +129,7 @@ fn name(name: &str) -> String {
 }
 
 /// The line that counts the rows that are not shown.
-pub fn rest(report: &Report, all: bool) -> Option<String> {
+pub fn rest(report: &ScanReport, all: bool) -> Option<String> {
     let parts = [
         (Outcome::Ok, "fine"),
         (Outcome::KeysUnknown, "made with keys that are not known"),
@@ -176,7 +176,7 @@ fn table(rows: &[[String; 5]], style: Style) -> String {
 }
 
 /// `12 Pod templates, 9 Secrets in use; 1 error, 0 warnings; 40 other objects skipped`.
-pub fn counts(summary: &Summary) -> String {
+pub fn counts(summary: &ScanSummary) -> String {
     let mut text = if summary.roots > 1 { counted(summary.roots, "root") + ", " } else { String::new() };
     let _ = write!(
         text,

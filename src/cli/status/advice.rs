@@ -10,8 +10,8 @@ use crate::api::conditions::{ConditionStatus, ContractReason, PodsCondition, Pod
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::secret_contract::{EffectiveContract, WorkloadStatus};
 use crate::api::{Kind, names, raw};
+use crate::cli::json::text_at;
 use crate::cli::server::Server;
-use crate::cli::text_at;
 use crate::format::shell::quote;
 use crate::rules::scan::ObjectRef;
 use crate::rules::scan::makers::Maker;

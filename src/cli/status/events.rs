@@ -8,9 +8,9 @@ use serde_json::Value;
 
 use crate::api::Kind;
 use crate::cli::exit::printable;
+use crate::cli::json::{conditions, text_at};
 use crate::cli::layout::{Style, fault};
 use crate::cli::server::Server;
-use crate::cli::{conditions, text_at};
 use crate::rules::facts::ReadFailure;
 
 /// The maximum number of Events to print per object.

@@ -19,13 +19,13 @@ use report::Report;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::args::ClusterFlags;
-use super::check::report::API_VERSION;
 use super::exit::{Code, Failure};
+use super::flags::ClusterFlags;
 use super::kinds::kind;
 use super::layout::Style;
+use super::report::API_VERSION;
 use super::server::Server;
-use super::{print, print_json};
+use super::stdout::{print, print_json};
 use crate::api::Kind;
 use crate::format::shell;
 use crate::process::clock::now;
@@ -41,7 +41,7 @@ pub struct Flags {
     pub targets: Vec<String>,
 
     /// Namespace to show. Defaults to the namespace of the kubeconfig context.
-    #[arg(short, long, value_name = "NAME", value_parser = super::args::namespace)]
+    #[arg(short, long, value_name = "NAME", value_parser = super::flags::namespace)]
     pub namespace: Option<String>,
 
     /// Show all namespaces, and every Database and Instance.

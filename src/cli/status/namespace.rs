@@ -7,8 +7,8 @@ use serde_json::Value;
 use super::{Subject, unreadable};
 use crate::api::Kind;
 use crate::cli::exit::{Failure, tell};
+use crate::cli::json::text_at;
 use crate::cli::server::Server;
-use crate::cli::text_at;
 use crate::rules::facts::ReadFailure;
 
 /// Returns the namespace's objects ordered by kind, and whether the list is complete. The list includes the Instances and

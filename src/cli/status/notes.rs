@@ -7,8 +7,8 @@ use super::Subject;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::{Kind, names};
+use crate::cli::json::{conditions, text_at};
 use crate::cli::server::Server;
-use crate::cli::{conditions, text_at};
 use crate::rules::suggestion::nearest;
 use crate::status::stored;
 

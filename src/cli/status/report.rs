@@ -11,7 +11,8 @@ use crate::api::conditions::{
     WorkloadFindingReason,
 };
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
-use crate::cli::{conditions, words};
+use crate::cli::json::conditions;
+use crate::cli::words;
 use crate::rules::finding::Finding;
 use crate::rules::secret_contract::state::{counts, has_note, message_of_findings};
 use crate::rules::{Installation, shape, spec_of};

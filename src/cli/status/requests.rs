@@ -14,7 +14,7 @@ use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::postgresql_tenant::rotation::Requests;
-use crate::cli::text_at;
+use crate::cli::json::text_at;
 use crate::status::stored;
 
 /// How many more polls to wait after a `rotate` or `revoke` annotation has disappeared. The controller may have read the

@@ -14,8 +14,8 @@ use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::cli::exit::{Failure, tell};
+use crate::cli::json::text_at;
 use crate::cli::server::Server;
-use crate::cli::text_at;
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::status::stored;
 

@@ -44,10 +44,7 @@ resources: [mail.yaml]
         flux("web", "path: ./charts/web, components: [../../components/mail]"),
         flux("apps", &format!("path: ./apps, {patch}")),
     );
-    assert_outline(
-        &files,
-        &["apps deployed: shop, web", "charts/web deployed: shop/web, shop/mail", "zone stray: apps"],
-    );
+    assert_outline(&files, &["apps: shop, web", "charts/web: shop/web, shop/mail", "zone stray: apps"]);
 }
 
 #[test]
@@ -65,7 +62,7 @@ resources: [sync.yaml]
         flux("app", "path: './app/${STAGE}'"),
         flux("flux-system", "path: ./cluster, postBuild: {substitute: {STAGE: prod}}"),
     );
-    assert_outline(&files, &["app/prod deployed: web", "cluster deployed: app, flux-system"]);
+    assert_outline(&files, &["app/prod: web", "cluster: app, flux-system"]);
 }
 
 #[test]
@@ -88,8 +85,8 @@ fn flux_substitutes_only_variables_whose_value_is_known() {
     assert_outline(
         &files,
         &[
-            "app (Kustomization literal) deployed: a-default-${A}-${C}",
-            "app (Kustomization sources) deployed: map-${B:=default}-${A}-${C}",
+            "app (Kustomization literal): a-default-${A}-${C}",
+            "app (Kustomization sources): map-${B:=default}-${A}-${C}",
             "flux stray: literal, sources, settings, hidden",
         ],
     );
@@ -102,7 +99,7 @@ fn a_left_out_flux_kustomization_is_followed_unless_its_folder_is_excluded() {
         flux("web", "path: apps/web, targetNamespace: shop")
     );
     let fixture = Fixture::new(&files);
-    assert_eq!(fixture.outline(&fixture.read()), [": ", "apps/web deployed: shop/web"]);
+    assert_eq!(fixture.outline(&fixture.read()), [": ", "apps/web: shop/web"]);
     assert_eq!(fixture.outline(&fixture.read_in("", &["apps"])), [": "]);
 }
 
@@ -121,8 +118,8 @@ fn a_missing_path_is_a_broken_root_only_if_the_source_is_this_repository() {
         &format!("== web/web.yaml\n@Pod web\n== argo/all.yaml\n{}", applications.join("\n")),
         &[
             "argo stray: web, gone, other, top",
-            "gone deployed broken: Missing at argo/all.yaml:4",
-            "web deployed: web",
+            "gone broken: Missing at argo/all.yaml:4",
+            "web: web",
             "Remote at argo/all.yaml:6",
             "Remote at argo/all.yaml:8",
         ],
@@ -157,12 +154,7 @@ resources: [e.yaml]
     );
     assert_outline(
         &files,
-        &[
-            "argo stray: shop",
-            "built deployed: shop/x-e",
-            "plain deployed: shop/a, shop, own/b, shop/c",
-            "plain/sub stray: d",
-        ],
+        &["argo stray: shop", "built: shop/x-e", "plain: shop/a, shop, own/b, shop/c", "plain/sub stray: d"],
     );
 }
 
@@ -198,12 +190,12 @@ fn an_application_set_takes_literal_values_or_else_any_folder() {
     assert_outline(
         &format!("{}\n== argo/all.yaml\n{}", folders.join("\n"), sets.join("\n")),
         &[
-            "any/a deployed: fixed/p",
+            "any/a: fixed/p",
             "argo stray: list, git, any, unknown",
-            "git/a deployed: a/p",
+            "git/a: a/p",
             "git/b stray: p",
-            "list/a deployed: one/p",
-            "list/b deployed: two/p",
+            "list/a: one/p",
+            "list/b: two/p",
             "list/c stray: p",
         ],
     );

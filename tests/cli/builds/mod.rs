@@ -70,8 +70,7 @@ impl Fixture {
         let problem =
             |Problem { kind, place, .. }: &Problem| format!("{kind:?} at {}:{}", place.file, place.line);
         let root = |root: &Root| {
-            let flags =
-                [(root.is_deployed, " deployed"), (root.is_stray, " stray"), (root.is_broken, " broken")];
+            let flags = [(root.is_stray, " stray"), (root.is_broken, " broken")];
             let flags: String = flags.iter().filter(|(is_set, _)| *is_set).map(|(_, flag)| *flag).collect();
             let objects = root.objects().map(|object| label(&object)).filter(|_| !root.is_broken);
             let parts: Vec<_> = objects.chain(root.problems.iter().map(problem)).collect();

@@ -4,9 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use crate::cli::check::report::{Entry, Report};
 use crate::cli::input::object::Object;
-
-/// File, line, kind, namespace and name: one object of one environment.
-type Identity = (String, u32, [Option<String>; 3]);
+use crate::cli::report::Identity;
 
 /// The results so far.
 pub struct Merged {
@@ -35,10 +33,10 @@ impl Merged {
     /// Records which root an object of the common part comes from.
     pub fn set_root(&mut self, object: &Object, root: &str) {
         let mut entry = Entry::of_object(object, &self.namespace, Vec::new());
-        self.common_roots.insert(identity(&entry), root.to_owned());
+        self.common_roots.insert(entry.identity(), root.to_owned());
         // The entry of a cluster-scoped object has no namespace.
         entry.namespace = None;
-        self.common_roots.insert(identity(&entry), root.to_owned());
+        self.common_roots.insert(entry.identity(), root.to_owned());
     }
 
     pub fn add_common(&mut self, report: Report) {
@@ -47,7 +45,7 @@ impl Merged {
 
     /// Adds the report for one root together with the common part.
     pub fn add_root(&mut self, report: Report, root: &str) {
-        let key = |entry: &Entry| (identity(entry), outcome(entry));
+        let key = |entry: &Entry| (entry.identity(), outcome(entry));
         let common = self.common_results.get_or_insert_with(|| self.common.results.iter().map(key).collect());
         let own = report.results.into_iter().filter(|entry| !common.contains(&key(entry)));
         self.results.extend(own.map(|entry| Entry { roots: vec![root.to_owned()], ..entry }));
@@ -58,17 +56,17 @@ impl Merged {
     /// The report, with `more` entries at its end.
     pub fn finish(self, more: impl Iterator<Item = Entry>) -> Report {
         // A common contract is Unknown on its own if only the overlays have its Secret, so use the overlays' results.
-        let replaced: HashSet<_> = self.results.iter().map(identity).collect();
-        let common = self.common.results.into_iter().filter(|entry| !replaced.contains(&identity(entry)));
+        let replaced: HashSet<_> = self.results.iter().map(Entry::identity).collect();
+        let common = self.common.results.into_iter().filter(|entry| !replaced.contains(&entry.identity()));
         let common = common.map(|entry| Entry {
-            roots: self.common_roots.get(&identity(&entry)).cloned().into_iter().collect(),
+            roots: self.common_roots.get(&entry.identity()).cloned().into_iter().collect(),
             ..entry
         });
         let mut results: Vec<Entry> = Vec::new();
         let mut indices = HashMap::new();
         for entry in common.chain(self.results) {
             if !entry.roots.is_empty() {
-                let (file, line, mut object) = identity(&entry);
+                let (file, line, mut object) = entry.identity();
                 if !entry.findings.is_empty() {
                     // Overlays often change the namespace or name, but the line to edit is the same.
                     object = Default::default();
@@ -86,10 +84,6 @@ impl Merged {
         report.suggests_affected = self.common.suggests_affected;
         report
     }
-}
-
-fn identity(entry: &Entry) -> Identity {
-    (entry.file.clone(), entry.line, [&entry.kind, &entry.namespace, &entry.name].map(Clone::clone))
 }
 
 /// An entry's result as a string, for comparison.

@@ -30,6 +30,7 @@ const LEFT_OUT: Message = Message::new(
 );
 
 /// All input from the given paths.
+#[derive(Default)]
 pub struct Environments {
     /// What is common to all environments.
     common: Inventory,
@@ -54,12 +55,7 @@ impl Environments {
             common: Inventory::new(installation.clone(), namespace),
             installation,
             namespace: namespace.to_owned(),
-            input: Input::default(),
-            former: BTreeMap::new(),
-            roots: Vec::new(),
-            plain: Vec::new(),
-            gaps: Gaps::default(),
-            notes: Vec::new(),
+            ..Self::default()
         }
     }
 

@@ -7,7 +7,8 @@ use clap::ValueEnum;
 use super::report::Report;
 use crate::cli::exit::{Code, Failure};
 use crate::cli::layout::Style;
-use crate::cli::{print, print_json, report as shared};
+use crate::cli::report as shared;
+use crate::cli::stdout::{print, print_json};
 
 /// How the report is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -6,9 +6,8 @@ use std::sync::Arc;
 use granit_parser::{Event, Options, Parser, ScalarStyle, Span, StrInput, StructureStyle};
 use serde_json::Value;
 
-use super::Tree;
 use super::node::{Entry, Node, Origin};
-use super::problem::{self, RepeatedKey, Unreadable};
+use super::problem::{self, RepeatedKey, Unreadable, line_of};
 use super::resolve;
 use crate::api::Message;
 
@@ -22,6 +21,14 @@ const MAX_ALIAS_WEIGHT: usize = 16 << 20;
 const MAX_INTERNED: usize = 4096;
 
 type Found<'a> = (Event<'a>, Span);
+
+/// A document as a tree of nodes, which can be shared and patched.
+#[derive(Clone)]
+pub(crate) struct Tree {
+    pub node: Node,
+    /// Duplicate keys in its maps.
+    pub repeated: Vec<RepeatedKey>,
+}
 
 /// The documents of a YAML text that begins on `first_line` of its file. `origin` is called once for each.
 pub(super) fn trees(
@@ -256,9 +263,4 @@ impl<'a> Composer<'_, 'a> {
 fn merge(source: &Node) -> Option<Vec<Entry>> {
     let maps = if source.is_list() { source.items() } else { std::slice::from_ref(source) };
     maps.iter().all(Node::is_map).then(|| maps.iter().rev().flat_map(Node::entries).cloned().collect())
-}
-
-/// The parser's line (from 1) as a line of the file.
-pub(super) fn line_of(line: usize, first_line: u32) -> u32 {
-    u32::try_from(line.max(1) - 1).unwrap_or(u32::MAX).saturating_add(first_line)
 }

@@ -18,7 +18,7 @@ use serde_json::Value;
 
 use crate::api::Message;
 
-pub(crate) use compose::MAX_DEPTH;
+pub(crate) use compose::{MAX_DEPTH, Tree};
 pub(crate) use node::Entry;
 pub use node::Node;
 use node::Origin;
@@ -44,14 +44,6 @@ pub struct Root {
     pub value: Value,
     /// The positions of its fields.
     pub lines: Lines,
-    /// Duplicate keys in its maps.
-    pub repeated: Vec<RepeatedKey>,
-}
-
-/// A document as a tree of nodes, which can be shared and patched.
-#[derive(Clone)]
-pub(crate) struct Tree {
-    pub node: Node,
     /// Duplicate keys in its maps.
     pub repeated: Vec<RepeatedKey>,
 }

@@ -3,7 +3,6 @@
 
 use granit_parser::{ErrorKind, ScanError};
 
-use super::compose::line_of;
 use crate::api::Message;
 use crate::rules::text::counted;
 
@@ -241,4 +240,9 @@ const fn problem_of(kind: &ErrorKind) -> Message {
         K::RecursionLimitExceeded => DEPTH,
         _ => SYNTAX,
     }
+}
+
+/// The parser's line (from 1) as a line of the file.
+pub(super) fn line_of(line: usize, first_line: u32) -> u32 {
+    u32::try_from(line.max(1) - 1).unwrap_or(u32::MAX).saturating_add(first_line)
 }

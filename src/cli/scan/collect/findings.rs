@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use super::Sources;
 use crate::cli::input::object::Place;
 use crate::cli::report::{Entry, Finding};
+use crate::cli::scan::indexer::Sources;
 use crate::rules::scan::roots::{Evaluated, Role, Root};
 use crate::rules::scan::{self, ObjectRef, ScanReason};
 
 /// The findings so far.
-pub struct Findings<'a> {
+pub struct MergedFindings<'a> {
     sources: &'a Sources,
     /// Each with the roots that have it.
     found: Vec<(scan::Finding, Vec<&'a Root>)>,
@@ -30,7 +30,7 @@ enum Likeness<'a> {
     Related(Option<&'a Place>),
 }
 
-impl<'a> Findings<'a> {
+impl<'a> MergedFindings<'a> {
     pub fn new(sources: &'a Sources) -> Self {
         Self { sources, found: Vec::new(), indices: HashMap::new(), passed: BTreeMap::new() }
     }
@@ -97,12 +97,10 @@ impl<'a> Findings<'a> {
             entry.findings.push(self.describe(found));
             entry.cause = entry.cause.take().or_else(|| self.related(found).cloned());
         }
-        let identity =
-            |it: &Entry| (it.file.clone(), it.line, [&it.kind, &it.namespace, &it.name].map(Clone::clone));
-        let mut listed: HashSet<_> = entries.values().map(identity).collect();
+        let mut listed: HashSet<_> = entries.values().map(Entry::identity).collect();
         for (id, user) in &self.passed {
             let entry = self.entry(user);
-            if !entry.has_position() || listed.insert(identity(&entry)) {
+            if !entry.has_position() || listed.insert(entry.identity()) {
                 entries.insert((*id, Vec::new()), entry);
             }
         }

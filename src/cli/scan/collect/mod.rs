@@ -6,22 +6,18 @@ mod secrets;
 
 use std::collections::{HashMap, HashSet};
 
-use self::findings::Findings;
-use self::secrets::Secrets;
-use super::inventory::Source;
-use super::report::{Gap, Located, Report, Summary};
+use self::findings::MergedFindings;
+use self::secrets::MergedSecrets;
+use super::indexer::Sources;
+use super::report::{Gap, JsonFinding, ScanReport, ScanSummary};
 use super::side::Side;
-use crate::cli::check::report::API_VERSION;
 use crate::cli::config::Config;
 use crate::cli::gaps::{self, Effect, Gaps};
-use crate::cli::report::{self as shared, Entry};
+use crate::cli::report::{self as shared, API_VERSION, Entry};
 use crate::cli::repository::{Problem, ProblemKind};
 use crate::rules::finding::Severity;
 use crate::rules::scan::Tally;
 use crate::rules::scan::roots::{Baseline, Roots};
-
-/// Where the objects are, by their id. Those of a cluster are not in it.
-type Sources = HashMap<usize, Source>;
 
 /// Everything that a scan has read.
 pub struct Scan {
@@ -51,9 +47,10 @@ pub struct Base {
 
 impl Scan {
     /// Runs the rules. With `names_all`, a note names all its causes.
-    pub fn report(mut self, config: &Config, names_all: bool) -> Report {
-        let (mut findings, mut secrets) = (Findings::new(&self.sources), Secrets::new(&self.sources));
-        let (mut older, mut references) = (Findings::new(&self.sources), Tally::default());
+    pub fn report(mut self, config: &Config, names_all: bool) -> ScanReport {
+        let (mut findings, mut secrets) =
+            (MergedFindings::new(&self.sources), MergedSecrets::new(&self.sources));
+        let (mut older, mut references) = (MergedFindings::new(&self.sources), Tally::default());
         for (root, evaluated) in
             self.roots.iter().zip(self.roots.evaluate(self.base.as_ref().map(|it| &it.baseline)))
         {
@@ -91,7 +88,7 @@ impl Scan {
         entries.extend((!notes.is_empty()).then(|| Entry { findings: notes, ..Entry::default() }));
         entries.sort_by(|left, right| order(left).cmp(&order(right)));
         let count = |severity| entries.iter().flat_map(|entry| entry.with_severity(severity)).count();
-        let summary = Summary {
+        let summary = ScanSummary {
             pod_templates,
             secrets: in_use,
             references,
@@ -103,7 +100,7 @@ impl Scan {
             base: self.base.map(|base| base.name),
             older,
         };
-        let findings = shared::findings(&entries).map(Located::new).collect();
+        let findings = shared::findings(&entries).map(JsonFinding::new).collect();
         if self.roots.iter().len() == 1 {
             // People need not be told the only root.
             for entry in &mut entries {
@@ -111,7 +108,7 @@ impl Scan {
             }
         }
         let gaps = gaps.iter().map(|(_, problem, roots)| Gap::new(problem, roots)).collect();
-        Report { api_version: API_VERSION, secrets, findings, gaps, summary, entries }
+        ScanReport { api_version: API_VERSION, secrets, findings, gaps, summary, entries }
     }
 
     /// The problems of the build that the base revision does not have. `older` counts the errors that it has too.

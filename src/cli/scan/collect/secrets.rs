@@ -2,21 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use super::Sources;
-use crate::cli::scan::report::{Object, Outcome, Secret};
+use crate::cli::scan::indexer::Sources;
+use crate::cli::scan::report::{JsonObject, Outcome, Secret};
 use crate::rules::finding::Severity;
 use crate::rules::scan::roots::{Evaluated, Role, Root};
 use crate::rules::scan::{Declaration, Evaluation, ObjectRef, Row, SecretName};
 
 /// The Secrets so far.
-pub struct Secrets<'a> {
+pub struct MergedSecrets<'a> {
     sources: &'a Sources,
     in_use: BTreeSet<&'a SecretName>,
     /// With `--base`, only those about which there is something new.
     listed: BTreeMap<&'a SecretName, Secret>,
 }
 
-impl<'a> Secrets<'a> {
+impl<'a> MergedSecrets<'a> {
     pub fn new(sources: &'a Sources) -> Self {
         Self { sources, in_use: BTreeSet::new(), listed: BTreeMap::new() }
     }
@@ -69,7 +69,7 @@ impl<'a> Secrets<'a> {
     fn secret(&self, row: &Row<'_>, worst: Option<Severity>) -> Secret {
         let object = |object: &ObjectRef| {
             let place = self.sources.get(&object.id).map(|source| source.place_of(Some(row.secret), None));
-            Object {
+            JsonObject {
                 kind: object.kind.clone(),
                 name: object.name.clone(),
                 file: place.map(|place| place.file.to_string()),

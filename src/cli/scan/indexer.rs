@@ -13,13 +13,14 @@ use crate::rules::scan::makers::Maker;
 use crate::rules::scan::{Estate, ObjectRef, SecretName, Settings, Use};
 
 /// Everything that was read.
-pub struct Inventory {
+#[derive(Default)]
+pub struct Indexer {
     /// What the rules keep.
     pub estate: Estate,
     /// Namespace of objects that name none.
     pub namespace: String,
-    /// Where the objects of the input are, by their id. Those of a cluster have none.
-    pub sources: HashMap<usize, Source>,
+    /// Where the objects are.
+    pub sources: Sources,
     /// What cannot be read or is not checked.
     pub entries: Vec<Entry>,
     /// Objects that neither use nor make Secrets.
@@ -28,6 +29,9 @@ pub struct Inventory {
     pub diagnostics: Vec<String>,
     last_id: usize,
 }
+
+/// Where the objects are, by their id. Those of a cluster are not in it.
+pub type Sources = HashMap<usize, Source>;
 
 /// Where an object is, and where it names Secrets and keys.
 pub struct Source {
@@ -40,18 +44,10 @@ pub struct Source {
     places: HashMap<(String, String), Place>,
 }
 
-impl Inventory {
-    /// An empty inventory. Objects without a namespace are in `namespace`.
+impl Indexer {
+    /// An empty indexer. Objects without a namespace are in `namespace`.
     pub fn new(settings: Settings, namespace: &str) -> Self {
-        Self {
-            estate: Estate::new(settings),
-            namespace: namespace.to_owned(),
-            sources: HashMap::new(),
-            entries: Vec::new(),
-            skipped: 0,
-            diagnostics: Vec::new(),
-            last_id: 0,
-        }
+        Self { estate: Estate::new(settings), namespace: namespace.to_owned(), ..Self::default() }
     }
 
     /// Adds one document, or one item of a list.

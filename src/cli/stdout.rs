@@ -1,0 +1,46 @@
+//! Writes text and JSON to standard output.
+
+use std::io::{self, Write};
+
+use serde::Serialize;
+
+use super::exit::{Code, Failure};
+use crate::go::quote::visible_json;
+
+pub fn print(text: &str) -> Result<Code, Failure> {
+    write_stdout(|out| out.write_all(text.as_bytes()))
+}
+
+/// JSON is streamed: a report can be several times as large as its input.
+pub fn print_json(value: &impl Serialize) -> Result<Code, Failure> {
+    write_stdout(|out| {
+        serde_json::to_writer_pretty(Escaping(out), value)?;
+        writeln!(out)
+    })
+}
+
+fn write_stdout(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> Result<Code, Failure> {
+    let mut out = io::BufWriter::new(io::stdout().lock());
+    match write(&mut out).and_then(|()| out.flush()) {
+        // A broken pipe is fine: the reader, such as `head`, has stopped.
+        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
+            Err(Failure::new(format!("cannot write: {error}"), "check standard output"))
+        }
+        _ => Ok(Code::Good),
+    }
+}
+
+/// Escapes the unprintable characters of JSON, because a terminal may show it. serde_json writes whole characters.
+struct Escaping<'a>(&'a mut dyn Write);
+
+impl Write for Escaping<'_> {
+    fn write(&mut self, part: &[u8]) -> io::Result<usize> {
+        let text = std::str::from_utf8(part).map_err(io::Error::other)?;
+        self.0.write_all(visible_json(text).as_bytes())?;
+        Ok(part.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}
