@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-/// Each top-level module, with the modules that it may depend on.
+/// For each top-level module, the other top-level modules that it may import.
 const MAY_USE: &[(&str, &[&str])] = &[
     ("go", &[]),
     ("format", &["go"]),
@@ -31,7 +31,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     ("cli", &["cluster", "process", "pki", "controlplane", "status", "rules", "api", "format", "go"]),
 ];
 
-/// The folders whose code must be pure: no I/O, clock, logging or randomness.
+/// The modules that must be pure: no I/O, clock, logging or randomness.
 const PURE: &[&str] = &[
     "go",
     "format",
@@ -44,10 +44,10 @@ const PURE: &[&str] = &[
     "controller/database/provision",
     "controller/database/rotation",
 ];
-/// Exceptions to `PURE`: these subfolders carry out the planned changes, so they may do I/O.
+/// The modules inside `PURE` folders that execute plans, and so may do I/O.
 const EXECUTORS: &[&str] = &["controller/contract/restart/execute", "controller/database/rotation/execute"];
 
-/// Strings that must not appear in a pure module, each with an explanation.
+/// The identifiers that pure modules must not use, each with the reason.
 const BANNED_IN_PURE: &[(&str, &str)] = &[
     ("tokio", "a rule does not wait"),
     ("axum", "a rule does not know HTTP"),
@@ -69,7 +69,7 @@ const BANNED_IN_PURE: &[(&str, &str)] = &[
 /// The folders of `cli` whose files still import each other. No cycle may leave such a folder.
 const WITH_INNER_CYCLES: &[&str] = &["cli/demo", "cli/repository", "cli/status"];
 
-/// The maximum number of lines in a file, not counting its unit tests.
+/// The maximum number of lines in a file, without and with its unit tests.
 const LINES: usize = 400;
 const LINES_WITH_TESTS: usize = 600;
 
@@ -108,7 +108,7 @@ fn sources() -> Vec<Source> {
     found
 }
 
-/// Returns the file's lines with their numbers, skipping comments and unit tests.
+/// Iterates over a file's code lines with their numbers, skipping comments and unit tests.
 fn code(source: &Source) -> impl Iterator<Item = (usize, &str)> {
     let is_test_file = source.path.file_stem().is_some_and(|stem| {
         let stem = stem.to_str().unwrap();

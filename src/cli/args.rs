@@ -8,8 +8,8 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 pub use super::flags::{ClusterFlags, input_paths, namespace};
 use super::{check, crds, scan, status};
 
-/// What `--version` says: the version, the Kubernetes releases that Covenant is made for and tested with, and the Go
-/// release whose regular expressions a contract's patterns follow.
+/// The output of `--version`. Besides Covenant's version, it lists the supported Kubernetes releases, and the Go release
+/// whose regular expression syntax SecretContract patterns use.
 const VERSION: &str =
     concat!(env!("CARGO_PKG_VERSION"), "\nKubernetes 1.34 to 1.37\nRegular expressions as in Go 1.27");
 
@@ -19,7 +19,7 @@ const VERSION: &str =
 #[command(name = "covenant", version = VERSION)]
 #[command(subcommand_required = true, arg_required_else_help = true)]
 pub struct Arguments {
-    /// What to do.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub command: Command,
 }
@@ -72,7 +72,7 @@ pub enum Command {
     ///
     /// For bash: source <(covenant completions bash)
     Completions {
-        /// The shell.
+        /// Shell to print the completion script for.
         shell: clap_complete::Shell,
     },
     /// Print the manual page, or write one for each command.
@@ -106,7 +106,7 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
     })
 }
 
-/// The command name for usage text. kubectl runs a binary named `kubectl-covenant` as a plugin.
+/// The command name to show in usage text. It is `kubectl covenant` if the binary is installed as a kubectl plugin.
 fn called(program: Option<&OsString>) -> &'static str {
     let name = program.and_then(|path| Path::new(path).file_stem());
     if name.is_some_and(|name| name == "kubectl-covenant" || name == "kubectl_covenant") {
@@ -116,8 +116,8 @@ fn called(program: Option<&OsString>) -> &'static str {
     }
 }
 
-/// Removes the `--` that Cargo passes on in `cargo demo -- --once`, because the alias already has one. The demo takes no operands, so a
-/// separator has no other use there.
+/// Removes the `--` in `covenant demo -- --once`. `cargo demo -- --once` produces that command line, because the Cargo alias
+/// already contains a `--`. Removing it is safe, because `demo` has no positional arguments.
 fn without_separator(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let mut arguments: Vec<_> = arguments.into_iter().collect();
     if arguments.get(1).is_some_and(|command| command == "demo")

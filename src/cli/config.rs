@@ -1,4 +1,4 @@
-//! `.covenant.yaml`: the flags of `scan` and `check` that belong to a repository.
+//! Reads `.covenant.yaml`, in which a repository stores its flags for `scan` and `check`.
 
 use std::path::{Path, PathBuf};
 
@@ -17,43 +17,43 @@ use crate::rules::suggestion::nearest;
 
 const NAME: &str = ".covenant.yaml";
 
-/// The commands, each with the flags that the file can set.
+/// The sections of `.covenant.yaml`, one for each command, with the keys that each allows.
 const KEYS: [(&str, &[&str]); 2] = [
     ("scan", &["exclude", "made-elsewhere", "namespace", "complete", "strict"]),
     ("check", &["exclude", "namespace", "strict"]),
 ];
 
-/// What the file sets for one command. Without a file, nothing is set.
+/// The settings in `.covenant.yaml` for one command. The default value is used if there is no such file.
 #[derive(Default)]
 pub struct Config {
-    /// The folder of the file, as an absolute path.
+    /// The absolute path of the folder that contains `.covenant.yaml`.
     pub folder: PathBuf,
-    /// Whether that folder is itself scanned, so that every entry should match something.
+    /// Whether the command reads all of `folder`. Only then is a pattern that matches nothing reported as unused.
     pub is_whole: bool,
-    /// `exclude`.
+    /// Patterns of files to skip, as for `--exclude`.
     pub exclude: Vec<Listed<String>>,
-    /// `made-elsewhere`.
+    /// Secrets that are created outside the repository, as for `--made-elsewhere`.
     pub made_elsewhere: Vec<Listed<Declaration>>,
-    /// `namespace`.
+    /// The default namespace, as for `--namespace`.
     pub namespace: Option<String>,
-    /// `complete`.
+    /// Same as `--complete`.
     pub complete: bool,
-    /// `strict`.
+    /// Same as `--strict`.
     pub strict: bool,
 }
 
-/// An entry of a list.
+/// One item of a list in `.covenant.yaml`.
 pub struct Listed<T> {
     /// The parsed value.
     pub value: T,
-    /// As it is written.
+    /// The item's original text, for messages.
     pub text: String,
-    /// Where it is written.
+    /// The item's position in the file.
     pub place: Place,
 }
 
 impl Config {
-    /// Reads the file that applies to `paths`, and takes the section of `command`.
+    /// Finds the `.covenant.yaml` that applies to `paths`, and returns its section for `command`.
     pub fn of(paths: &[PathBuf], command: &str) -> Result<Self, Failure> {
         let mut found = paths.iter().filter_map(|path| find(path));
         let Some((file, location)) = found.next() else { return Ok(Self::default()) };
@@ -85,8 +85,8 @@ impl Config {
     }
 }
 
-/// The nearest file in or above the folder of `path`, relative to the top of its location. The search ends at the top
-/// of the Git repository; outside of one, at the working directory.
+/// Finds the nearest `.covenant.yaml` in or above the folder of `path`. The search stops at the top of the Git repository,
+/// or at the working directory outside Git. The returned path is relative to `Location::top`.
 fn find(path: &Path) -> Option<(String, Location)> {
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let location = Location::of(if path.is_dir() && path.as_os_str() != "-" { path } else { parent }).ok()?;
@@ -106,7 +106,7 @@ fn find(path: &Path) -> Option<(String, Location)> {
     Some((file, location))
 }
 
-/// Reads the file's only document. Returns `None` if the file is empty.
+/// Parses `.covenant.yaml`, which must have a single YAML document. Returns `None` if the file is empty.
 fn read(path: &Path, name: &str) -> Result<Option<Object>, Failure> {
     let failure = |Unreadable { line, problem }| Failure::unusable(format!("{name}:{line}: {problem}"));
     let text = source::read(path).map_err(failure)?;
@@ -123,14 +123,15 @@ fn read(path: &Path, name: &str) -> Result<Option<Object>, Failure> {
     Ok(Some(Object { place, value: root.value, lines: root.lines, repeated: Vec::new() }))
 }
 
-/// Reads the settings, and collects every error with its line.
+/// Extracts the settings from a parsed `.covenant.yaml`, and collects every error with its line.
 struct ConfigReader<'a> {
     object: &'a Object,
     errors: Vec<(u32, String)>,
 }
 
 impl ConfigReader<'_> {
-    /// All sections are validated, so that one command finds a mistake in the section of the other.
+    /// Reads the section of `command` into `config`. The other command's section is validated too, so mistakes show up
+    /// early.
     fn sections(&mut self, command: &str, config: &mut Config) {
         self.keys(&[], &KEYS.map(|(section, _)| section));
         for (section, keys) in KEYS {
@@ -164,7 +165,7 @@ impl ConfigReader<'_> {
         }
     }
 
-    /// A single entry need not be written as a list.
+    /// Reads a list of strings. A single string is accepted as a list of one.
     fn list<T>(&mut self, path: &[&str], parse: fn(&str) -> Result<T, &'static str>) -> Vec<Listed<T>> {
         let Some(Value::Array(items)) = self.object.at(path) else {
             return self.text(path, parse).into_iter().collect();

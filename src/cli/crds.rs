@@ -1,4 +1,4 @@
-//! `covenant crds`: prints the definitions of the kinds.
+//! `covenant crds`: prints Covenant's CustomResourceDefinitions.
 
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
@@ -11,7 +11,7 @@ use crate::api::{Kind, crd};
 /// Flags of `covenant crds`.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub struct Flags {
-    /// Only this kind.
+    /// Print only the CRD of this kind.
     #[arg(long, value_name = "KIND", value_parser = kind)]
     kind: Option<Kind>,
 
@@ -29,7 +29,7 @@ enum CrdFormat {
     Json,
 }
 
-/// The output of the command.
+/// Returns the text that `covenant crds` prints.
 pub fn run(flags: Flags) -> Result<String, Failure> {
     render(if flags.kind.is_some() { flags.kind.as_slice() } else { &Kind::ALL }, flags.output)
 }
@@ -58,7 +58,7 @@ fn value(kind: Kind) -> Result<Value, Failure> {
 /// The CRD of one kind as a YAML document.
 pub fn yaml(kind: Kind) -> Result<String, Failure> {
     let text = serde_saphyr::to_string(&Folded(&value(kind)?)).map_err(Failure::internal)?;
-    // A folded scalar (`>`) ends in a line break; `>-` strips it.
+    // Change `>` to `>-` on folded scalars. With `>`, a YAML parser would append a line break to the string.
     let mut lines = String::with_capacity(text.len());
     for line in text.lines() {
         lines.push_str(line);

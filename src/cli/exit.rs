@@ -32,17 +32,17 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// Nothing was done: `what` is wrong, `remedy` is what to do about it. Exit code 2.
+    /// A failure with exit code 2. `what` describes the problem, and `remedy` tells the user how to fix it.
     pub fn new(what: impl Display, remedy: impl Display) -> Self {
         Self::unusable(format!("{what}; {remedy}"))
     }
 
-    /// An error that no input should cause. Exit code 2.
+    /// A failure caused by a bug in Covenant rather than by the input. Exit code 2.
     pub fn internal(what: impl Display) -> Self {
         Self::new(what, "this is a fault of the program; please report it")
     }
 
-    /// Nothing was done. `why` already includes the remedy. Exit code 2.
+    /// A failure with exit code 2, for a message that already includes its remedy.
     pub fn unusable(why: impl Display) -> Self {
         Self { code: Code::Unusable, text: one_line(&why.to_string()) }
     }
@@ -52,14 +52,14 @@ impl Failure {
         Self { code: Code::Found, text: one_line(&what.to_string()) }
     }
 
-    /// The exit code.
+    /// The exit code that the process should return for this failure.
     pub const fn code(&self) -> Code {
         self.code
     }
 }
 
-/// Prints a message to standard error. Write errors (closed pipe, full disk) are ignored, because the report and the exit
-/// code still matter.
+/// Prints a message to standard error. Write errors, such as a closed pipe, are ignored so that the command can still
+/// finish.
 pub fn tell(what: impl Display) {
     let _ = writeln!(io::stderr(), "covenant: {}", printable(&what.to_string()));
 }
@@ -69,9 +69,10 @@ fn one_line(text: &str) -> String {
     printable(&crate::process::exit::one_line(text))
 }
 
-/// Escapes untrusted text for terminals and CI logs. Unprintable characters, including line breaks, become escapes. So does
-/// a leading colon, because GitHub Actions runs a line that starts with `::` as a workflow command. `##[` and `##vso[` are
-/// escaped too, because GitHub Actions and Azure Pipelines act on them anywhere in a line.
+/// Escapes untrusted text for terminals and CI logs.
+///
+/// Unprintable characters, including line breaks, are escaped. So are the markers that CI systems run as commands: a leading
+/// colon (`::` in GitHub Actions), and `##[` or `##vso[` anywhere in a line.
 pub fn printable(text: &str) -> String {
     let mut visible = quote::visible(text);
     if visible.contains("##") {

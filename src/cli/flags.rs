@@ -18,7 +18,8 @@ pub struct ClusterFlags {
     pub kubeconfig: Option<PathBuf>,
 }
 
-/// The paths of `-f` and of the operands; without any, standard input if something is piped in.
+/// Combines the `-f` paths and the positional paths. If there are none, returns `-` (standard input), or fails if standard
+/// input is a terminal.
 pub fn input_paths(files: &[PathBuf], paths: &[PathBuf], command: &str) -> Result<Vec<PathBuf>, Failure> {
     match [files, paths].concat() {
         all if !all.is_empty() => Ok(all),

@@ -1,4 +1,6 @@
-//! Reports the files and build steps that were skipped or unreadable when a repository's roots were built.
+//! Reports *gaps*: the files and build steps of a repository that were skipped or could not be read.
+//!
+//! A *root* is a set of objects that are applied together, such as a kustomize overlay.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -12,27 +14,27 @@ use crate::rules::finding::Severity;
 use crate::rules::scan::ScanReason;
 use crate::rules::text::counted;
 
-/// How many problems a note names, unless all are asked for.
+/// The maximum number of problems that a note lists without `--all`.
 const NAMED: usize = 4;
 
-/// What a problem means for the result.
+/// How a problem in reading or building a repository affects the command's result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Effect {
     /// The input cannot be read: exit code 2.
     Unreadable,
-    /// A root that built at the base revision no longer builds. This is an error.
+    /// An overlay or other build root fails to build, although it built at the `--base` revision. This is an error.
     NewlyBroken,
-    /// A root cannot be built, and is left out.
+    /// An overlay or other build root fails to build, so its objects are not checked.
     Broken,
-    /// A root is built without one step.
+    /// The build succeeds, but skips a step such as a remote base or a plugin.
     NotFollowed,
-    /// A file or folder that belongs to no root is left out.
+    /// A file or folder that no build includes is skipped.
     Skipped,
 }
 
 impl Effect {
-    /// The effect of a problem in `root`, or outside any root. With `is_strict`, everything but an unsupported
-    /// build feature counts as unreadable input.
+    /// Classifies a problem. `root` is the build that hit it, if any. If `is_strict` is set, every problem counts as
+    /// unreadable input, except for unsupported kustomize features.
     pub fn of(problem: &Problem, root: Option<&Root>, is_strict: bool) -> Self {
         use ProblemKind::{Chart, Plugin, Remote, Replacements, Syntax};
         match (problem.kind, root) {
@@ -47,23 +49,23 @@ impl Effect {
     }
 }
 
-/// Problems by their effect, each with the names of its roots.
+/// Build problems, grouped by effect. Each has the names of the build roots (such as overlays) that hit it.
 #[derive(Default)]
 pub struct Gaps(BTreeMap<Effect, BTreeMap<Problem, Vec<String>>>);
 
 impl Gaps {
-    /// Adds a problem of the root with this name, or of no root.
+    /// Adds a problem. `root` names the build that hit it, if any.
     pub fn insert(&mut self, effect: Effect, problem: &Problem, root: Option<&str>) {
         self.0.entry(effect).or_default().entry(problem.clone()).or_default().extend(root.map(str::to_owned));
     }
 
-    /// Every problem, with its effect and its roots.
+    /// Iterates over all problems, each with its effect and the names of the builds that hit it.
     pub fn iter(&self) -> impl Iterator<Item = (Effect, &Problem, &[String])> {
         let all = self.0.iter().flat_map(|(effect, problems)| problems.iter().map(move |it| (*effect, it)));
         all.map(|(effect, (problem, roots))| (effect, problem, roots.as_slice()))
     }
 
-    /// One entry for each problem that is an error.
+    /// Returns a report entry for each problem that counts as an error.
     pub fn errors(&self) -> impl Iterator<Item = Entry> {
         self.iter().filter_map(|(effect, Problem { place, message, .. }, roots)| {
             let finding = match effect {
@@ -78,8 +80,8 @@ impl Gaps {
         })
     }
 
-    /// One note for each effect. `is_lowered` says that errors in roots with skipped steps were downgraded to
-    /// warnings.
+    /// Summarizes the problems that are not errors, in one note for each effect. Set `is_lowered` if errors in incomplete
+    /// builds were downgraded to warnings; the note then mentions that.
     pub fn notes(&self, is_lowered: bool, names_all: bool) -> Vec<Finding> {
         let note = |(effect, problems): (&Effect, &BTreeMap<Problem, Vec<String>>)| {
             let roots = counted(problems.values().flatten().collect::<BTreeSet<_>>().len(), "root");
@@ -105,7 +107,7 @@ impl Gaps {
     }
 }
 
-/// A note that names one problem of each kind before it names a second one of any.
+/// Builds a note that lists `problems`. If the list must be cut short, it prefers problems of different kinds.
 fn note(reason: ScanReason, headline: &str, problems: Vec<&Problem>, names_all: bool) -> Finding {
     let mut seen: BTreeMap<ProblemKind, usize> = BTreeMap::new();
     let rank = |problem: &Problem| *seen.entry(problem.kind).and_modify(|count| *count += 1).or_default();
@@ -126,7 +128,7 @@ fn note(reason: ScanReason, headline: &str, problems: Vec<&Problem>, names_all: 
     note
 }
 
-/// Turns a note into an entry at the position of its first cause, because every entry of `check` needs a file.
+/// Wraps a note in a report entry at the position of the first problem that it lists. `check` needs a file for every entry.
 pub fn at_first_cause(note: Finding) -> Entry {
     let first = note.related().first();
     let file = first.and_then(|part| part.file.as_deref()).unwrap_or_default().to_owned();
@@ -134,7 +136,8 @@ pub fn at_first_cause(note: Finding) -> Entry {
     Entry { file, document: 1, line, findings: vec![note], ..Entry::default() }
 }
 
-/// A note for each exclude pattern that matches nothing in any folder, given the unused patterns of each.
+/// Returns a note for each exclude pattern that matched nothing in any folder. `folders` yields each folder's unused
+/// patterns.
 pub fn unused_excludes<'a>(mut folders: impl Iterator<Item = &'a [String]>, config: &Config) -> Vec<Entry> {
     let mut unused = folders.next().unwrap_or_default().to_vec();
     folders.for_each(|also_unused| unused.retain(|pattern| also_unused.contains(pattern)));
@@ -145,7 +148,7 @@ pub fn unused_excludes<'a>(mut folders: impl Iterator<Item = &'a [String]>, conf
     unused.iter().filter_map(note).collect()
 }
 
-/// The note about an entry of `.covenant.yaml`, or a flag, that matches nothing.
+/// The note for a pattern that matches nothing. `place` is its position in `.covenant.yaml`, or `None` for a flag.
 pub fn unused_setting(setting: &str, pattern: &str, place: Option<&Place>) -> Entry {
     let summary = format!("{setting} {} matches nothing", quote_bounded(pattern));
     let note =

@@ -10,7 +10,7 @@ pub fn text_at<'a>(value: &'a Value, pointer: &str) -> &'a str {
     value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
 }
 
-/// The stored conditions of an object of any kind.
+/// Parses `status.conditions` of any object. Empty if the field is missing or malformed.
 pub fn conditions(object: &Value) -> Vec<Condition> {
     object.pointer("/status/conditions").and_then(|list| Vec::deserialize(list).ok()).unwrap_or_default()
 }

@@ -14,8 +14,8 @@ pub fn short_names(kind: Kind) -> &'static [&'static str] {
     }
 }
 
-/// A kind by its name, or by the names that kubectl knows it by, with or without version and group: `kubectl get -o name`
-/// writes `secretcontract.secrets.codepop.tech`.
+/// Parses a kind in any form that kubectl accepts: singular, plural or short name, optionally followed by version and group,
+/// as in `secretcontract.secrets.codepop.tech`.
 pub fn kind(text: &str) -> Result<Kind, String> {
     let (text, group) = text.split_once('.').map_or((text, None), |(text, group)| (text, Some(group)));
     let known = |kind: &Kind| {

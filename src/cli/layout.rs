@@ -7,15 +7,16 @@ use terminal_size::{Width, terminal_size};
 /// The line width, in characters, if the output is not a terminal.
 const WIDTH: usize = 100;
 
-/// How a message introduces a command to paste. The command reaches to the end of the message.
+/// The markers that introduce a suggested shell command in a message. The rest of the message is the command, and is not
+/// wrapped.
 const COMMANDS: [&str; 3] = [": kubectl ", ": helm ", ": covenant "];
 
-/// How text looks on standard output.
+/// The colour and width settings for text output.
 #[derive(Clone, Copy, Debug)]
 pub struct Style {
-    /// Whether it has colours.
+    /// Whether to use ANSI colours.
     pub colour: bool,
-    /// How wide a line may be, in characters.
+    /// The maximum line width, in characters.
     pub width: usize,
 }
 
@@ -32,7 +33,7 @@ impl Style {
         Self { colour, width: columns.unwrap_or(WIDTH) }
     }
 
-    /// The text in a colour.
+    /// Wraps `text` in ANSI colour codes, if colours are enabled.
     pub fn paint(self, paint: Paint, text: &str) -> String {
         let code = match paint {
             Paint::Bold => "1",
@@ -44,7 +45,7 @@ impl Style {
     }
 }
 
-/// The few colours in use.
+/// The colours of text output.
 #[derive(Clone, Copy, Debug)]
 pub enum Paint {
     /// Headings.
@@ -53,7 +54,7 @@ pub enum Paint {
     Red,
     /// Warnings.
     Yellow,
-    /// A command.
+    /// Shell commands.
     Cyan,
 }
 
@@ -80,7 +81,7 @@ pub fn wrapped(text: &str, taken: usize, indentation: usize, width: usize) -> St
     for (place, word) in prose.split(' ').chain(command.strip_prefix(' ')).enumerate() {
         let length = word.chars().count();
         if place > 0 {
-            // GitHub Actions runs a line that begins with "::", after any spaces, as a workflow command.
+            // Never start a line with "::", because GitHub Actions would run it as a workflow command.
             let may_begin_line = !word.is_empty() && !word.starts_with("::");
             if may_begin_line && column + 1 + length > width && column > indentation {
                 lines.push('\n');

@@ -9,7 +9,7 @@ use clap_mangen::Man;
 use super::args::Arguments;
 use super::exit::Failure;
 
-/// The completions of a shell.
+/// Returns the completion script for `shell`.
 pub fn completions(shell: Shell) -> String {
     let mut text = Vec::new();
     clap_complete::generate(shell, &mut Arguments::command(), "covenant", &mut text);
@@ -18,7 +18,7 @@ pub fn completions(shell: Shell) -> String {
 
 /// Returns the man page. With a folder, writes one page per command there and returns an empty string.
 pub fn man(folder: Option<&Path>) -> Result<String, Failure> {
-    // The usual version text has several lines, and a man page needs one.
+    // Use only the version number. The `--version` text has several lines, which do not fit a man page's header.
     let command = Arguments::command().version(env!("CARGO_PKG_VERSION")).disable_help_subcommand(true);
     let Some(folder) = folder else {
         let mut text = Vec::new();

@@ -1,7 +1,8 @@
 //! The command-line tool. No other module prints.
 //!
-//! Each command has its own module. `args` defines the arguments, `kinds` parses kind names, `layout` formats text and `exit`
-//! holds the exit codes. `check` and `scan` share `paths`, `config`, `input`, `repository`, `gaps`, `secret` and `report`.
+//! Each command has its own module. `args` defines the commands, and `flags` the flags that they share. `layout` formats
+//! text, `stdout` prints it, and `exit` holds the exit codes. `check` and `scan` share `paths`, `config`, `input`,
+//! `repository`, `gaps`, `secret` and `report`.
 
 pub mod args;
 pub mod check;
@@ -37,7 +38,7 @@ use args::Command;
 use exit::{Code, Failure};
 use stdout::print;
 
-/// Runs the command that `arguments` (the program's name first) ask for.
+/// Parses the command line, which starts with the program name, and runs the command.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let done = match args::read(arguments) {
         Ok(command) => run(command),

@@ -1,4 +1,6 @@
-//! The paths on the command line of `scan` and `check`: folders are read as repositories, the rest as files.
+//! Classifies the paths given to `scan` and `check`. A folder is read as a repository, and anything else as a file.
+//!
+//! A *root* is a set of objects that are applied together, such as a kustomize overlay.
 
 use std::path::{Path, PathBuf};
 
@@ -10,22 +12,22 @@ use crate::go::quote::quote_bounded;
 use crate::rules::scan::roots::Holdings;
 use crate::rules::text::first_of;
 
-/// How many roots are offered to choose from.
+/// The maximum number of overlays that the error of [`require_one_environment`] lists.
 const OFFERED: usize = 20;
 
-/// What a path names.
+/// A path from the command line, classified as a file or a folder.
 pub enum Named {
     /// A file, standard input, or something that does not exist.
     File(PathBuf),
-    /// A folder.
+    /// A folder, which is read as a repository.
     Folder(Folder),
 }
 
-/// A folder, and what is excluded from it.
+/// A folder from the command line, with the exclude patterns that apply to it.
 pub struct Folder {
-    /// As it was named.
+    /// The path as the user gave it.
     pub path: PathBuf,
-    /// Its place in its repository.
+    /// The folder's location in its Git repository.
     pub location: Location,
     excludes: Vec<Exclude>,
 }
@@ -33,7 +35,7 @@ pub struct Folder {
 impl Named {
     /// Classifies a path. A folder gets the patterns of `--exclude` and of the configuration file.
     pub fn new(path: &Path, exclude: &[String], config: &Config) -> Result<Self, Failure> {
-        // If a folder cannot be opened, reading it as a file reports why.
+        // Treat a folder that cannot be opened as a file. Reading it then reports the error.
         let is_folder = path.as_os_str() != "-" && path.read_dir().is_ok();
         let Some(location) = is_folder.then(|| Location::of(path).ok()).flatten() else {
             return Ok(Self::File(path.to_owned()));
@@ -54,24 +56,24 @@ impl Named {
         Ok(Self::Folder(Folder { path: path.to_owned(), location, excludes }))
     }
 
-    /// The folder, if it is one.
+    /// Returns the folder, or `None` for a file.
     pub const fn folder(&self) -> Option<&Folder> {
         if let Self::Folder(folder) = self { Some(folder) } else { None }
     }
 }
 
 impl Folder {
-    /// Finds and builds its roots in the work tree.
+    /// Finds and builds the kustomizations and other manifests in this folder, reading from disk.
     pub fn read(&self) -> Repository {
         self.read_from(&WorkTree::new(&self.location))
     }
 
-    /// Like [`read`](Self::read), but from other files, such as those of a Git revision.
+    /// Like [`read`](Self::read), but reads from `files`, such as the files of a Git revision.
     pub fn read_from(&self, files: &dyn Files) -> Repository {
         repository::read(files, &self.location, &self.excludes)
     }
 
-    /// Whether the folder holds no document. That is an error, so that missing input does not pass unnoticed.
+    /// Whether the folder contains no YAML document. Callers report that as an error, so that a wrong path does not pass.
     pub fn is_empty(repository: &Repository) -> bool {
         let Repository { roots, problems, charts, left_out, plain_files, .. } = repository;
         let has_no_document =
@@ -83,13 +85,14 @@ impl Folder {
             && plain_files.iter().all(has_no_document)
     }
 
-    /// An id for a root that is unique among all folders.
+    /// An ID for a build root, such as an overlay, that is unique across all repositories on the command line.
     pub fn id_of(&self, root: &repository::Root) -> String {
         format!("{}\0{}", self.location.top.display(), root.id)
     }
 }
 
-/// Fails if some of the roots, each given with its name, are alternatives: `flag` works on one environment.
+/// Fails if two of the named build roots define the same object, as the `dev` and `prod` overlays of an application do.
+/// `flag` is the flag that needs a single environment, for the error message.
 pub fn require_one_environment(flag: &str, roots: &[(&str, &Holdings)]) -> Result<(), Failure> {
     let have_alternatives = Holdings::have_alternatives(roots.iter().map(|(_, holdings)| *holdings));
     let names =

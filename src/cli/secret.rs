@@ -1,4 +1,4 @@
-//! Reads a Secret, or the object that makes it, from a manifest. No message quotes a value.
+//! Reads keys and values from the manifest of a Secret, SealedSecret or ExternalSecret. Messages never quote a value.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,20 +17,21 @@ use crate::rules::facts::{OwnerReference, SecretBytes, SecretFacts};
 use crate::rules::secret_contract::state::is_sops_ciphertext;
 use crate::rules::suggestion;
 
-/// Ignores trailing bits in the last character, as the API server does.
+/// A base64 decoder that ignores trailing bits in the last character, as the API server does.
 const BASE64: GeneralPurpose =
     GeneralPurpose::new(&STANDARD, GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true));
 
-/// The maps in which a Secret, a SealedSecret or the template of an ExternalSecret has its keys.
+/// The paths of the maps that hold the keys of a Secret, a SealedSecret or an ExternalSecret's template.
 const KEY_MAPS: [&[&str]; 4] =
     [&["stringData"], &["data"], &["spec", "encryptedData"], &["spec", "target", "template", "data"]];
 
-/// The path of the map to which a key would be added; empty if the object has none.
+/// The path of the map where the user should add a missing key, such as `stringData`. Empty if the object has no such map.
 pub fn key_map(object: &Object) -> &'static [&'static str] {
     KEY_MAPS.into_iter().find(|path| object.at(*path).is_some()).unwrap_or_default()
 }
 
-/// Each key with its place. An ExternalSecret without a template lists them in `spec.data`.
+/// Lists the Secret keys that the object defines, with their positions. For an ExternalSecret without a template, they come
+/// from `spec.data`.
 pub fn keys(object: &Object) -> Vec<(&str, Place)> {
     let place = |path: &[&str], last: &str| object.place_of(path.iter().chain([&last]));
     if key_map(object).is_empty() {
@@ -44,7 +45,7 @@ pub fn keys(object: &Object) -> Vec<(&str, Place)> {
     maps.flat_map(|(path, map)| map.keys().map(move |key| (key.as_str(), place(path, key)))).collect()
 }
 
-/// The Secret as the API server would store it, or all its errors in line order.
+/// Parses a Secret manifest as the API server would store it. On failure, returns all errors, sorted by line.
 pub fn parse(object: &Object) -> Result<SecretFacts, Vec<Finding>> {
     let mut faults = unknown_fields(object);
     let bytes = |text: &str| SecretBytes::new(text.as_bytes().to_vec());
@@ -83,8 +84,8 @@ pub fn parse(object: &Object) -> Result<SecretFacts, Vec<Finding>> {
     })
 }
 
-/// Encodes the values in `data` that a tool is to fill in, such as `${PASSWORD}` or `<path:shop#password>`. They are then
-/// read as placeholders, and not as invalid base64.
+/// Base64-encodes the placeholders in a Secret's `data`, such as `${PASSWORD}` or `<path:shop#password>`. A tool replaces
+/// them later, so they must not be reported as invalid base64.
 pub fn encode_placeholders(object: &mut Object) {
     if (object.api_version(), object.kind()) != ("v1", "Secret") {
         return;
@@ -100,7 +101,7 @@ pub fn encode_placeholders(object: &mut Object) {
     }
 }
 
-/// The fields of a Secret.
+/// The valid top-level fields of a Secret.
 const FIELDS: [&str; 7] = ["apiVersion", "kind", "metadata", "immutable", "data", "stringData", "type"];
 
 /// Reports unknown top-level fields, which kubectl's strict field validation rejects.
@@ -125,8 +126,9 @@ pub fn encrypted_keys(object: &Object) -> Option<BTreeSet<String>> {
     Some(holders.flat_map(Map::keys).cloned().collect())
 }
 
-/// The keys that hold SOPS ciphertext, as when kustomize generates a Secret from encrypted files. Empty for a Secret exported
-/// from a cluster, where it is too late to decrypt them, and for one with a `sops` field, which [`parse`] rejects.
+/// Lists the keys whose values are SOPS ciphertext, as when kustomize generates a Secret from encrypted files.
+///
+/// Returns nothing for a Secret exported from a cluster, whose values are final, or for a Secret with a `sops` field.
 pub fn undecrypted_keys(secret: &Object) -> Vec<String> {
     let data = parse(secret).ok().filter(|facts| facts.uid.is_empty()).map(|facts| facts.data);
     let is_encrypted =
@@ -134,7 +136,7 @@ pub fn undecrypted_keys(secret: &Object) -> Vec<String> {
     data.into_iter().flatten().filter(|(_, value)| is_encrypted(value)).map(|(key, _)| key).collect()
 }
 
-/// The errors for which a cluster would reject a Secret or SealedSecret.
+/// Returns the errors that would make a cluster reject a Secret or SealedSecret.
 pub fn faults(object: &Object) -> Vec<Finding> {
     let mut faults = Vec::new();
     if object.kind() == "SealedSecret" {
@@ -175,7 +177,7 @@ fn owner(reference: &Value) -> OwnerReference {
     }
 }
 
-/// The error for an invalid value of `key` in the map at `path`.
+/// The error for an invalid value of `key` in the map at `path`. `is` completes the sentence "the value … is".
 fn of_value(object: &Object, path: &[&str], key: &str, is: &str) -> Finding {
     let (holder, path) = (path.join("."), [path, &[key]].concat());
     let remedy = match object.at(&path) {
@@ -188,14 +190,14 @@ fn of_value(object: &Object, path: &[&str], key: &str, is: &str) -> Finding {
     Finding { key, ..Finding::unreadable_at(&object.place_of(&path), &problem, remedy) }
 }
 
-/// The string entries of the map at `path`, which may be absent. `key: null` is an empty string, as in the API server. Other
-/// types are added to `faults`.
+/// Returns the string entries of the map at `path`, if it exists. A null value counts as an empty string, as in the API
+/// server. Values of other types add an error to `errors`.
 fn texts<'a>(object: &'a Object, path: &[&str], faults: &mut Vec<Finding>) -> Vec<(&'a String, &'a str)> {
     let entries = match object.at(path) {
         None | Some(Value::Null) => return Vec::new(),
         Some(Value::Object(entries)) => entries,
         Some(_) => {
-            // If it is a list, point at its first item.
+            // If the field is a list instead of a map, report the position of its first item.
             let place = object.place_of(path.iter().chain(&["0"]));
             let problem = format!("{} is no map", path.join("."));
             let remedy = "write it as lines of KEY: VALUE, with a space after the colon";

@@ -1,5 +1,5 @@
-//! Read-only access to the user's cluster, with the user's permissions. A closed write fence in the client blocks every
-//! write. Objects are read as in the controller, and denied reads are reported.
+//! Read-only access to the user's cluster, with the user's permissions. The client is configured to reject every write.
+//! Objects are read with the same code as in the controller.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -27,10 +27,10 @@ use crate::rules::scan::references::Schema;
 /// How many times a list is retried after status 429.
 const BUSY: u32 = 5;
 
-/// How many Secrets are read at a time.
+/// The maximum number of Secrets to read concurrently.
 const CONCURRENT_READS: usize = 16;
 
-/// What a scan reads of an object without its content.
+/// The metadata that `scan` reads when it lists Secrets or ConfigMaps without their data.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Metadata {
@@ -58,7 +58,7 @@ impl ClusterFlags {
 }
 
 impl Server {
-    /// Connects to the cluster that kubectl would ask.
+    /// Connects to the cluster, choosing the kubeconfig and context as kubectl does.
     pub fn connect(cluster: &ClusterFlags) -> Result<Self, Failure> {
         let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -89,7 +89,7 @@ impl Server {
         matches!(self.wait(objects::read(&self.client, "/api/v1/namespaces", namespace)), Lookup::Absent)
     }
 
-    /// Reads one object of our kinds. As for a list, status 404 means that the cluster does not have the kind.
+    /// Reads one Covenant object. Returns `None` if it does not exist, and status 404 if its CRD is not installed.
     pub fn get(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Result<Option<Value>, ReadFailure> {
         match self.wait(objects::read(&self.client, &objects::collection(kind, namespace), name)) {
             Lookup::Found(object) => Ok(Some(object)),
@@ -111,7 +111,7 @@ impl Server {
             .map(stored_secret::StoredSecret::into_facts)
     }
 
-    /// Lists the ExternalSecrets of a namespace; none if they cannot be read.
+    /// Lists the ExternalSecrets of a namespace. Returns an empty list if they cannot be read.
     pub fn external_secrets(&self, namespace: &str) -> Vec<Value> {
         let list = |version: &String| {
             self.wait(objects::list(&self.client, &objects::external_secrets(version, namespace), &[])).ok()
@@ -119,11 +119,11 @@ impl Server {
         Installation::default().external_secret_api_versions.iter().find_map(list).unwrap_or_default()
     }
 
-    /// Lists the objects of one of our kinds, in a namespace or in all of them.
+    /// Lists the objects of a Covenant kind in one namespace, or in all if `namespace` is `None`.
     pub fn list(&self, kind: Kind, namespace: Option<&str>) -> Result<Vec<Value>, ReadFailure> {
         let path = objects::collection(kind, namespace);
         let list = || self.wait(objects::list(&self.client, &path, &[]));
-        // The API server answers 429 when it is busy or a kind was just installed.
+        // Retry on 429, which the API server returns when it is busy or the CRD was just installed.
         for _ in 0..BUSY {
             match list() {
                 Err(ReadFailure::Status(429)) => std::thread::sleep(Duration::from_secs(1)),
@@ -140,7 +140,7 @@ impl Server {
         self.wait(objects::list(&self.client, &path, &[("involvedObject.kind", kind.as_str())]))
     }
 
-    /// Reads all that a contract refers to, as the controller does.
+    /// Reads the Secret, ExternalSecret and workloads that a contract refers to, as the controller does.
     pub fn facts(
         &self,
         namespace: &str,
@@ -150,7 +150,7 @@ impl Server {
         self.wait(contract_facts::read(&self.client, namespace, contract, installation))
     }
 
-    /// Reads a contract for injection. A contract that does not inject counts as absent.
+    /// Reads a contract that injects environment variables. A contract without injection counts as absent.
     pub fn injecting_contract(
         &self,
         namespace: &str,
@@ -160,7 +160,8 @@ impl Server {
         self.wait(injection::contract(&self.client, namespace, name, installation))
     }
 
-    /// Whether the cluster injects in a namespace. Usually only administrators may read that.
+    /// Reads whether variable injection is enabled for a namespace. Returns `None` if that cannot be read; usually only
+    /// administrators can.
     pub fn injection_coverage(&self, namespace: &str) -> Option<Coverage> {
         match self.wait(injection::coverage(&self.client, namespace)) {
             Lookup::Found(coverage) => Some(coverage),
@@ -186,12 +187,12 @@ impl Server {
         self.wait(discovery::discover(&self.client))
     }
 
-    /// The schemas of one API group and version.
+    /// Reads the OpenAPI schemas of one API group and version.
     pub(super) fn schemas(&self, api_version: &str) -> Result<BTreeMap<String, Schema>, ReadFailure> {
         self.wait(discovery::schemas(&self.client, api_version))
     }
 
-    /// Calls `each` for the names of the Secrets, without reading their content.
+    /// Calls `each` with the name of every Secret, without reading the Secrets' data.
     pub fn for_each_secret_name(
         &self,
         namespace: Option<&str>,
@@ -200,7 +201,7 @@ impl Server {
         self.for_each_metadata("secrets", namespace, |name, _| each(name))
     }
 
-    /// Calls `each` for the name and the metadata of the Secrets or ConfigMaps, without reading their content.
+    /// Calls `each` with the name and metadata of every Secret or ConfigMap, without reading their data.
     pub(super) fn for_each_metadata(
         &self,
         plural: &str,
@@ -217,7 +218,7 @@ impl Server {
         }))
     }
 
-    /// Reads these Secrets, several at a time, as long as `each` returns true.
+    /// Reads the named Secrets concurrently and passes each to `each`. Stops early if `each` returns false.
     pub fn read_secrets(
         &self,
         names: Vec<SecretName>,
@@ -245,8 +246,8 @@ impl Server {
     }
 }
 
-/// Parses an object. The API server accepts 10,000 levels of nesting and serde_json 128, so a deeper object is parsed
-/// piecewise, dropping levels that no real field reaches.
+/// Parses a JSON object of any depth. The API server allows 10,000 levels of nesting, but serde_json only 128. Deeper
+/// objects are parsed level by level, and overly deep values become null.
 fn parse(json: &RawValue, depth: usize) -> Value {
     const MAX_DEPTH: usize = 64;
     let text = json.get();

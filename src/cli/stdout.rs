@@ -11,7 +11,7 @@ pub fn print(text: &str) -> Result<Code, Failure> {
     write_stdout(|out| out.write_all(text.as_bytes()))
 }
 
-/// JSON is streamed: a report can be several times as large as its input.
+/// Prints `value` as indented JSON. It is streamed, because a report can be several times as large as its input.
 pub fn print_json(value: &impl Serialize) -> Result<Code, Failure> {
     write_stdout(|out| {
         serde_json::to_writer_pretty(Escaping(out), value)?;
@@ -22,7 +22,7 @@ pub fn print_json(value: &impl Serialize) -> Result<Code, Failure> {
 fn write_stdout(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> Result<Code, Failure> {
     let mut out = io::BufWriter::new(io::stdout().lock());
     match write(&mut out).and_then(|()| out.flush()) {
-        // A broken pipe is fine: the reader, such as `head`, has stopped.
+        // Ignore a broken pipe: it only means that the reader, such as `head`, has exited.
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             Err(Failure::new(format!("cannot write: {error}"), "check standard output"))
         }
@@ -30,7 +30,8 @@ fn write_stdout(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> Result<
     }
 }
 
-/// Escapes the unprintable characters of JSON, because a terminal may show it. serde_json writes whole characters.
+/// A writer that escapes unprintable characters in JSON, which may be shown on a terminal. It relies on serde_json never
+/// splitting a character across writes.
 struct Escaping<'a>(&'a mut dyn Write);
 
 impl Write for Escaping<'_> {

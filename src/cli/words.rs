@@ -19,41 +19,40 @@ const CLAIM: &str = "WHY A POSTGRESQL OBJECT IS OR IS NOT READY";
 const REFUSAL: &str = "WHY AN OBJECT IS REFUSED, OR CANNOT BE VALIDATED";
 const RULE: &str = "RULES FOR WHAT IS ADMITTED, AS LOGS AND CODE SCANNING NAME THEM";
 
-/// One word and one of its meanings. `Ready` has several.
+/// A term and one of its meanings. A term such as `Ready` has a `Word` for each meaning.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Word {
     /// One of [`HEADINGS`].
     pub heading: &'static str,
     /// The term as it appears in output: `KeysInvalid`, `contract/env-name-grammar`.
     pub word: String,
-    /// What kind of word it is: `reason of a condition of a SecretContract`.
+    /// Where the term is used, such as `reason of a condition of a SecretContract`.
     pub of: String,
-    /// What it means: one paragraph of sentences.
+    /// The term's explanation, as one paragraph.
     pub meaning: String,
-    /// What to do about it; may be empty.
+    /// What the user should do on seeing the term. May be empty.
     pub next_step: &'static str,
 }
 
 closed_words! {
-    /// The reasons that only the command line gives, beside those of admission and of conditions.
+    /// The reasons that only the CLI reports. It also reports the reasons of admission and of conditions.
     pub enum CheckReason {
-        /// A file or a document cannot be read, so nothing is known of what is in it. The message says where and why.
+        /// A file or document cannot be read, so its objects are not checked. The message says where and why.
         InputUnreadable,
-        /// Only the controller can determine Ready of a PostgreSQL kind. `--server` shows the status of the stored
-        /// object; this reason appears if there is none.
+        /// Only the controller can determine whether a PostgreSQL object is Ready. `--server` shows the object's status in
+        /// the cluster; this reason appears if it has none yet.
         ReadyNotJudged,
-        /// A map has a key several times, in an object that is not validated. The last one counts, as for kubectl.
+        /// A YAML map has a duplicate key, in an object that is not validated. The last value wins, as in kubectl.
         DuplicateKey,
-        /// A file is a patch of kustomize or a template of Helm, and so only a part of an object. It is not validated: check
-        /// what the tool builds from it.
+        /// A file is a kustomize patch or a Helm template, not a complete object, so it is not validated. Check the output
+        /// of kustomize or Helm instead.
         PartOfObject,
-        /// An object is given twice, by kind, namespace and name. The last one counts, as when one is applied after the
-        /// other.
+        /// Two objects have the same kind, namespace and name. The last one wins, as if they were applied in order.
         DuplicateObject,
-        /// With `--affected`: applying a Secret would replace the values of these keys, or the stored Secret could not be
-        /// read to compare them.
+        /// With `--affected`: applying a Secret would change the values of these keys, or the cluster's Secret could not be
+        /// read for comparison.
         ValueChanges,
-        /// Values of a Secret are ciphertext of SOPS, although the Secret has no `sops` field. They are not checked.
+        /// A Secret has SOPS-encrypted values, but no `sops` field. These values are not checked.
         StillEncrypted,
     }
 }
@@ -67,7 +66,7 @@ macro_rules! words {
     };
 }
 
-/// All of them: rules, conditions, reasons and phases.
+/// Lists every term: rules, conditions, reasons and phases.
 pub fn all() -> Vec<Word> {
     let mut found = rules();
     words!(found:
@@ -109,13 +108,13 @@ pub fn all() -> Vec<Word> {
 
 impl Word {
     fn new(heading: &'static str, word: &str, of: &str, meaning: &str) -> Self {
-        // Undo the doc comment's line breaks.
+        // The meanings come from doc comments, so remove their line breaks.
         let meaning = meaning.split_whitespace().collect::<Vec<_>>().join(" ");
         Self { heading, word: word.to_owned(), of: of.to_owned(), meaning, next_step: "" }
     }
 }
 
-/// The rules, each under the identifier that it has for every kind.
+/// Lists the admission rules. A rule that applies to several kinds has a separate ID, and so a separate item, for each.
 fn rules() -> Vec<Word> {
     let mut words = Vec::new();
     for rule in RuleId::ALL {
@@ -126,7 +125,7 @@ fn rules() -> Vec<Word> {
         }
         for kind in Kind::ALL {
             let identifier = rule.identifier(kind);
-            // A kind's own rule replaces a rule of all kinds that has the same name.
+            // Skip a generic rule if this kind has a specific rule with the same ID.
             let is_replaced = RuleId::ALL.iter().any(|other| other != rule && other.as_str() == identifier);
             if identifier.starts_with(kind.rule_prefix()) && !is_replaced {
                 words.push(Word::new(RULE, &identifier, &format!("rule of {kind}"), &meaning));
@@ -136,7 +135,7 @@ fn rules() -> Vec<Word> {
     words
 }
 
-/// Looks up a reason of Ready and returns its name and remedy. `None` if this version does not know it.
+/// Looks up a reason of the Ready condition of `kind`. Returns the reason and its remedy, or `None` for an unknown reason.
 pub fn reason(kind: Kind, word: &str) -> Option<(&'static str, &'static str)> {
     match kind {
         Kind::SecretContract => ContractReason::from_word(word).map(|it| (it.as_str(), it.next_step())),

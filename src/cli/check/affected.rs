@@ -1,4 +1,4 @@
-//! `--affected`: what applying the input would do to the contracts and Secrets that the cluster already has.
+//! `check --affected`: finds out how applying the input would change the SecretContracts and Secrets already in the cluster.
 
 use serde_json::Value;
 
@@ -19,11 +19,11 @@ use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::finding::Severity;
 use crate::rules::text::listed;
 
-/// How many keys a note names before it counts the rest.
+/// The maximum number of Secret keys that a note lists by name.
 const KEYS: usize = 20;
 
-/// The cluster's contracts that refer to an input object, unless the input replaces them. Each gets the position of that
-/// object, so that its findings annotate the changed file.
+/// Lists the cluster's contracts that refer to an object in the input. Contracts that the input redefines are left out. Each
+/// contract gets the file and line of the object it refers to, so that CI shows its findings on the changed file.
 pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Object>, Failure> {
     let mut affected = Vec::new();
     for namespace in inventory.facts.namespaces() {
@@ -33,7 +33,7 @@ pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Objec
                 inventory.diagnostics.push(lookup::not_known(Kind::SecretContract, failure));
                 break;
             }
-            // Ignoring this error would wrongly report that no contract breaks.
+            // Fail here. Continuing without the list would wrongly report that no contract breaks.
             Err(failure) => {
                 let what =
                     format!("in namespace {namespace}, {}", lookup::not_known(Kind::SecretContract, failure));
@@ -48,7 +48,8 @@ pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Objec
     Ok(affected)
 }
 
-/// Where the input has an object that a stored contract depends on.
+/// The position of an input object that the cluster's contract `stored` refers to. Returns `None` if there is no such
+/// object, or if the input redefines the contract.
 fn trigger<'a>(inventory: &'a Inventory, stored: &Value, namespace: &str) -> Option<&'a Place> {
     let own = key(Kind::SecretContract.as_str(), namespace, text_at(stored, "/metadata/name"));
     if inventory.place_of(&own).is_some() {
@@ -63,7 +64,7 @@ fn trigger<'a>(inventory: &'a Inventory, stored: &Value, namespace: &str) -> Opt
     inventory.facts.secret_source(&contract, namespace).or_else(named).map(|fact| &fact.object.place)
 }
 
-/// A note for each input Secret that would replace stored values. It names the keys, never the values.
+/// Returns a note for each Secret in the input whose values differ from those in the cluster. Notes name only the keys.
 pub fn changed_values(server: &Server, inventory: &Inventory) -> Vec<Entry> {
     let note = |(namespace, Fact { object, .. }): (&str, &Fact)| {
         let is_plain = object.kind() == "Secret" && secret::encrypted_keys(object).is_none();

@@ -11,8 +11,8 @@ use crate::rules::finding::{self, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::suggestion::nearest;
 
-/// The kinds that contracts may refer to: the built-in ones in the version that API
-/// servers serve, the others in any version of their group.
+/// The kinds that a SecretContract can refer to, as (`apiVersion`, kind). An `apiVersion` that ends in `/` matches every
+/// version of that API group.
 const FACTS: [(&str, &str); 8] = [
     ("v1", "Secret"),
     ("bitnami.com/", "SealedSecret"),
@@ -28,17 +28,18 @@ const FACTS: [(&str, &str); 8] = [
 pub enum Class {
     /// One of Covenant's kinds, which is validated.
     Ours(Kind),
-    /// One of Covenant's kinds with a mistyped version or kind. Skipping it would look like approval.
+    /// One of Covenant's kinds with a typo in `apiVersion` or `kind`. It is reported, because skipping it would hide the
+    /// typo.
     Misspelled(Finding),
     /// An object that contracts can refer to, such as a Secret or a workload.
     Fact,
-    /// A fact with a mistyped version or kind.
+    /// A Secret, workload or similar object with a typo in `apiVersion` or `kind`.
     MisspelledFact(Finding),
     /// Any other object, which is skipped.
     Other,
 }
 
-/// Classifies an object.
+/// Decides from `apiVersion` and `kind` how `check` treats an object.
 pub fn classify(object: &Object) -> Class {
     let (api_version, kind) = (object.api_version(), object.kind());
     if let Some(kind) = Kind::of(api_version, kind) {
@@ -56,7 +57,8 @@ fn misspelled(object: &Object) -> Option<Finding> {
     let (api_version, kind) = (object.api_version(), object.kind());
     let named = Kind::ALL.into_iter().find(|known| known.as_str() == kind);
     let group = api_version.split('/').next().unwrap_or_default();
-    // If the group is missing or close to ours, assume a typo and not another project's kind.
+    // If the API group is missing or resembles Covenant's, assume a typo rather than another project's kind of the same
+    // name.
     let is_meant = |named: &Kind| !api_version.contains('/') || is_near(group, named.group());
     let (meant, field, given, supported) = if let Some(meant) = named.filter(is_meant) {
         (meant, "apiVersion", api_version, vec![meant.api_version()])
@@ -73,7 +75,8 @@ fn misspelled(object: &Object) -> Option<Finding> {
     Some(describe::finding(meant, &found, object))
 }
 
-/// The error for a Secret, Secret producer or workload whose kind or version is mistyped.
+/// Returns an error if the object looks like a Secret, SealedSecret, ExternalSecret or workload with a typo in `kind` or
+/// `apiVersion`.
 pub fn misspelled_fact(object: &Object) -> Option<Finding> {
     let (api_version, kind) = (object.api_version(), object.kind());
     if is_fact(api_version, kind) {
@@ -97,7 +100,7 @@ fn is_fact(api_version: &str, kind: &str) -> bool {
     FACTS.iter().any(|(of_version, of_kind)| kind == *of_kind && is_of(api_version, of_version))
 }
 
-/// Whether `api_version` matches an entry of [`FACTS`], which is a version or a whole group.
+/// Whether `api_version` matches `wanted`, which is an exact version (`apps/v1`) or a whole API group (`bitnami.com/`).
 fn is_of(api_version: &str, wanted: &str) -> bool {
     if wanted.ends_with('/') { api_version.starts_with(wanted) } else { api_version == wanted }
 }

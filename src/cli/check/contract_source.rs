@@ -1,5 +1,5 @@
-//! Maps a contract's findings to source lines: the contract line that states the requirement, and the place in the input to
-//! fix.
+//! Adds file positions to the results of evaluating a SecretContract. Each problem points at the contract line that states
+//! the requirement, and its remedy points at the manifest to fix.
 
 use serde_json::Value;
 
@@ -42,16 +42,16 @@ pub struct ContractSource<'a> {
     pub contract: &'a EffectiveContract<'a>,
     /// The contract as written in the file.
     pub object: &'a Object,
-    /// The namespace of the contract, and so of all that it refers to.
+    /// The contract's namespace. The objects that it refers to are in the same namespace.
     pub namespace: &'a str,
-    /// The facts of the input.
+    /// The Secrets, workloads and other objects in the input that the contract can refer to.
     pub facts: &'a InputFacts,
-    /// What was found for each reference to a workload.
+    /// The lookup result for each item of the contract's `workloadRefs`, in the same order.
     pub workloads: &'a [Lookup<WorkloadFacts>],
 }
 
 impl<'a> ContractSource<'a> {
-    /// The findings of a False condition. Returns at least one part.
+    /// Lists the problems that make `condition` False, each with its line. Always returns at least one.
     pub fn faults(self, condition: ContractCondition, verdict: &Verdict, report: &Report) -> Vec<Part> {
         let parts = match condition {
             ContractCondition::KeysValid => self.keys(report),
@@ -61,7 +61,8 @@ impl<'a> ContractSource<'a> {
         if parts.is_empty() { vec![self.condition(condition, verdict)] } else { parts }
     }
 
-    /// The Unknown conditions that affect Ready, without duplicates, and the workloads that could not be evaluated.
+    /// Lists what could not be evaluated: Unknown conditions that affect Ready, and unreadable workloads. Duplicates are
+    /// removed.
     pub fn unknowns(self, report: &Report) -> Vec<Part> {
         let mut unknowns: Vec<Part> = Vec::new();
         for (condition, verdict) in &report.conditions {
@@ -90,7 +91,7 @@ impl<'a> ContractSource<'a> {
         kinds.any(|kind| self.facts.has_any(kind.as_str()))
     }
 
-    /// One part for each workload that could not be evaluated.
+    /// Returns a problem for each workload in `workloadRefs` that could not be evaluated.
     fn unread_workloads(self) -> Vec<Part> {
         let unread = self.contract.workloads.iter().zip(self.workloads).filter_map(|(reference, lookup)| {
             let unknown = workload_doubt(reference, lookup)?;
@@ -104,14 +105,15 @@ impl<'a> ContractSource<'a> {
         unread.collect()
     }
 
-    /// Reports that the user may not read an object. The rules' own message would blame the controller, which may have the
-    /// permission.
+    /// Reports that the user lacks permission to read an object. The default message is not used, because it says that the
+    /// controller lacks the permission.
     fn forbidden(self, at: &Place, kind: &str, name: &str) -> Part {
         let message = format!("you may not read {kind} \"{name}\" in namespace {}", self.namespace);
         Part::at(at, &message, FORBIDDEN)
     }
 
-    /// The remedy for a missing object. Often the input has it under a similar name or in another namespace.
+    /// The remedy for an object that is missing from the input. Suggests an object with a similar name or in another
+    /// namespace, if there is one.
     fn remedy_for_missing(self, kind: &str, name: &str) -> String {
         if let Some(near) = self.facts.nearest(kind, self.namespace, name) {
             let (near, place) = (near.name().unwrap_or_default(), self.place(near, &[]));
@@ -128,13 +130,13 @@ impl<'a> ContractSource<'a> {
         }
     }
 
-    /// Kind, name and place of a reference to a workload.
+    /// The kind and name of a `workloadRefs` item, and the position of its `name` field.
     fn workload(self, reference: &EffectiveWorkload<'a>) -> (&'a str, &'a str, Place) {
         let at = self.field(&["workloadRefs", &reference.index.to_string(), "name"]);
         (reference.kind.map_or("", WorkloadKind::as_str), reference.name.unwrap_or_default(), at)
     }
 
-    /// A single part for a whole condition.
+    /// Describes a condition as a single problem, positioned at the contract field that the condition is about.
     pub fn condition(self, condition: ContractCondition, verdict: &Verdict) -> Part {
         let Message { summary, remedy } = &verdict.text;
         let is_missing = verdict.reason == ContractReason::NotInInput;
@@ -176,7 +178,7 @@ impl<'a> ContractSource<'a> {
         let is_rotation = condition == ContractCondition::RotationPolicySatisfied;
         let (kind, place) = (object.kind(), self.place(object, if is_rotation { &annotation } else { &[] }));
         if !is_readable {
-            // Only its version makes an ExternalSecret unreadable.
+            // An ExternalSecret is only ever unreadable because its API version is not supported.
             let (fault, remedy) = if condition == ContractCondition::ExternalSecretReady {
                 ("is in another version than those that are read", OTHER_VERSION)
             } else {
@@ -190,17 +192,18 @@ impl<'a> ContractSource<'a> {
         }
     }
 
-    /// The place of a field of the contract's spec.
+    /// The position of `spec.<path>` in the contract's manifest.
     fn field(self, path: &[&str]) -> Place {
         self.object.place_of(["spec"].iter().chain(path))
     }
 
-    /// Formats the position of a field of another object.
+    /// Formats the position of a field of `other` for a message, such as `at secret.yaml:7`.
     fn place(self, other: &Object, path: &[&str]) -> String {
         other.place_of(path).relative_to(&self.object.place.file)
     }
 
-    /// The contract's Secret under its kustomize-generated name, if the contract still uses the original name.
+    /// Finds the contract's Secret under the hash-suffixed name that kustomize gave it. Returns `None` if the input has the
+    /// Secret under the name in the contract.
     fn generated(self) -> Option<&'a Object> {
         self.facts.generated(self.namespace, self.contract.secret_name?).filter(|_| self.secret().is_none())
     }
@@ -209,7 +212,7 @@ impl<'a> ContractSource<'a> {
         self.facts.secret_source(self.contract, self.namespace)
     }
 
-    /// Missing keys and violated rules, in the contract's order.
+    /// Lists the Secret's missing keys and invalid values, in the order of the contract's `requiredKeys`.
     fn keys(self, report: &Report) -> Vec<Part> {
         let source = self.secret().map(|fact| &fact.object);
         let present = source.map(secret::keys).unwrap_or_default();
@@ -229,13 +232,13 @@ impl<'a> ContractSource<'a> {
         let mut add = |key: &str, field: &str, message: &str, remedy: &str| {
             let (order, at) = match rule_of(key) {
                 Some(rule) => (rule.index, self.field(&["requiredKeys", &rule.index.to_string(), field])),
-                // A workload can reference a key that has no rule.
+                // The key is not in `requiredKeys`; only a workload refers to it. List it last.
                 None => (usize::MAX, self.field(&["secretRef", "name"])),
             };
             parts.push((order, Part::at(&at, message, remedy)));
         };
         for key in &report.missing_keys {
-            // A similar key that has no rule is probably a typo.
+            // If the Secret has a similarly named key that the contract does not list, suggest that it is a typo.
             let undeclared = present.iter().map(|(key, _)| *key).filter(|key| rule_of(key).is_none());
             let similar = suggestion::nearest(key, undeclared).filter(|_| key.len() >= SHORTEST);
             let remedy = match similar.map(quote_bounded).zip(similar.and_then(place_of)) {
@@ -274,7 +277,7 @@ impl<'a> ContractSource<'a> {
         format!("the workload stands {}", self.place(workload, &[]))
     }
 
-    /// The workload findings, in the order of `workloadRefs`.
+    /// Lists the problems of the contract's workloads, in the order of `workloadRefs`.
     fn workloads(self, findings: &[WorkloadFinding]) -> Vec<Part> {
         let mut parts = Vec::new();
         for (reference, lookup) in self.contract.workloads.iter().zip(self.workloads) {

@@ -13,7 +13,7 @@ use crate::rules::field::FieldStep;
 use crate::rules::finding::of_type;
 use crate::rules::id::RuleId;
 
-/// The report's form of a finding about an object of `kind`.
+/// Converts a validation finding about `object` into a report finding with a file position.
 pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -> Finding {
     let field = finding.field.to_string();
     let path = finding.field.steps().map(|step| match step {

@@ -23,8 +23,8 @@ use crate::rules::secret_contract::state;
 use crate::rules::text::listed;
 use crate::rules::world::Objects;
 
-/// Evaluates all objects at time `now`, looking up missing ones in `server`. With `--affected`, `affected` holds the
-/// cluster's contracts to evaluate as well. Returns the report and the lines for standard error.
+/// Evaluates all objects at time `now`. Objects missing from the input are read from `server`, if given. `affected` holds
+/// the cluster's contracts that `--affected` found. Returns the report and the warnings for standard error.
 pub fn run(
     mut inventory: Inventory,
     server: Option<Server>,
@@ -84,14 +84,14 @@ pub fn run(
 
 struct Evaluator {
     inventory: Inventory,
-    /// The objects of the PostgreSQL kinds. Those of the input replace the stored ones.
+    /// The PostgreSQL Instances, Databases and Tenants from the cluster and the input. The input's version wins.
     claims: Objects,
     injecting: InputContracts,
     server: Option<Server>,
     now: Timestamp,
-    /// Whether an Unknown Ready is an error.
+    /// Whether to report an error if a contract's Ready status is Unknown (`--strict`).
     strict: bool,
-    /// `--affected`: whether the cluster is evaluated as it would be once the input is applied.
+    /// Whether `--affected` is set, which evaluates the cluster as if the input had been applied.
     is_preview: bool,
 }
 
@@ -105,7 +105,7 @@ impl Evaluator {
             None => shape.clone(),
         };
         entry.verdict = Some(if findings.has_errors() { Verdict::Invalid } else { Verdict::Valid });
-        // Insert these before any duplicate-object warning.
+        // Put the validation findings first. The entry may already hold a warning that the object is defined twice.
         entry.findings.splice(..0, findings.iter().map(|found| describe::finding(kind, found, object)));
         if kind == Kind::SecretContract {
             return self.contract(entry, object, &shape);
@@ -116,7 +116,7 @@ impl Evaluator {
         }
     }
 
-    /// The stored version of an object.
+    /// Reads the object's current version from the cluster. Returns `None` without `--server`, or if the read fails.
     fn stored(&mut self, kind: Kind, Entry { namespace, name, .. }: &Entry) -> Option<Value> {
         self.server.as_ref()?.get(kind, namespace.as_deref(), name.as_deref()?).unwrap_or_else(|failure| {
             let warning = format!("{}; each is judged as a new one", lookup::not_known(kind, failure));
@@ -127,15 +127,15 @@ impl Evaluator {
         })
     }
 
-    /// Validates the object on its own: the API server's `metadata` checks, then the shape rules.
+    /// Validates the object without looking at other objects: first its `metadata`, as the API server does, then its spec.
     fn shape(&self, kind: Kind, object: &Value) -> Findings {
         let mut findings = rules::metadata::check(kind, object);
         findings.extend(rules::shape(kind, object, &self.inventory.installation));
         findings
     }
 
-    /// Evaluates a contract as a controller with default settings would. Spec errors affect Ready even if admission would let
-    /// them pass as pre-existing.
+    /// Computes a contract's conditions as a controller with default settings would. Every spec error in `shape` affects
+    /// Ready, including those that admission tolerates because the old version had them too.
     fn contract(&self, entry: &mut Entry, object: &Object, shape: &Findings) {
         let contract = &EffectiveContract::of_object(&object.value);
         let namespace = self.inventory.namespace_of(object);
@@ -161,14 +161,14 @@ impl Evaluator {
         let mut facts = given.of_contract(contract, namespace);
         if let Some(server) = &self.server {
             let mut stored = server.facts(namespace, contract, installation);
-            // Ignore the stored Secret: it would hide that its producer is about to drop a key.
+            // The input will remove a required key from the Secret. Ignore the cluster's copy, which still has the key.
             if self.is_preview && lacks_required_key(contract, &facts) {
                 stored.secret = Lookup::NotInInput;
             }
             lookup::complete(&mut facts, stored);
         }
         self.injecting.complete(&mut facts, contract, namespace, &self.inventory, self.server.as_ref());
-        // If kustomize renamed the Secret, no Secret will ever have the name in the contract.
+        // If kustomize added a hash to the Secret's name, the name in the contract will never exist. Treat it as absent.
         let is_unseen =
             matches!(facts.secret, Lookup::NotInInput | Lookup::Absent) && facts.sealed_keys.is_none();
         if is_unseen
@@ -180,7 +180,8 @@ impl Evaluator {
         facts
     }
 
-    /// Validates an object of a PostgreSQL kind against the other objects.
+    /// Validates a PostgreSQL Instance, Database or Tenant against the others, for example for a database name that is
+    /// taken.
     fn claim(&self, entry: &mut Entry, kind: Kind, object: &Object, former: Option<&Value>) {
         let namespace = self.inventory.namespace_of(object);
         let new = as_stored(kind, &object.value, former, namespace);
@@ -197,7 +198,7 @@ impl Evaluator {
         }
     }
 
-    /// Names the conflicting object, if it is in the input.
+    /// Returns a hint with the position of the object that already holds a conflicting name, if that object is in the input.
     fn holder_hint(&self, Holder { kind, namespace, name }: &Holder, file: &str) -> Option<String> {
         let place = self.inventory.place_of(&key(kind, namespace, name))?;
         let title = if namespace.is_empty() { name.clone() } else { format!("{namespace}/{name}") };
@@ -205,16 +206,16 @@ impl Evaluator {
     }
 }
 
-/// Whether the keys that the Secret will have are known, and a required one is not among them.
+/// Whether a key that the contract requires will be missing from the Secret. False if the future keys are not known.
 fn lacks_required_key(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> bool {
     let mut required = contract.keys.iter().filter(|key| key.required).filter_map(|key| key.name);
     let future = facts.sealed_keys.as_ref().or(facts.produced_keys.as_ref());
     future.is_some_and(|keys| required.any(|name| !keys.contains(name)))
 }
 
-/// The note for a Secret that has ciphertext but no `sops` field, so it may never be decrypted.
+/// Returns a note if the contract's Secret holds SOPS ciphertext but has no `sops` field, so it may never be decrypted.
 fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
-    /// How many keys are named.
+    /// The maximum number of keys that the note lists by name.
     const KEYS: usize = 5;
     let secret = &source.facts.get("Secret", source.namespace, source.contract.secret_name?)?.object;
     let keys = Some(secret::undecrypted_keys(secret)).filter(|keys| !keys.is_empty())?;
@@ -228,7 +229,8 @@ fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
     )
 }
 
-/// The manifest as a cluster would store it: with its namespace, and the UID and status of its previous version.
+/// Returns the manifest as the API server would store it: with its namespace, and with the UID and status of `former`, its
+/// previous version.
 fn as_stored(kind: Kind, manifest: &Value, former: Option<&Value>, namespace: &str) -> Value {
     let mut object = manifest.as_object().cloned().unwrap_or_default();
     let recorded = raw::field(Some(manifest), "status").filter(|status| **status != crd::default_status());

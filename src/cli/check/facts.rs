@@ -1,5 +1,5 @@
-//! Index of the input objects that contracts can refer to ("facts"), by kind, namespace and name. They are parsed on
-//! demand.
+//! Indexes the *facts* in the input by kind, namespace and name. A fact is an object that a SecretContract can refer to: a
+//! Secret, SealedSecret, ExternalSecret or workload. Facts are parsed only when a contract needs them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,12 +16,11 @@ use crate::rules::suggestion;
 /// Kind, name and namespace of an object. The namespace is empty for cluster-scoped kinds.
 pub type Key = (String, String, String);
 
-/// The key of an object.
 pub fn key(kind: &str, namespace: &str, name: &str) -> Key {
     (kind.to_owned(), name.to_owned(), namespace.to_owned())
 }
 
-/// The keys of all objects that a contract refers to.
+/// The lookup keys of the Secret, its producers and the workloads that a contract refers to.
 pub fn referred(contract: &EffectiveContract<'_>, namespace: &str) -> Vec<Key> {
     let secret = ["Secret", "SealedSecret"].map(|kind| (kind, contract.secret_name));
     // Without externalSecretRef, assume that an ExternalSecret has the Secret's name.
@@ -32,7 +31,7 @@ pub fn referred(contract: &EffectiveContract<'_>, namespace: &str) -> Vec<Key> {
     all.filter_map(|(kind, name)| Some(key(kind, namespace, name?))).collect()
 }
 
-/// The facts in the input. If a name occurs twice, the last object wins.
+/// The objects in the input that contracts can refer to. If an object is defined twice, the last definition wins.
 #[derive(Default)]
 pub struct InputFacts {
     facts: BTreeMap<Key, Fact>,
@@ -41,14 +40,14 @@ pub struct InputFacts {
 
 /// An object that contracts may refer to.
 pub struct Fact {
-    /// The object.
+    /// The object's manifest.
     pub object: Object,
-    /// Whether its contents can be evaluated.
+    /// False if the manifest is malformed, or is an ExternalSecret in an unsupported API version.
     pub is_readable: bool,
 }
 
 impl InputFacts {
-    /// Adds a fact. An unnamed object is not indexed.
+    /// Adds an object to the index. An object without a name cannot be looked up.
     pub fn insert(&mut self, fact: Fact, namespace: &str) {
         if fact.is_readable {
             self.insert_makers(&fact.object, namespace);
@@ -58,7 +57,7 @@ impl InputFacts {
         }
     }
 
-    /// Records the Secrets that an object makes.
+    /// Records which Secrets `object` creates, for example as an ExternalSecret or a Certificate.
     pub fn insert_makers(&mut self, object: &Object, namespace: &str) {
         let reference = ObjectRef::new(&object.value, namespace, 0);
         self.makers.insert(&reference, Maker::of_object(&object.value, &reference));
@@ -97,7 +96,7 @@ impl InputFacts {
         facts
     }
 
-    /// The contract's Secret, or else the SealedSecret or ExternalSecret that makes it.
+    /// Finds the manifest of the contract's Secret, or else of the SealedSecret or ExternalSecret that creates it.
     pub fn secret_source(&self, contract: &EffectiveContract<'_>, namespace: &str) -> Option<&Fact> {
         let name = contract.secret_name?;
         let external = || {
@@ -111,22 +110,22 @@ impl InputFacts {
             .or_else(external)
     }
 
-    /// Whether an object of the input makes this Secret.
+    /// Whether any object in the input creates this Secret.
     pub fn has_maker(&self, namespace: &str, name: &str) -> bool {
         !self.makers.of_secret(namespace, name).is_empty()
     }
 
-    /// The keys of a Secret, if the input determines all of them.
+    /// The keys that a Secret will have. Returns `None` unless the input determines all of them.
     pub fn keys_of_secret(&self, namespace: &str, name: &str) -> Option<BTreeSet<String>> {
         makers::combined_keys(&self.makers.of_secret(namespace, name))
     }
 
-    /// Every fact with its namespace.
+    /// Iterates over all indexed objects, each with its namespace.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Fact)> {
         self.facts.iter().map(|((_, _, namespace), fact)| (namespace.as_str(), fact))
     }
 
-    /// The namespaces that have a fact. Invalid namespace names are skipped.
+    /// The namespaces of the indexed objects. Invalid namespace names are skipped.
     pub fn namespaces(&self) -> BTreeSet<&str> {
         self.iter()
             .map(|(namespace, _)| namespace)
@@ -134,12 +133,12 @@ impl InputFacts {
             .collect()
     }
 
-    /// A fact of the input, readable or not.
+    /// Looks up an object by kind, namespace and name. The result may be unreadable.
     pub fn get(&self, kind: &str, namespace: &str, name: &str) -> Option<&Fact> {
         self.facts.get(&key(kind, namespace, name))
     }
 
-    /// A fact of this name in another namespace, and that namespace.
+    /// Finds an object of this kind and name in a different namespace. Returns that namespace and the object.
     pub fn elsewhere(&self, kind: &str, namespace: &str, name: &str) -> Option<(&str, &Object)> {
         let same = self
             .facts
@@ -149,10 +148,10 @@ impl InputFacts {
         others.next().map(|((_, _, other), fact)| (other.as_str(), &fact.object))
     }
 
-    /// The fact in this namespace whose name is closest to a mistyped one. Short names are skipped, because they are
-    /// similar by chance.
+    /// Finds the object whose name is most similar to `name`, to suggest it for a typo. Short names get no suggestion,
+    /// because they are often similar by chance.
     pub fn nearest(&self, kind: &str, namespace: &str, name: &str) -> Option<&Object> {
-        /// How many names are compared.
+        /// The maximum number of names to compare, which bounds the time on large inputs.
         const COMPARED: usize = 1_000;
         if name.len() < SHORTEST {
             return None;
@@ -170,7 +169,7 @@ impl InputFacts {
         found.map(|(_, fact)| &fact.object)
     }
 
-    /// Whether there is any fact of a kind.
+    /// Whether the input has any object of this kind.
     pub fn has_any(&self, kind: &str) -> bool {
         self.of_kind(kind).next().is_some()
     }

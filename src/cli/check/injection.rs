@@ -1,5 +1,5 @@
-//! Looks up the other contracts that affect injection into a contract's workloads: first in the input, then in the
-//! cluster.
+//! Gathers the data that `check` needs to evaluate the injection of environment variables. A workload can get variables from
+//! several contracts, which are looked up first in the input, then in the cluster.
 
 use std::collections::HashMap;
 
@@ -11,11 +11,11 @@ use crate::cli::server::Server;
 use crate::rules::facts::{ContractFacts, Lookup};
 use crate::rules::injection::{Contract, Coverage};
 
-/// The contracts of the input that inject, by namespace and name.
+/// The input's contracts that inject environment variables, by namespace and name.
 pub struct InputContracts(HashMap<(String, String), Contract>);
 
 impl InputContracts {
-    /// Collects them before the objects are evaluated and freed.
+    /// Collects the injecting contracts. Call this before evaluation, which frees the inventory's objects.
     pub fn new(inventory: &Inventory) -> Self {
         let contracts = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
         let contracts = contracts.filter_map(|(_, object)| {
@@ -25,7 +25,8 @@ impl InputContracts {
         Self(contracts.collect())
     }
 
-    /// Adds the injection facts. The workloads must already be in `facts`.
+    /// Adds to `facts` whether injection is enabled in the namespace, and the other contracts that inject into the same
+    /// workloads. The workloads must already be in `facts`.
     pub fn complete(
         &self,
         facts: &mut ContractFacts,

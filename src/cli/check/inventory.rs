@@ -16,36 +16,37 @@ use crate::cli::secret;
 use crate::rules::Installation;
 use crate::rules::finding::Severity;
 
-/// Everything that was read.
+/// The classified objects of one environment, waiting to be evaluated.
 #[derive(Default)]
 pub struct Inventory {
-    /// The installation settings that the rules use.
+    /// The settings of the Covenant installation, which affect validation.
     pub installation: Installation,
-    /// Namespace of objects that name none.
+    /// The default namespace for objects without `metadata.namespace`.
     namespace: String,
-    /// The report's entries, in input order. An entry with a key is reported only if a contract refers to that key.
+    /// The report's entries, in input order. An entry with a `Key` is about a Secret or workload, and is reported only if a
+    /// contract refers to that object.
     pub entries: Vec<(Entry, Option<Key>)>,
-    /// The objects to validate, by the index of their entry.
+    /// The Covenant objects to validate, keyed by their index in `entries`.
     pub objects: BTreeMap<usize, (Kind, Object)>,
-    /// The entry index and position of each named object in `objects`.
+    /// For each named object in `objects`, its index in `entries` and its file position.
     by_name: HashMap<Key, (usize, Place)>,
     /// The previous versions from `--old`, for the rules that apply to updates.
     former: HashMap<Key, Value>,
-    /// What contracts may refer to.
+    /// The Secrets, workloads and other objects that contracts can refer to.
     pub facts: InputFacts,
-    /// Objects that are neither ours nor facts.
+    /// The number of skipped objects, such as Services, which `check` does not need.
     pub skipped: usize,
-    /// Lines for standard error about what cannot be read.
+    /// Messages for standard error about files or cluster objects that could not be read.
     pub diagnostics: Vec<String>,
 }
 
 impl Inventory {
-    /// An empty inventory. Objects without a namespace are in `namespace`.
+    /// Creates an empty inventory. `namespace` is the default for objects without `metadata.namespace`.
     pub fn new(installation: Installation, namespace: &str) -> Self {
         Self { installation, namespace: namespace.to_owned(), ..Self::default() }
     }
 
-    /// Adds one document, or one item of a list.
+    /// Adds one YAML document, or one item of a `List`.
     pub fn add(&mut self, item: Item) {
         match item {
             Item::Object(object) => self.add_object(object),
@@ -76,7 +77,8 @@ impl Inventory {
         let class = classify(&object);
         if let Some(first) = object.repeated.first() {
             let problem = repeated_keys(&object.repeated);
-            // Do not guess which value is meant in a Secret or a Covenant object. Elsewhere the last one wins, as in kubectl.
+            // A duplicate key is an error in a Secret or a Covenant object. In other objects the last value wins, as in
+            // kubectl.
             if let (Class::Ours(_) | Class::Misspelled(_), _) | (Class::Fact, "Secret") =
                 (&class, object.kind())
             {
@@ -104,7 +106,8 @@ impl Inventory {
         }
     }
 
-    /// The last duplicate wins. The earlier one keeps an empty entry, which is left out of the report.
+    /// Adds a Covenant object. If it was already defined, this definition wins, and the earlier entry is emptied so that the
+    /// report omits it.
     fn add_ours(&mut self, kind: Kind, object: Object) {
         let index = self.entries.len();
         let mut entry = self.entry(&object, Vec::new());
@@ -127,7 +130,7 @@ impl Inventory {
             self.report_if_referred(&object, vec![given_twice(&before.object.place)]);
         }
         let faults = secret::faults(&object);
-        // An ExternalSecret cannot be evaluated if the installation does not read its API version.
+        // An ExternalSecret can be evaluated only if Covenant is configured to read its API version.
         let versions = &self.installation.external_secret_api_versions;
         let is_read =
             object.kind() != "ExternalSecret" || versions.iter().any(|of| of == object.api_version());
@@ -138,7 +141,7 @@ impl Inventory {
         self.facts.insert(Fact { object, is_readable }, &namespace);
     }
 
-    /// Adds a former version of an object.
+    /// Adds the previous version of an object, from `--old`.
     pub fn add_former(&mut self, object: Object) {
         if let Some(key) =
             Kind::of(object.api_version(), object.kind()).and_then(|kind| self.key(kind, &object))
@@ -147,7 +150,7 @@ impl Inventory {
         }
     }
 
-    /// The former version of an object.
+    /// Looks up the previous version of `object` that `--old` supplied.
     pub fn former(&self, kind: Kind, object: &Object) -> Option<&Value> {
         self.former.get(&self.key(kind, object)?)
     }
@@ -157,12 +160,12 @@ impl Inventory {
         self.by_name.get(key).map(|(_, place)| place)
     }
 
-    /// The namespace that an object is in, if its kind has one.
+    /// The object's `metadata.namespace`, or else the default namespace.
     pub fn namespace_of<'a>(&'a self, object: &'a Object) -> &'a str {
         object.namespace().unwrap_or(&self.namespace)
     }
 
-    /// The key of a Covenant object, or `None` if it has no name.
+    /// The lookup key of a Covenant object, or `None` if it has no name.
     fn key(&self, kind: Kind, object: &Object) -> Option<Key> {
         let namespace = if kind.namespaced() { self.namespace_of(object) } else { "" };
         Some(key(kind.as_str(), namespace, object.name()?))
@@ -182,7 +185,7 @@ impl Inventory {
     }
 }
 
-/// The warning for a duplicate of the object at `before`.
+/// The warning for an object that was already defined at `before`.
 fn given_twice(before: &Place) -> Finding {
     let Place { file, document, line } = before;
     let fault = format!("is given twice, before at {file}:{line} (document {document})");

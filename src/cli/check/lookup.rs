@@ -1,11 +1,11 @@
-//! `--server`: reads from the caller's cluster what the input lacks.
+//! `check --server`: reads objects that are missing from the input from the user's cluster.
 
 use crate::api::Kind;
 use crate::cli::server::Server;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure};
 use crate::rules::world::Objects;
 
-/// Fills in the facts that are not in the input.
+/// Replaces each object in `facts` that was missing from the input with the cluster's version from `stored`.
 pub fn complete(facts: &mut ContractFacts, stored: ContractFacts) {
     if matches!(facts.secret, Lookup::NotInInput) {
         facts.secret = stored.secret;
@@ -20,7 +20,7 @@ pub fn complete(facts: &mut ContractFacts, stored: ContractFacts) {
     }
 }
 
-/// The stored objects of the PostgreSQL kinds. Adds to `diagnostics` what cannot be read.
+/// Lists the cluster's PostgreSQL Instances, Databases and Tenants. Failures are added to `diagnostics`.
 pub fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
     let mut objects = Objects::new();
     let mut complete = true;
@@ -47,7 +47,7 @@ pub fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
     objects
 }
 
-/// Says why the stored objects of a kind could not be read.
+/// Formats the warning that the cluster's objects of `kind` could not be read.
 pub fn not_known(kind: Kind, failure: ReadFailure) -> String {
     let why = match failure {
         ReadFailure::Status(403) => "you may not read them".to_owned(),

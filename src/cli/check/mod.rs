@@ -2,9 +2,10 @@
 //!
 //! It works in three steps:
 //!
-//! 1. Read: `environments` builds the kustomizations, and keeps overlays apart. `inventory` sorts each environment into
-//!    objects to evaluate and the `facts` that contracts refer to.
-//! 2. Evaluate: `evaluate` runs the rules and builds the `report`. With `--server`, `lookup` reads what the input lacks.
+//! 1. Read: `environments` builds the kustomizations and keeps overlays apart. `inventory` splits each environment into
+//!    Covenant objects to evaluate and `facts`, the Secrets and workloads that contracts refer to.
+//! 2. Evaluate: `evaluate` runs the rules and builds the `report`. With `--server`, `lookup` reads missing objects from the
+//!    cluster.
 //! 3. Print: `output` renders the report.
 
 mod affected;
@@ -52,21 +53,20 @@ pub struct Flags {
     #[arg(value_name = "PATH")]
     pub paths: Vec<PathBuf>,
 
-    /// The same as PATH, as kubectl writes it. Repeatable.
+    /// Same as PATH, in kubectl's syntax. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "PATH")]
     pub files: Vec<PathBuf>,
 
-    /// Files or folders to leave out, as a pattern of .gitignore. They are still read where a kustomization includes them.
-    /// Repeatable.
+    /// Files or folders to skip, as a .gitignore pattern. They are still read if a kustomization includes them. Repeatable.
     #[arg(long, value_name = "PATTERN")]
     pub exclude: Vec<String>,
 
-    /// Output format; by default text, and github in a GitHub Actions workflow.
+    /// Output format. The default is text, or github in a GitHub Actions workflow.
     #[arg(short, long, value_name = "FORMAT")]
     pub output: Option<Output>,
 
-    /// File or folder with the previous versions of the same objects: an error that the previous version already has is a
-    /// warning.
+    /// File or folder with the previous versions of the same objects. An error that the previous version already had becomes
+    /// a warning.
     #[arg(long, value_name = "PATH")]
     pub old: Option<PathBuf>,
 
@@ -74,42 +74,42 @@ pub struct Flags {
     #[arg(long)]
     pub strict: bool,
 
-    /// Time at which ages are evaluated, as in 2026-10-10T08:30:00Z; by default now.
+    /// Time to use for checking the age of Secrets, such as 2026-10-10T08:30:00Z. The default is now.
     #[arg(long, value_name = "TIME", value_parser = instant)]
     pub now: Option<Timestamp>,
 
-    /// Namespace of objects that name none; by default that of the context with --server, else default.
+    /// Namespace for objects that do not set one. The default is "default", or the context's namespace with --server.
     #[arg(short, long, value_name = "NAME", value_parser = namespace)]
     pub namespace: Option<String>,
 
-    /// The same settings as the webhook and the controller have.
+    /// The validation settings that the webhook and the controller also have.
     #[command(flatten)]
     pub rules: RuleFlags,
 
-    /// Look up in your own cluster, with your own permissions, what is not given: Secrets, ExternalSecrets, workloads, other
-    /// claims on databases, and the stored versions of the same objects. Nothing is written.
+    /// Read what the input lacks from your cluster, with your own permissions: Secrets, ExternalSecrets, workloads, other
+    /// PostgreSQL objects, and the current versions of the input's objects. Nothing is written.
     #[arg(long)]
     pub server: bool,
 
-    /// With --server, also evaluate the cluster's contracts that name a Secret or workload of the input, and note the
-    /// keys whose value would change.
+    /// With --server, also evaluate the cluster's contracts that refer to a Secret or workload in the input, and list the
+    /// keys whose values would change.
     #[arg(long, requires = "server")]
     pub affected: bool,
 
-    /// Which cluster --server asks.
+    /// Selects the cluster for --server.
     #[command(flatten)]
     pub cluster: ClusterFlags,
 
-    /// Write only the line of counts (text, github).
+    /// Print only the summary line (text, github).
     #[arg(short, long)]
     pub quiet: bool,
 
-    /// Print the JSON Schema of the json output, and check nothing.
+    /// Print the JSON Schema of the json output, and exit.
     #[arg(long)]
     pub print_schema: bool,
 }
 
-/// Runs the command.
+/// Runs `covenant check` and prints its report.
 pub fn run(flags: &Flags) -> Result<Code, Failure> {
     if flags.print_schema {
         return print(&output::schema());
@@ -119,7 +119,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     let server = flags.cluster.connect_if(flags.server)?;
     let namespace = flags.namespace.as_deref().or(config.namespace.as_deref());
     let namespace = namespace.or(server.as_ref().map(Server::namespace)).unwrap_or("default").to_owned();
-    // Do not limit the findings: the user wants to fix them all at once.
+    // Lift the webhook's limit on the number of findings, so that the user can fix them all at once.
     let installation = Installation { findings: usize::MAX, ..flags.rules.installation() };
     let named = |path: &PathBuf| Named::new(path, &flags.exclude, &config);
     let mut environments = Environments::new(installation, &namespace);
@@ -140,7 +140,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     Ok(exit_code(&report.results))
 }
 
-/// Parses an RFC 3339 time with the same parser as for annotations.
+/// Parses `--now` with the same RFC 3339 parser that reads timestamps in annotations.
 fn instant(text: &str) -> Result<Timestamp, String> {
     rfc3339::parse(text).ok_or_else(|| "must be an RFC 3339 time such as 2026-10-10T08:30:00Z".to_owned())
 }

@@ -18,18 +18,19 @@ pub struct Report {
     /// Version of the report format.
     #[schemars(extend("const" = API_VERSION))]
     api_version: &'static str,
-    /// One entry for each Covenant object, broken document and duplicate Secret or workload, in input order. Then the
-    /// cluster's contracts that `--affected` found, without a verdict, and the findings about Secrets and workloads.
+    /// One entry for each Covenant object, unreadable document, and duplicate Secret or workload, in input order. They are
+    /// followed by the cluster's contracts that `--affected` found, which have no verdict, and by findings about Secrets and
+    /// workloads.
     pub results: Vec<Entry>,
-    /// The counts.
+    /// Totals over all entries.
     pub summary: Summary,
-    /// Whether the input has objects that the cluster's contracts may refer to, and `--affected` was not given.
+    /// Whether to suggest `--affected`: it was not given, and the cluster's contracts may refer to objects in the input.
     #[serde(skip)]
     pub suggests_affected: bool,
 }
 
 impl Report {
-    /// The report of these entries, with the number of objects that were skipped.
+    /// Builds a report from `results` and computes its summary. `skipped` is the number of objects that were not checked.
     pub fn new(results: Vec<Entry>, skipped: usize) -> Self {
         let with_verdict = |verdict| results.iter().filter(|entry| entry.verdict == Some(verdict)).count();
         let with_ready = |status| results.iter().filter(|entry| entry.ready == Some(status)).count();
@@ -49,36 +50,36 @@ impl Report {
         Self { api_version: API_VERSION, results, summary, suggests_affected: false }
     }
 
-    /// Every finding with its entry.
+    /// Iterates over all findings, each with the entry that it belongs to.
     pub fn findings(&self) -> impl Iterator<Item = (&Entry, &Finding)> {
         report::findings(&self.results)
     }
 }
 
-/// The counts over everything that was read.
+/// Totals over the whole input.
 #[derive(Clone, Copy, Debug, Default, JsonSchema, PartialEq, Eq, Serialize)]
 #[schemars(deny_unknown_fields)]
 pub struct Summary {
-    /// Objects of our kinds.
+    /// Number of objects of Covenant's kinds.
     pub objects: usize,
-    /// Objects that admission would accept.
+    /// Number of objects that admission would accept.
     pub valid: usize,
-    /// Objects that admission would refuse.
+    /// Number of objects that admission would refuse.
     pub invalid: usize,
-    /// Findings of severity error.
+    /// Number of errors.
     pub errors: usize,
-    /// Findings of severity warning.
+    /// Number of warnings.
     pub warnings: usize,
-    /// Contracts whose Ready is Unknown.
+    /// Number of contracts whose Ready status is Unknown.
     pub unknown: usize,
-    /// Objects that are not of Covenant's kinds and that no contract can refer to.
+    /// Number of skipped objects: those that are not of Covenant's kinds and that no contract can refer to.
     pub skipped: usize,
-    /// Documents and files that cannot be read.
+    /// Number of documents and files that could not be read.
     pub unreadable: usize,
-    /// Contracts that are Ready.
+    /// Number of contracts that are Ready.
     #[serde(skip)]
     pub ready: usize,
-    /// Contracts whose Ready is False.
+    /// Number of contracts whose Ready status is False.
     #[serde(skip)]
     pub not_ready: usize,
 }

@@ -6,7 +6,8 @@ use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason}
 use crate::rules::finding::Severity;
 use crate::rules::secret_contract::state::{self, Report};
 
-/// Fills in a contract's entry from `report`. Lists are not truncated.
+/// Copies a contract's conditions and findings from `report` into `entry`. Unlike in the contract's status, long lists are
+/// not truncated.
 pub fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
     entry.ready = report.verdict(ContractCondition::Ready).map(|ready| ready.status);
     for (condition, verdict) in &report.conditions {
@@ -48,7 +49,7 @@ fn workload_finding(found: &state::WorkloadFinding) -> WorkloadFinding {
     }
 }
 
-/// The evaluation's informational notes.
+/// Converts the informational notes in `report` to findings.
 fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
     let note = |(condition, note): &(ContractCondition, String)| {
         let verdict = report.verdict(*condition)?;
@@ -59,8 +60,8 @@ fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
     report.notes.iter().filter_map(note).collect()
 }
 
-/// Reports unknowns: as an error if Ready is Unknown and `strict` is set, otherwise as remarks. A spec that was not evaluated
-/// gets no remarks, because its findings already say why.
+/// Reports what could not be evaluated. That is an error if `strict` is set and Ready is Unknown; otherwise it goes to
+/// `entry.unknowns`. An invalid or unsupported spec adds nothing to `unknowns`, because its findings already explain it.
 fn unknown(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
     let Some(ready) = report.verdict(ContractCondition::Ready) else { return };
     let is_evaluated = !matches!(ready.reason, ContractReason::NotSupported | ContractReason::InvalidSpec);

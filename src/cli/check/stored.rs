@@ -1,5 +1,5 @@
-//! For the PostgreSQL kinds, `check --server` quotes the stored Ready condition. It cannot compute it: Ready is the result
-//! of what the controller writes when it binds, claims and releases.
+//! Quotes the Ready condition that a PostgreSQL Instance, Database or Tenant has in the cluster, for `check --server`. The
+//! CLI cannot compute this condition, because it depends on the controller's actions.
 
 use serde_json::Value;
 
@@ -10,7 +10,7 @@ use crate::cli::json::conditions;
 use crate::cli::words;
 use crate::rules::finding::Severity;
 
-/// A note about an object's Ready condition, taken from its `stored` version.
+/// Returns a note that quotes the Ready condition of `stored`, the cluster's version of `object`.
 pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     let unknown = CheckReason::ReadyNotJudged.as_str();
     let say = |reason, fault: &str, remedy| Finding::new(Severity::Note, reason, fault, remedy);
@@ -40,7 +40,7 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     say(words::reason(kind, &ready.reason).map_or(unknown, |(reason, _)| reason), &fault, limit)
 }
 
-/// Whether every given field has the same value in `stored`. Fields that the API server added are ignored.
+/// Whether every field of `given` has the same value in `stored`. Extra fields in `stored`, such as defaults, are ignored.
 fn holds(stored: Option<&Value>, given: Option<&Value>) -> bool {
     match (stored, given) {
         (_, None | Some(Value::Null)) => true,

@@ -1,5 +1,5 @@
-//! Warns about workloads that need a key missing from a contract's Secret, but are not in its `workloadRefs`. The
-//! contract stays Ready, so silence would look like approval.
+//! Warns if a workload needs a key that a contract's Secret lacks, and the contract does not list that workload in
+//! `workloadRefs`. Such a contract stays Ready although the workload's Pods cannot start.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -15,11 +15,12 @@ use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
 use crate::rules::scan::{ObjectRef, User, Way};
 
-/// One entry for each such workload. `affected` holds the cluster's contracts to consider as well.
+/// Returns an entry for each workload that needs a missing Secret key and is not in the contract's `workloadRefs`. The
+/// contracts come from the input and from `affected`.
 pub fn warnings(inventory: &Inventory, affected: &[Object]) -> Vec<Entry> {
     let given = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
     let mut secrets: HashSet<(&str, &str)> = HashSet::new();
-    // The workloads that a contract lists, each with that contract's Secret.
+    // Pairs of a workload in some contract's `workloadRefs` and the name of that contract's Secret.
     let mut declared: HashSet<(Key, &str)> = HashSet::new();
     for object in given.map(|(_, object)| object).chain(affected) {
         let (contract, namespace) =
@@ -39,7 +40,7 @@ pub fn warnings(inventory: &Inventory, affected: &[Object]) -> Vec<Entry> {
         }
         let user = User::of_object(&object.value, &ObjectRef::new(&object.value, namespace, 0))?;
         let own = key(object.kind(), namespace, object.name()?);
-        // A missing subPath does not keep the Pod from starting.
+        // Ignore `subPath` mounts: a Pod starts even if that key is missing.
         let required = user.uses.iter().filter(|used| !used.optional && used.way != Way::SubPath);
         let required = required.filter_map(|used| Some((used.secret.name.as_str(), used.key.as_deref()?)));
         let is_missing = |(secret, key): &(&str, &str)| {

@@ -1,5 +1,5 @@
-//! Recognizes patches and Helm templates among files that are read as one input. They are only parts of objects.
-//! To build them, see [`repository`](crate::cli::repository).
+//! Recognizes kustomize patches and Helm templates among plain input files. They are not complete objects, so they are not
+//! validated. The [`repository`](crate::cli::repository) module builds kustomizations.
 
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ pub fn chart_of(file: &Path) -> Option<String> {
     Some(argument(file.ancestors().find(is_of_chart)?.parent()?))
 }
 
-/// The note about a file in the `templates` of a Helm chart.
+/// If `file` is a Helm template, returns a note that tells the user to render the chart first.
 pub fn template_note(file: &Path) -> Option<Message> {
     let chart = chart_of(file)?;
     Some(Message {
@@ -34,12 +34,13 @@ pub fn argument(folder: &Path) -> String {
     }
 }
 
-/// The patches of each kustomization that was read.
+/// Caches the patch files that each kustomization file lists.
 #[derive(Default)]
 pub struct Kustomizations(HashMap<PathBuf, HashSet<PathBuf>>);
 
 impl Kustomizations {
-    /// The note for a file that the nearest kustomization, in its folder or above, lists as a patch.
+    /// If the nearest kustomization in or above the folder of `file` lists it as a patch, returns a note that tells the user
+    /// to build the kustomization first.
     pub fn patch_note(&mut self, file: &Path) -> Option<Message> {
         let mut candidates = file
             .parent()?
@@ -55,8 +56,8 @@ impl Kustomizations {
     }
 }
 
-/// The patch files of a kustomization. An unreadable one has none; its error is reported when the file itself is
-/// read.
+/// Lists the patch files of a kustomization. Read errors are ignored here; they are reported when that file is read as
+/// input.
 fn patches(kustomization: &Path) -> HashSet<PathBuf> {
     let text = source::read(kustomization).unwrap_or_default();
     let root = yaml::documents(&text).next().and_then(|document| document.root.ok());

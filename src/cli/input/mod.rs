@@ -16,12 +16,12 @@ use object::{Item, Part, Place};
 use source::MAX_BYTES;
 use yaml::Unreadable;
 
-/// The state of reading input during one run.
+/// Reads input files, and tracks their total size and the Helm charts that were skipped.
 #[derive(Default)]
 pub struct Input {
-    /// The Helm charts with a skipped template, each quoted as a shell argument.
+    /// The folders of Helm charts whose templates were skipped, each quoted as a shell argument.
     pub unrendered_charts: BTreeSet<String>,
-    /// The total size in bytes of the files that may hold objects, which stay in memory.
+    /// The total size in bytes of the manifests read so far. It is limited, because their objects stay in memory.
     kept: usize,
     kustomizations: Kustomizations,
 }
@@ -40,14 +40,14 @@ impl Input {
         Ok(())
     }
 
-    /// Like [`each`](Self::each), for files that were already found in a folder.
+    /// Like [`each`](Self::each), but for a list of files that the caller found in a folder.
     pub fn each_found(&mut self, files: &[PathBuf], mut visit: impl FnMut(Item)) -> Result<(), Failure> {
         files.iter().try_for_each(|file| self.file(file, true, &mut visit).map(drop))
     }
 
     /// Reads one file, and returns whether it is empty.
     fn file(&mut self, file: &Path, in_folder: bool, mut visit: impl FnMut(Item)) -> Result<bool, Failure> {
-        // Reading a pipe or a socket could block for ever.
+        // Do not open a pipe or socket that was found in a folder: reading it could block forever.
         let text = if in_folder && file.metadata().is_ok_and(|found| !found.is_file() && !found.is_dir()) {
             Err(Unreadable { line: 1, problem: source::NO_FILE })
         } else {
@@ -62,7 +62,7 @@ impl Input {
         }
     }
 
-    /// Visits what one file holds, and returns the number of its documents.
+    /// Calls `visit` for each item in one file's `text`. Returns the number of YAML documents.
     fn documents(
         &mut self,
         text: &str,
@@ -81,7 +81,7 @@ impl Input {
         let file: Arc<str> = path.to_string_lossy().into();
         let patched = self.kustomizations.patch_note(path);
         let chart = builds::template_note(path);
-        // Helm templates and other tools' files need not parse as manifests.
+        // Ignore parse errors in Helm templates, and in a folder's files that do not look like manifests.
         let are_others = chart.is_some() || !may_hold_objects && in_folder;
         let is_ours = Kind::ALL.iter().any(|kind| text.contains(kind.group()));
         let mut count = 0;
@@ -119,7 +119,7 @@ fn unreadable_file(path: &Path, line: u32, problem: Message) -> Item {
     Item::UnreadableFile(Place { file: path.to_string_lossy().into(), document: 1, line }, problem)
 }
 
-/// The error about a path without any document.
+/// The error for a file, folder or standard input that contains no YAML document.
 pub(crate) fn empty_path(path: &Path) -> Item {
     let problem = if path.as_os_str() == "-" {
         Message::new("is empty", "did the command before it fail?")

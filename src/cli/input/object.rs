@@ -15,53 +15,53 @@ use crate::format::secret_key;
 /// A position in the input.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Place {
-    /// The file, as it was named; `-` is standard input.
+    /// The file's path as the user gave it; `-` is standard input.
     pub file: Arc<str>,
-    /// The document's number in the file, from 1. Items of a list share the list's number.
+    /// The 1-based number of the YAML document in the file. All items of a `List` have the same number.
     pub document: u32,
-    /// Line in the file, from 1.
+    /// The 1-based line in the file.
     pub line: u32,
 }
 
 impl Place {
-    /// Where a node that was read from a file was written.
+    /// The file position of a parsed YAML node.
     pub(crate) fn of(node: &Node) -> Self {
         let (file, document) =
             node.origin().map_or(("".into(), 1), |origin| (origin.file.clone(), origin.document));
         Self { file, document, line: node.line }
     }
 
-    /// Formats as `at secret.yaml:7`, or as `on line 7` if both this place and `file` are standard input.
+    /// Formats this position for a message about `file`: `at secret.yaml:7`, or `on line 7` if both are standard input.
     pub fn relative_to(&self, file: &str) -> String {
         let Self { file: own, line, .. } = self;
         if **own == *file && file == "-" { format!("on line {line}") } else { format!("at {own}:{line}") }
     }
 
-    /// `a.yaml:5`, or the file alone for its first line.
+    /// Formats this position as `a.yaml:5`. The line is omitted if it is 1.
     pub fn file_and_line(&self) -> String {
         let name = source::display_name(&self.file);
         if self.line > 1 { format!("{}:{}", self.file, self.line) } else { name.to_owned() }
     }
 }
 
-/// One object. It has no `Debug`, because it may be a Secret.
+/// A Kubernetes object from the input. It does not implement `Debug`, because it may be a Secret.
 #[derive(Clone)]
 pub struct Object {
-    /// Where it begins.
+    /// The position of the object's first line.
     pub place: Place,
-    /// Its contents.
+    /// The object as JSON.
     pub value: Value,
-    /// The positions of its fields.
+    /// The file position of each field.
     pub lines: Lines,
-    /// Duplicate keys in its maps.
+    /// The keys that occur more than once in the same YAML map.
     pub repeated: Vec<RepeatedKey>,
 }
 
 impl Object {
-    /// The object of a tree that was read from a file.
+    /// Converts a parsed YAML tree into an object.
     pub(crate) fn new(Tree { node, repeated }: Tree) -> Self {
         let mut value = node.to_value();
-        // Such a key may be a piece of a value. Without it in `value`, no message can quote it.
+        // Remove a Secret's malformed keys, so that no message can quote them. They may be fragments of a secret value.
         for (map, key, _) in malformed_keys(&node) {
             if let Some(entries) = value.get_mut(map).and_then(Value::as_object_mut) {
                 entries.remove(key);
@@ -98,7 +98,8 @@ impl Object {
         })
     }
 
-    /// Where a part of it was written. In a built object that can be another file, such as a patch.
+    /// The position of the field at `path`. After a kustomize build, it can be in a different file from the object, such as
+    /// a patch.
     pub fn place_of<S: AsRef<str>>(&self, path: impl IntoIterator<Item = S>) -> Place {
         let node = self.lines.nearest(path);
         if node.origin().is_some() {
@@ -109,22 +110,23 @@ impl Object {
     }
 }
 
-/// The entries of a Secret whose key is invalid or has no colon, each with the name of its map.
+/// Finds the entries in a Secret's `data` and `stringData` whose key is invalid or has no colon. Yields (map name, key,
+/// value).
 pub(crate) fn malformed_keys(object: &Node) -> impl Iterator<Item = (&'static str, &str, &Node)> {
     let is_secret = object.text_at(&["kind"]) == "Secret" && object.text_at(&["apiVersion"]) == "v1";
     let maps = ["data", "stringData"].into_iter().filter(move |_| is_secret);
     let entries =
         maps.flat_map(|map| object.entries_at(&[map]).iter().map(move |(key, value)| (map, &**key, value)));
     entries.filter(|(_, key, value)| {
-        // A tool replaces variables and templates, and `$patch` is a directive.
+        // Allow keys with `${…}` or `{{…}}`, which a tool will substitute, and kustomize directives such as `$patch`.
         let is_replaced = key.starts_with('$') || key.contains("${") || key.contains("{{");
         value.lacks_colon() || !is_replaced && !secret_key(key).is_empty()
     })
 }
 
-/// What one document, or an item of a list, turns out to be.
+/// The result of reading one YAML document, or one item of a `List`.
 pub enum Item {
-    /// An object.
+    /// A complete Kubernetes object.
     Object(Object),
     /// A kustomize patch, which holds only some fields of an object.
     Patch(Object, Message),
@@ -132,13 +134,13 @@ pub enum Item {
     Template(Place, Message),
     /// Another tool's document, such as a list of JSON patches.
     Other,
-    /// A document that cannot be read. The message quotes nothing of it.
+    /// A document that cannot be parsed. The message never quotes the document's content.
     Broken(Place, Message),
     /// A whole file or folder that cannot be read.
     UnreadableFile(Place, Message),
 }
 
-/// How deep lists of lists are followed.
+/// The maximum nesting depth of `List` objects.
 const MAX_LISTS: usize = 8;
 
 const NOT_AN_OBJECT: Message =
@@ -152,7 +154,7 @@ const NO_ITEMS: Message =
 const ITEM_IS_NO_OBJECT: Message =
     Message::new("an item of this list is no object", "remove it, or fix its indentation");
 
-/// Visits the items in one document of `file`.
+/// Calls `visit` for each object or error in one YAML document of `file`.
 #[doc(hidden)]
 pub fn items(document: Document, file: &Arc<str>, mut visit: impl FnMut(Item)) {
     let place = |line| Place { file: Arc::clone(file), document: document.number, line };
@@ -163,16 +165,16 @@ pub fn items(document: Document, file: &Arc<str>, mut visit: impl FnMut(Item)) {
     split(Tree { node: lines, repeated }, &mut |part| visit(part.into_item(place)));
 }
 
-/// An [`Item`] whose object is still a tree.
+/// An [`Item`] in an earlier stage: its object is still a YAML tree, and its position is only a line.
 pub(crate) enum Part {
     Object(Tree),
     Other,
-    /// The line, and what is wrong there.
+    /// An unreadable item, with its line and the error message.
     Broken(u32, Message),
 }
 
 impl Part {
-    /// `place` turns a line of the document into a place.
+    /// Converts this into an [`Item`]. `place` maps a line number to a full file position.
     pub fn into_item(self, place: impl Fn(u32) -> Place) -> Item {
         match self {
             Self::Object(tree) => Item::Object(Object { place: place(tree.node.line), ..Object::new(tree) }),
@@ -182,7 +184,7 @@ impl Part {
     }
 }
 
-/// Visits the document's object, or each item if it is a list.
+/// Calls `visit` for the document's object, or for each item if the document is a `List`.
 pub(crate) fn split(tree: Tree, visit: &mut impl FnMut(Part)) {
     let Tree { node, repeated } = &tree;
     let has_text = |item: &Node, key| item.get(key).and_then(Node::text).is_some();
@@ -221,12 +223,12 @@ fn unpack(tree: Tree, depth: usize, visit: &mut impl FnMut(Part)) {
             continue;
         }
         let mut node = item.clone();
-        // Items of a typed list may omit `apiVersion` and `kind`.
+        // Items of a typed list, such as `SecretList`, may omit `apiVersion` and `kind`. Take them from the list.
         if kind != "List" && item.get("kind").is_none() {
             node = node.with("apiVersion", item.with_text(api_version));
             node = node.with("kind", item.with_text(kind.trim_end_matches("List")));
         }
-        // SOPS encrypts a list as one document, and marks only the list.
+        // SOPS puts its `sops` field only on the list. Copy it to each item, so that the item is recognized as encrypted.
         if let Some(sops) = list.get("sops") {
             node = node.with("sops", sops.clone());
         }

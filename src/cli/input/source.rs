@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 use super::yaml::{Unreadable, line_breaks};
 use crate::api::Message;
 
-/// The largest text that is read, in bytes: 100 MiB.
+/// The maximum size of an input file, in bytes: 100 MiB.
 pub const MAX_BYTES: usize = 100 << 20;
 
-/// The file extensions that are read in a folder.
+/// The file extensions of the manifests to read from a folder.
 const ENDINGS: [&str; 3] = ["yaml", "yml", "json"];
 
-/// The names that kustomize looks for.
+/// The file names that kustomize accepts for a kustomization.
 pub(crate) const KUSTOMIZATION_NAMES: [&str; 3] =
     ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
@@ -22,7 +22,7 @@ pub(crate) const KUSTOMIZATION_NAMES: [&str; 3] =
 pub(crate) const NO_FILE: Message =
     Message::new("is no file but a pipe, a socket or a device", "name it itself if it is meant");
 
-/// Whether a file in a folder is read, by its name.
+/// Whether the file's extension is `.yaml`, `.yml` or `.json`.
 pub(crate) fn has_manifest_ending(file: &Path) -> bool {
     file.extension().is_some_and(|ending| ENDINGS.iter().any(|known| ending == *known))
 }
@@ -32,12 +32,12 @@ pub fn display_name(name: &str) -> &str {
     if name == "-" { "standard input" } else { name }
 }
 
-/// The text of a file, or of standard input for `-`, without a byte-order mark.
+/// Reads a file, or standard input for `-`, and strips any byte-order mark.
 pub fn read(path: &Path) -> Result<String, Unreadable> {
     text(if path.as_os_str() == "-" { bytes(io::stdin()) } else { File::open(path).and_then(bytes) })
 }
 
-/// Reads to the end, or until it is clear that there are more than [`MAX_BYTES`].
+/// Reads at most [`MAX_BYTES`] + 1 bytes. The extra byte lets the caller detect input that is too large.
 pub(crate) fn bytes(reader: impl Read) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(8 << 10);
     reader.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes)?;
@@ -60,7 +60,7 @@ pub(crate) fn text(read: io::Result<Vec<u8>>) -> Result<String, Unreadable> {
     }
 }
 
-/// The operating system's message, without its error number.
+/// Converts an I/O error to a message for the user, without the `(os error N)` suffix.
 pub(crate) fn describe(error: &io::Error) -> Message {
     match error.kind() {
         io::ErrorKind::NotFound => Message::new("no such file or folder", "check the path"),
@@ -99,12 +99,13 @@ pub fn find(path: &Path) -> Vec<PathBuf> {
     if path.as_os_str() == "-" { vec![path.to_owned()] } else { walk(path.to_owned(), &mut HashSet::new()) }
 }
 
-/// `seen` has the real paths of the folders and files that were found before.
+/// Lists the manifest files under `path`, recursively. `seen` holds the canonical paths that were already visited.
 fn walk(path: PathBuf, seen: &mut HashSet<PathBuf>) -> Vec<PathBuf> {
     if fs::canonicalize(&path).is_ok_and(|real| !seen.insert(real)) {
         return Vec::new();
     }
-    // A broken link, or a folder that cannot be listed, counts as a file: reading it reports the error.
+    // Return anything that cannot be listed as if it were a file. If it is a broken link or folder, reading it reports the
+    // error.
     let Ok(children) = sorted(&path) else { return vec![path] };
     let is_input = |child: &PathBuf| child.is_dir() || has_manifest_ending(child);
     children.into_iter().filter(is_input).flat_map(|child| walk(child, seen)).collect()

@@ -11,7 +11,7 @@ use crate::rules::finding::Severity;
 /// GitHub shows at most this many annotations per level and step.
 const SHOWN: usize = 10;
 
-/// One command for each finding.
+/// Renders each finding as a GitHub workflow command.
 pub fn render(entries: &[Entry], files: &FileNames) -> String {
     let mut text: String = findings(entries).map(|(entry, finding)| command(entry, finding, files)).collect();
     let count = |severity| findings(entries).filter(|(_, finding)| finding.severity == severity).count();

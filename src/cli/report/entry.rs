@@ -1,4 +1,5 @@
-//! One entry of a report, and its findings. The field names and their order are fixed.
+//! The entries and findings of a report. They are serialized as the JSON output of `check`, so field names and order must
+//! not change.
 
 use std::sync::Arc;
 
@@ -13,78 +14,78 @@ use crate::cli::words::CheckReason;
 use crate::rules::finding::Severity;
 use crate::rules::text::first_of;
 
-/// How many roots a hint names before it counts the rest.
+/// The maximum number of overlays or other build roots that a hint lists by name.
 const ROOTS: usize = 3;
 
-/// File, line, kind, namespace and name: one object of one environment.
+/// Identifies the object of an entry by file, line, and kind, namespace and name.
 pub(crate) type Identity = (String, u32, [Option<String>; 3]);
 
-/// One object, or one thing that could not be read.
+/// The result for one object, or for one document or file that could not be read.
 #[derive(Debug, Default, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(deny_unknown_fields)]
 pub struct Entry {
-    /// File as it was named; `-` is standard input.
+    /// The file's path as given on the command line; `-` is standard input.
     pub file: String,
-    /// Document in the file, from 1.
+    /// The 1-based number of the YAML document in the file.
     #[schemars(range(min = 1))]
     pub document: u32,
-    /// Line in the file, from 1.
+    /// The 1-based line in the file.
     #[schemars(range(min = 1))]
     pub line: u32,
-    /// `apiVersion` of the object; null where a document cannot be read.
+    /// The object's `apiVersion`; null if the document could not be read.
     pub api_version: Option<String>,
-    /// `kind` of the object; null where a document cannot be read.
+    /// The object's `kind`; null if the document could not be read.
     pub kind: Option<String>,
-    /// Its namespace; null for cluster-scoped kinds.
+    /// The object's namespace; null for cluster-scoped kinds.
     pub namespace: Option<String>,
-    /// Its name; null where it has none.
+    /// The object's name; null if it has none.
     pub name: Option<String>,
-    /// What admission would answer; null where nothing is validated.
+    /// Whether admission would accept the object; null if the object was not validated.
     pub verdict: Option<Verdict>,
-    /// The status of Ready; null where files are not enough to evaluate it.
+    /// The status of a SecretContract's Ready condition; null for other objects.
     pub ready: Option<ConditionStatus>,
-    /// Every condition of a contract.
+    /// The conditions of a SecretContract.
     pub conditions: Vec<Condition>,
-    /// Required keys that the Secret does not have, sorted.
+    /// The required keys that are missing from the contract's Secret, sorted.
     pub missing_keys: Vec<String>,
-    /// Rules that a value breaks, sorted.
+    /// The contract's rules that the Secret's values violate, sorted.
     pub violations: Vec<Violation>,
-    /// What keeps workloads from getting the Secret's keys, sorted.
+    /// The problems that keep the contract's workloads from getting the Secret's keys, sorted.
     pub workload_findings: Vec<WorkloadFinding>,
     /// All findings about the object.
     pub findings: Vec<Finding>,
-    /// The roots for which this is the result. Absent for manifests that kustomize, Flux or Argo CD do not build.
+    /// The build roots, such as kustomize overlays, that have this result. Absent for plain manifests.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub roots: Vec<String>,
-    /// Why a contract could not be fully evaluated, unless a finding already says so.
+    /// The reasons why a contract could not be fully evaluated, except those already in `findings`.
     #[serde(skip)]
     pub unknowns: Vec<Part>,
-    /// Whether it is printed on standard error, and so left out of the text.
+    /// Whether this entry was already printed to standard error. The text report then omits it.
     #[serde(skip)]
     pub on_stderr: bool,
-    /// For an object of the cluster, the place in the input that causes its findings.
+    /// For an object read from the cluster, the position of the input manifest that causes its findings.
     #[serde(skip)]
     pub cause: Option<Place>,
 }
 
-/// What admission would answer.
+/// Whether admission would accept an object.
 #[derive(Clone, Copy, Debug, JsonSchema, PartialEq, Eq, Serialize)]
 pub enum Verdict {
-    /// Admitted.
+    /// The object would be admitted.
     Valid,
-    /// Refused.
+    /// The object would be refused.
     Invalid,
 }
 
-/// One condition, as a cluster would show it.
+/// A condition of a SecretContract, as the controller would report it.
 #[derive(Debug, JsonSchema, Serialize)]
 #[schemars(deny_unknown_fields)]
 pub struct Condition {
-    /// `SecretExists`, `KeysValid`, ….
+    /// The condition's type, such as `SecretExists` or `KeysValid`.
     #[serde(rename = "type")]
     pub type_: &'static str,
-    /// Whether it holds.
+    /// The condition's status: True, False or Unknown.
     pub status: ConditionStatus,
     /// The machine-readable reason.
     pub reason: &'static str,
@@ -93,13 +94,13 @@ pub struct Condition {
     pub message: String,
 }
 
-/// A rule that a value breaks.
+/// A contract rule that a value in the Secret violates.
 #[derive(Debug, JsonSchema, Serialize)]
 #[schemars(deny_unknown_fields)]
 pub struct Violation {
-    /// Key of the Secret.
+    /// The Secret key whose value violates the rule.
     pub key: String,
-    /// The field of the rule that is broken, or `representation`.
+    /// The contract field that states the rule, such as `minLength`, or `representation`.
     pub rule: &'static str,
     /// The machine-readable reason.
     pub reason: &'static str,
@@ -107,7 +108,7 @@ pub struct Violation {
     pub message: String,
 }
 
-/// What keeps a workload from getting a key.
+/// A problem that keeps a workload from getting a Secret key.
 #[derive(Debug, JsonSchema, Serialize)]
 #[schemars(deny_unknown_fields)]
 pub struct WorkloadFinding {
@@ -115,9 +116,9 @@ pub struct WorkloadFinding {
     pub kind: String,
     /// Name of the workload.
     pub name: String,
-    /// The container.
+    /// Name of the affected container.
     pub container: String,
-    /// The key; null where no key is concerned.
+    /// The Secret key; null if the problem is not about a single key.
     pub key: Option<String>,
     /// The machine-readable reason.
     pub reason: &'static str,
@@ -125,7 +126,7 @@ pub struct WorkloadFinding {
     pub message: String,
 }
 
-/// One finding.
+/// An error, warning or note in a report.
 #[derive(Debug, JsonSchema, Serialize)]
 #[schemars(deny_unknown_fields)]
 pub struct Finding {
@@ -139,33 +140,34 @@ pub struct Finding {
     pub field: Option<String>,
     /// The Secret's key; null if the finding is not about a single key.
     pub key: Option<String>,
-    /// What is wrong and what is right.
+    /// Describes the problem and how to fix it.
     #[schemars(length(min = 1))]
     pub message: String,
-    /// The identifier of the admission rule. `None` for other checks, which the reason identifies.
+    /// The ID of the admission rule that produced this finding. `None` for other findings, which `reason` identifies.
     #[serde(skip)]
     pub rule: Option<String>,
-    /// The field path with list items named by key instead of index, so that it survives reordering.
+    /// Identifies the finding's subject independently of line numbers. In `check` it is the field path, with list items
+    /// named by key instead of index. In `scan` it is the Secret's `namespace/name`.
     #[serde(skip)]
     pub place: Option<String>,
-    /// The individual problems for text output, each with its line. There is at least one.
+    /// The individual problems, such as each missing key, with their lines. Never empty.
     #[serde(skip)]
     pub parts: Vec<Part>,
-    /// An extra hint, in addition to the API server's wording.
+    /// An extra hint to print below the message, such as a likely typo.
     #[serde(skip)]
     pub hint: Option<String>,
 }
 
-/// One problem of a finding, with its line.
+/// One of the problems that make up a finding, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Part {
-    /// Line of the file, from 1; none where the whole entry is meant.
+    /// The 1-based line in the file. `None` if the problem is about the whole object.
     pub line: Option<u32>,
-    /// The file of that line, which may be a patch of the object; none for the file of the entry.
+    /// The file that contains `line`, which may be a kustomize patch. `None` means the entry's own file.
     pub file: Option<Arc<str>>,
-    /// What is wrong there.
+    /// Describes the problem.
     pub message: String,
-    /// What to do, including the file and line if the fix is elsewhere.
+    /// How to fix the problem. Includes a file and line if the fix belongs elsewhere.
     pub remedy: String,
 }
 
@@ -180,7 +182,7 @@ impl Entry {
         Self { file: place.file.to_string(), document: place.document, line: place.line, ..Self::default() }
     }
 
-    /// The entry of an object that is in `namespace` unless it names another.
+    /// Creates the entry for `object`. `namespace` is used if the object does not set one.
     pub fn of_object(object: &Object, namespace: &str, findings: Vec<Finding>) -> Self {
         Self {
             api_version: Some(object.api_version().to_owned()),
@@ -192,23 +194,23 @@ impl Entry {
         }
     }
 
-    /// The entry of a document or file that cannot be read.
+    /// Creates the entry for a document or file that could not be read.
     pub fn unreadable(place: &Place, problem: &Message) -> Self {
         let finding = Finding::unreadable(place.line, &problem.summary, &problem.remedy);
         Self { findings: vec![finding], ..Self::at(place) }
     }
 
-    /// Whether it is about something in a file. What was read from a cluster has neither file nor line.
+    /// Whether the entry has a file and line. Objects read from a cluster do not.
     pub const fn has_position(&self) -> bool {
         !self.file.is_empty()
     }
 
-    /// `file:line`, which editors and terminals follow.
+    /// Formats `line` of the entry's file as `file:line`, which editors and terminals turn into a link.
     pub fn position(&self, line: u32) -> String {
         printable(&format!("{}:{line}", self.file))
     }
 
-    /// Namespace and name for people: `shop/web`.
+    /// The object's namespace and name for display, such as `shop/web`.
     pub fn title(&self) -> String {
         let name = self.name.as_deref().unwrap_or("(without a name)");
         self.namespace.as_ref().map_or_else(|| name.to_owned(), |namespace| format!("{namespace}/{name}"))
@@ -218,38 +220,38 @@ impl Entry {
         (self.file.clone(), self.line, [&self.kind, &self.namespace, &self.name].map(Clone::clone))
     }
 
-    /// Its findings of one severity.
+    /// Iterates over the entry's findings that have this severity.
     pub fn with_severity(&self, severity: Severity) -> impl Iterator<Item = &Finding> {
         self.findings.iter().filter(move |finding| finding.severity == severity)
     }
 
-    /// Whether it is about something that cannot be read.
+    /// Whether the entry has an error about unreadable input.
     pub fn is_unreadable(&self) -> bool {
         self.with_severity(Severity::Error)
             .any(|finding| finding.reason == CheckReason::InputUnreadable.as_str())
     }
 
-    /// The line of a finding, from 1.
+    /// The 1-based line of a finding's first problem, or else the entry's own line.
     pub fn line_of(&self, finding: &Finding) -> u32 {
         finding.parts.first().map_or(self.line, |first| self.line_at(first)).max(1)
     }
 
-    /// The line of one part of a finding.
+    /// The line of `part`, or the entry's own line if `part` has none.
     pub fn line_at(&self, part: &Part) -> u32 {
         part.line.unwrap_or(self.line)
     }
 
-    /// The file of a finding.
+    /// The file of a finding's first problem, or else the entry's own file.
     pub fn file_of<'a>(&'a self, finding: &'a Finding) -> &'a str {
         finding.parts.first().map_or(&self.file, |first| self.file_at(first))
     }
 
-    /// The file of a part of a finding.
+    /// The file of `part`, or the entry's own file if `part` has none.
     pub fn file_at<'a>(&'a self, part: &'a Part) -> &'a str {
         part.file.as_deref().unwrap_or(&self.file)
     }
 
-    /// `file:line: ` for a part of a finding; empty if it is in no file.
+    /// Formats the position of `part` as the prefix `file:line: `. Empty if it has no file.
     pub fn prefix(&self, part: &Part) -> String {
         match self.file_at(part) {
             "" => String::new(),
@@ -257,33 +259,33 @@ impl Entry {
         }
     }
 
-    /// `in overlays/dev, overlays/prod`; none if it has no roots.
+    /// Formats `roots` for a message, such as `in the roots overlays/dev, overlays/prod`. `None` if `roots` is empty.
     pub fn in_roots(&self) -> Option<String> {
         let noun = if self.roots.len() == 1 { "root" } else { "roots" };
         (!self.roots.is_empty())
             .then(|| format!("in the {noun} {}", first_of(self.roots.iter().cloned(), ROOTS)))
     }
 
-    /// The lines that follow the message of a finding: its hint, and the roots.
+    /// The extra lines to print below a finding: its hint, then the overlays in which it occurs.
     pub fn hints(&self, finding: &Finding) -> impl Iterator<Item = String> {
         finding.hint.clone().into_iter().chain(self.in_roots())
     }
 }
 
 impl Part {
-    /// A problem on a line, with its remedy.
+    /// Creates a problem on a line of the entry's own file.
     pub fn new(line: u32, message: &str, remedy: &str) -> Self {
         Self { line: Some(line), file: None, message: message.to_owned(), remedy: remedy.to_owned() }
     }
 
-    /// A problem at `place`, which may be in another file than the object.
+    /// Creates a problem at `place`, which may be in a different file from the object.
     pub fn at(place: &Place, message: &str, remedy: &str) -> Self {
         Self { file: Some(Arc::clone(&place.file)), ..Self::new(place.line, message, remedy) }
     }
 }
 
 impl Finding {
-    /// A finding about the whole object: `fault` says what is wrong, `remedy` what to do.
+    /// Creates a finding about a whole object. `fault` describes the problem, and `remedy` how to fix it.
     pub fn new(severity: Severity, reason: &'static str, fault: &str, remedy: &str) -> Self {
         let message = if remedy.is_empty() { fault.to_owned() } else { format!("{fault}; {remedy}") };
         let part = Part { line: None, file: None, message: fault.to_owned(), remedy: remedy.to_owned() };
@@ -300,22 +302,22 @@ impl Finding {
         }
     }
 
-    /// The error about input that cannot be read.
+    /// Creates an `InputUnreadable` error on `line`.
     pub fn unreadable(line: u32, fault: &str, remedy: &str) -> Self {
         Self::new(Severity::Error, CheckReason::InputUnreadable.as_str(), fault, remedy).at(line)
     }
 
-    /// The error about a field of an object that cannot be read.
+    /// Creates an `InputUnreadable` error at `place`, the position of a malformed field.
     pub fn unreadable_at(place: &Place, problem: &str, remedy: &str) -> Self {
         Self::unreadable(place.line, problem, remedy).in_place(place)
     }
 
-    /// The note about a patch or a template, which is only a part of an object.
+    /// Creates the note that a kustomize patch or Helm template was skipped because it is not a complete object.
     pub fn part_of_object(note: &Message) -> Self {
         Self::new(Severity::Note, CheckReason::PartOfObject.as_str(), &note.summary, &note.remedy)
     }
 
-    /// The same finding about one line.
+    /// Sets the line of all the finding's parts.
     #[must_use]
     pub fn at(mut self, line: impl Into<Option<u32>>) -> Self {
         let line = line.into();
@@ -323,7 +325,7 @@ impl Finding {
         self
     }
 
-    /// The same finding at a place, which may be in another file than the object.
+    /// Sets the file and line of all the finding's parts. The file may differ from the object's, as with a kustomize patch.
     #[must_use]
     pub fn in_place(mut self, place: &Place) -> Self {
         self.parts.iter_mut().for_each(|part| part.file = Some(Arc::clone(&place.file)));
@@ -339,12 +341,12 @@ impl Finding {
         self
     }
 
-    /// All parts after the first.
+    /// The finding's problems except the first, which reports show as related locations.
     pub fn related(&self) -> &[Part] {
         self.parts.get(1..).unwrap_or_default()
     }
 
-    /// The field and the message on one line.
+    /// The message, prefixed with the field path if there is one.
     pub fn sentence(&self) -> String {
         match &self.field {
             Some(field) => format!("{field}: {}", self.message),
@@ -352,13 +354,13 @@ impl Finding {
         }
     }
 
-    /// The ID by which tools group findings: the rule, or else the reason.
+    /// The ID by which tools group findings: the admission rule's ID, or else the reason.
     pub fn identifier(&self) -> &str {
         self.rule.as_deref().unwrap_or(self.reason)
     }
 }
 
-/// Every finding with its entry.
+/// Iterates over all findings, each with the entry that it belongs to.
 pub fn findings(entries: &[Entry]) -> impl Iterator<Item = (&Entry, &Finding)> {
     entries.iter().flat_map(|entry| entry.findings.iter().map(move |finding| (entry, finding)))
 }

@@ -2,13 +2,13 @@
 
 use std::path::{Component, Path, PathBuf};
 
-/// What the names of files are relative to.
+/// Converts file paths to the repository-relative names that CI tools expect.
 pub struct FileNames {
     /// The working directory.
     folder: PathBuf,
     /// The repository root: `GITHUB_WORKSPACE`, or else the working directory.
     root: PathBuf,
-    /// Whether this runs in GitHub Actions, where GitHub's own action uploads the report.
+    /// Whether the command runs in GitHub Actions. If so, GitHub's upload action adds its own SARIF fingerprints.
     pub in_workflow: bool,
 }
 

@@ -50,7 +50,7 @@ fn case(entry: &Entry) -> String {
     let position = entry.has_position().then(|| format!(" file=\"{}\" line=\"{line}\"", escaped(file)));
     let mut xml = format!(
         "    <testcase classname=\"{}\" name=\"{}\"{} time=\"0\"",
-        // GitLab keeps only the last of several cases with the same class and name.
+        // Use the file as the class name. GitLab drops test cases that repeat the same class and name.
         escaped(origin(entry)),
         escaped(&name),
         position.unwrap_or_default(),
@@ -75,7 +75,7 @@ fn case(entry: &Entry) -> String {
     xml + "    </testcase>\n"
 }
 
-/// One line for each finding, and one for each other line that it is about.
+/// Formats findings as plain text: a line for each finding, followed by its hints and related positions.
 fn details(entry: &Entry, findings: &[&Finding]) -> String {
     let mut lines = Vec::new();
     for finding in findings {
@@ -99,7 +99,7 @@ fn escaped(text: &str) -> String {
             '<' => escaped.push_str("&lt;"),
             '>' => escaped.push_str("&gt;"),
             '"' => escaped.push_str("&quot;"),
-            // In an attribute, a parser would normalize these to spaces.
+            // Escape tabs and line breaks, because XML parsers turn them into spaces in an attribute.
             '\t' | '\n' | '\r' => {
                 let _ = write!(escaped, "&#{};", u32::from(letter));
             }

@@ -1,4 +1,5 @@
-//! What `check` and `scan` report, and the formats that they share.
+//! The report entries and findings of `check` and `scan`, and their shared output formats: SARIF, JUnit and GitHub
+//! annotations.
 
 mod annotations;
 mod entry;
@@ -19,10 +20,10 @@ use super::stdout::{print, print_json};
 pub use super::words::CheckReason;
 use crate::rules::finding::Severity;
 
-/// Version of the report format.
+/// The `apiVersion` of the JSON output of `check`, `scan` and `status`.
 pub const API_VERSION: &str = "covenant/v1";
 
-/// The exit code that these entries call for.
+/// The exit code for a report: 2 if any input was unreadable, 1 if there are errors, otherwise 0.
 pub fn exit_code(entries: &[Entry]) -> Code {
     if entries.iter().any(Entry::is_unreadable) {
         Code::Unusable
@@ -59,7 +60,7 @@ pub fn schema<T: JsonSchema>() -> String {
     format!("{:#}\n", settings.into_generator().into_root_schema_for::<T>().to_value())
 }
 
-/// A word in the colour of a severity.
+/// Colours `word` by severity: red for errors, yellow for warnings.
 pub fn painted(word: &str, severity: Severity, style: Style) -> String {
     match severity {
         Severity::Error => style.paint(Paint::Red, word),

@@ -1,4 +1,5 @@
-//! SARIF 2.1.0 (OASIS) for code scanning: one run, one result per finding, and the rule texts of `covenant explain`.
+//! Renders a report as SARIF 2.1.0 for code scanning. Each finding is one result, and the rule descriptions are those of
+//! `covenant explain`.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -13,12 +14,13 @@ use crate::format::uri;
 
 const SCHEMA: &str =
     "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json";
-/// What names of files are relative to.
+/// The SARIF base URI that stands for the repository root.
 const ROOT: &str = "%SRCROOT%";
-/// The name of our fingerprints, with the version of what goes into them.
+/// The key of Covenant's fingerprint in `partialFingerprints`. Its version identifies the fields that are hashed.
 const FINGERPRINT: &str = "covenantFinding/v1";
 
-/// The fingerprint that GitHub uses. Its upload action computes its own and warns about a different one.
+/// The fingerprint key that GitHub reads. It is omitted in GitHub Actions, where the upload action computes its own value
+/// and warns if ours differs.
 const GITHUB_FINGERPRINT: &str = "primaryLocationLineHash";
 
 /// The report as a SARIF log.
@@ -26,7 +28,7 @@ pub fn log(entries: &[Entry], files: &FileNames) -> Value {
     let (ids, descriptors): (Vec<_>, Vec<_>) = rules().into_iter().unzip();
     // How often each fingerprint has occurred.
     let mut fingerprints = HashMap::new();
-    // Code scanning refuses a result without a location, so what concerns the whole run is a notification.
+    // GitHub rejects results without a location, so findings about the whole run become notifications instead.
     let (general, located): (Vec<_>, Vec<_>) =
         findings(entries).partition(|(entry, _)| entry.kind.is_none() && !entry.has_position());
     let mut invocation =
@@ -58,7 +60,7 @@ pub fn log(entries: &[Entry], files: &FileNames) -> Value {
     })
 }
 
-/// The rules by their identifiers. A word with several meanings is one rule.
+/// Builds the SARIF rule descriptors, each with its ID. A term with several meanings, such as `Ready`, becomes one rule.
 fn rules() -> Vec<(String, Value)> {
     let mut rules: Vec<(String, Vec<String>)> = Vec::new();
     for word in words::all() {
@@ -111,8 +113,8 @@ fn result(
     result
 }
 
-/// GitHub refuses the whole upload if one result has no physical location. So an object of the cluster gets the place in the
-/// input that causes its finding, or else a path made from its name.
+/// The physical location of a finding. GitHub rejects the whole upload if a result lacks one. So an object from the cluster
+/// gets the position of the manifest that causes the finding, or else a made-up path with its name.
 fn locate(entry: &Entry, finding: &Finding, files: &FileNames) -> Value {
     if entry.has_position() {
         return physical(entry.file_of(finding), entry.line_of(finding), files);
@@ -134,7 +136,7 @@ fn physical(file: &str, line: u32, files: &FileNames) -> Value {
     json!({"artifactLocation": artifact, "region": {"startLine": line}})
 }
 
-/// The object, and the field of it.
+/// The SARIF logical location of a finding: its object, and its field if it has one.
 fn logical(entry: &Entry, finding: &Finding) -> Value {
     let object = match &entry.kind {
         Some(kind) => format!("{kind}/{}", entry.title()),
@@ -148,7 +150,7 @@ fn logical(entry: &Entry, finding: &Finding) -> Value {
     }
 }
 
-/// Identifies a finding across versions of a file, ignoring lines and messages. Identical findings are numbered.
+/// Computes a fingerprint that stays the same when lines move or messages change. A counter tells identical findings apart.
 fn fingerprint(
     entry: &Entry,
     finding: &Finding,

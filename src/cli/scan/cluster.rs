@@ -1,4 +1,4 @@
-//! `--server`: reads the cluster page by page, with the caller's own permissions.
+//! `scan --server`: reads the cluster page by page, with the user's own permissions.
 
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _, Write as _};
@@ -16,7 +16,7 @@ use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::scan::makers::Maker;
 use crate::rules::scan::{Estate, ObjectRef, SecretName};
 
-/// Scans one namespace, or all.
+/// Reads the objects of one namespace into `indexer`, or those of all namespaces if `namespace` is `None`.
 pub fn scan(server: &Server, namespace: Option<&str>, indexer: &mut Indexer) -> Result<(), Failure> {
     if let Some(namespace) = namespace.filter(|namespace| server.lacks_namespace(namespace)) {
         return Err(Failure::new(
@@ -41,7 +41,8 @@ pub fn scan(server: &Server, namespace: Option<&str>, indexer: &mut Indexer) -> 
     reader.read_secrets(&[namespace])
 }
 
-/// Adds what the input lacks: the Secrets and contracts that it uses, and the objects that use what it makes.
+/// Adds the cluster's objects that relate to the input: the Secrets and contracts that the input uses, and the objects that
+/// use the Secrets that it creates.
 pub fn complete(server: &Server, indexer: &mut Indexer) -> Result<(), Failure> {
     let mut reader = ClusterReader::new(server, indexer);
     let estate = &reader.indexer.estate;
@@ -51,7 +52,8 @@ pub fn complete(server: &Server, indexer: &mut Indexer) -> Result<(), Failure> {
     }
     reader.indexer.estate.finish_contracts(are_listed);
     reader.read_coverage();
-    // Only the users of a namespace tell which of its Secrets may be suggested for a missing one.
+    // Also read the namespaces where the input uses Secrets. Their workloads determine which existing Secrets can be
+    // suggested for a missing one.
     namespaces.extend(reader.indexer.estate.namespaces_in_use());
     let add = |estate: &mut Estate, object: &Value, reference: &ObjectRef| {
         if reference.namespace.is_empty() || namespaces.contains(&reference.namespace) {
@@ -60,7 +62,8 @@ pub fn complete(server: &Server, indexer: &mut Indexer) -> Result<(), Failure> {
         }
     };
     for resource in if namespaces.is_empty() { Vec::new() } else { reader.kinds() } {
-        // There are many custom kinds with few objects, so one request for each is cheaper than one for each namespace.
+        // List custom resources cluster-wide first. Most kinds have few objects, so that is cheaper than a request per
+        // namespace.
         if !resource.is_namespaced || (is_custom(&resource) && namespaces.len() > 1) {
             let listed = reader.list(&resource, None, add);
             if !resource.is_namespaced || listed != Err(ReadFailure::Status(403)) {
@@ -108,7 +111,7 @@ impl<'a> ClusterReader<'a> {
     ) -> Result<(), ReadFailure> {
         let Resource { api_version, kind, plural, is_namespaced } = resource;
         self.server.for_each(api_version, plural, namespace, |mut object| {
-            // The items of a list of a built-in kind do not say what they are.
+            // The API server omits `apiVersion` and `kind` from the list items of built-in kinds, so add them.
             if let Some(fields) = object.as_object_mut() {
                 fields.extend([
                     ("apiVersion".to_owned(), json!(api_version)),
@@ -130,7 +133,8 @@ impl<'a> ClusterReader<'a> {
         })
     }
 
-    /// Notes a kind that could not be listed. Only a failure of Kubernetes' own API ends the scan.
+    /// Handles the result of listing a resource. A failure is recorded for a note. It aborts the scan only if a built-in
+    /// resource fails with an error other than 403 or 404.
     fn record(&mut self, resource: &Resource, listed: Result<(), ReadFailure>) -> Result<(), Failure> {
         let plural = &resource.plural;
         let name =
@@ -141,14 +145,16 @@ impl<'a> ClusterReader<'a> {
             Err(_) if is_custom(resource) => self.unread.unavailable.insert(name),
             Err(failure) => return Err(Failure::new(format!("cannot list {name}: {failure}"), "try again")),
         };
-        // Few people may list the kinds without namespaces, and those rarely use the Secrets of a team.
+        // Only namespaced kinds make the scan incomplete. Cluster-scoped kinds are often forbidden, and rarely use a team's
+        // Secrets.
         if resource.is_namespaced {
             self.indexer.estate.set_unread_users();
         }
         Ok(())
     }
 
-    /// Adds the contracts, and returns whether they could be listed. A cluster without the kind has none.
+    /// Lists the SecretContracts and passes each to `add`. Returns whether listing worked; a missing CRD counts as an empty
+    /// list.
     fn list_contracts<T>(
         &mut self,
         namespace: Option<&str>,
@@ -163,7 +169,7 @@ impl<'a> ClusterReader<'a> {
         matches!(listed, Ok(()) | Err(ReadFailure::Status(404)))
     }
 
-    /// Asks whether the cluster injects where workloads need it.
+    /// Checks whether variable injection is enabled in each namespace whose workloads rely on it.
     fn read_coverage(&mut self) {
         for namespace in self.indexer.estate.namespaces_with_injection() {
             if let Some(coverage) = self.server.injection_coverage(&namespace) {
@@ -172,7 +178,7 @@ impl<'a> ClusterReader<'a> {
         }
     }
 
-    /// Lists the names of the Secrets, and returns the namespaces for which that has worked.
+    /// Lists the Secret names in each of `namespaces`. Returns the namespaces where listing succeeded.
     fn list_secrets<'n>(&mut self, namespaces: &[Option<&'n str>]) -> Vec<Option<&'n str>> {
         let mut list = |namespace: Option<&str>| {
             let listed = self.server.for_each_metadata("secrets", namespace, |name, metadata| {
@@ -189,7 +195,8 @@ impl<'a> ClusterReader<'a> {
         namespaces.iter().copied().filter(|namespace| list(*namespace)).collect()
     }
 
-    /// Looks in all namespaces for the Secrets whose references name none. Returns whether that was allowed.
+    /// Some references do not say which namespace their Secret is in. Searches all namespaces for Secrets with those names,
+    /// and returns whether the search ran and succeeded.
     fn find_namesakes(&mut self) -> bool {
         let estate = &mut self.indexer.estate;
         let wanted = estate.secrets_to_read().into_iter().filter(SecretName::is_anywhere);
@@ -202,7 +209,8 @@ impl<'a> ClusterReader<'a> {
         !wanted.is_empty() && self.server.for_each_metadata("secrets", None, add).is_ok()
     }
 
-    /// Looks for ConfigMaps that a `{name, key}` may mean instead of the Secret of that name.
+    /// A `{name, key}` reference in a custom resource can mean a Secret or a ConfigMap. Records which of those names may be
+    /// ConfigMaps.
     fn find_config_maps(&mut self) {
         let estate = &mut self.indexer.estate;
         let ambiguous = estate.ambiguous_names();
@@ -216,7 +224,7 @@ impl<'a> ClusterReader<'a> {
         }
     }
 
-    /// Reads the Secrets that are used, and notes what could not be listed.
+    /// Reads the Secrets that are in use. Also adds the note about resources that could not be listed.
     fn read_secrets(mut self, namespaces: &[Option<&str>]) -> Result<(), Failure> {
         let listed = self.list_secrets(namespaces);
         let has_all = listed.contains(&None);
@@ -248,7 +256,7 @@ impl<'a> ClusterReader<'a> {
     }
 }
 
-/// One line on a terminal that counts what is being read. It is erased at the end.
+/// A progress line on the terminal that counts the objects read. It is erased on drop.
 struct Progress {
     is_shown: bool,
     what: String,

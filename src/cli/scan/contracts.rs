@@ -30,8 +30,8 @@ struct Metadata<'a> {
     namespace: Option<&'a str>,
 }
 
-/// Prints the contracts. `implied` is the namespace of objects that name none, unless the caller has chosen it. A contract
-/// there has no namespace if its user has none: both go wherever they are applied.
+/// Prints the generated contracts. `implied` is the default namespace, or `None` if the user chose one. A contract in the
+/// implied namespace omits `metadata.namespace` if its workload does, so that both are applied to the same namespace.
 pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
     let kind = Kind::SecretContract;
     let api_version = kind.api_version();
@@ -55,7 +55,7 @@ pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
     }
     crate::cli::stdout::print(&text)?;
     let report = scan.report(&Config::default(), false);
-    // What makes the contracts incomplete.
+    // Findings with these reasons mean that contracts may be missing, so print them to standard error.
     let gaps = [
         ScanReason::NoPodTemplate,
         ScanReason::ChartNotRendered,

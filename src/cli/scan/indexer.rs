@@ -1,4 +1,4 @@
-//! Hands the objects of the input to the rules, and remembers where each is. The objects themselves are not kept.
+//! Feeds the input objects to the scan rules, and records their file positions. The objects themselves are not kept.
 
 use std::collections::HashMap;
 
@@ -12,45 +12,45 @@ use crate::cli::secret;
 use crate::rules::scan::makers::Maker;
 use crate::rules::scan::{Estate, ObjectRef, SecretName, Settings, Use};
 
-/// Everything that was read.
+/// Indexes which objects use and create Secrets, and where they are in the input.
 #[derive(Default)]
 pub struct Indexer {
-    /// What the rules keep.
+    /// The Secret references and Secret producers found so far.
     pub estate: Estate,
-    /// Namespace of objects that name none.
+    /// The default namespace for objects without `metadata.namespace`.
     pub namespace: String,
-    /// Where the objects are.
+    /// The file positions of the objects.
     pub sources: Sources,
-    /// What cannot be read or is not checked.
+    /// Report entries for input that is malformed or could not be read.
     pub entries: Vec<Entry>,
-    /// Objects that neither use nor make Secrets.
+    /// The number of objects that neither use nor create Secrets.
     pub skipped: usize,
-    /// Lines for standard error about files that cannot be read.
+    /// Messages for standard error about files that could not be read.
     pub diagnostics: Vec<String>,
     last_id: usize,
 }
 
-/// Where the objects are, by their id. Those of a cluster are not in it.
+/// The file positions of the input's objects, by object ID. Objects read from a cluster are not included.
 pub type Sources = HashMap<usize, Source>;
 
-/// Where an object is, and where it names Secrets and keys.
+/// The file positions of an object and of its references to Secrets and keys.
 pub struct Source {
-    /// Where it begins.
+    /// The position of the object's first line.
     pub place: Place,
-    /// Whether it names its namespace.
+    /// Whether the object sets `metadata.namespace`.
     pub has_namespace: bool,
-    /// The first place for each name of a Secret and key. The key is empty for the Secret as such, and the name for the keys
-    /// that the object itself defines.
+    /// The position of the first reference to each (Secret name, key). An empty key means a reference to the Secret itself.
+    /// An empty name means a key that this object defines.
     places: HashMap<(String, String), Place>,
 }
 
 impl Indexer {
-    /// An empty indexer. Objects without a namespace are in `namespace`.
+    /// Creates an empty indexer. `namespace` is the default for objects without `metadata.namespace`.
     pub fn new(settings: Settings, namespace: &str) -> Self {
         Self { estate: Estate::new(settings), namespace: namespace.to_owned(), ..Self::default() }
     }
 
-    /// Adds one document, or one item of a list.
+    /// Adds one YAML document, or one item of a `List`.
     pub fn add(&mut self, item: Item) {
         match item {
             Item::Object(object) => self.add_object(object),
@@ -63,15 +63,15 @@ impl Indexer {
         }
     }
 
-    /// A reference with a new id.
+    /// Assigns the next ID to `object`, and returns a reference to it.
     pub fn reference(&mut self, object: &Value) -> ObjectRef {
         self.last_id += 1;
         ObjectRef::new(object, &self.namespace, self.last_id)
     }
 
-    /// The makers of an object that is not applied.
+    /// Returns the Secrets that `object` would create. For objects in files that no kustomization includes.
     pub fn unlisted_makers(&mut self, object: &Object) -> Vec<Maker> {
-        // An unencrypted Secret that nothing includes is usually an example, which a person fills in and applies.
+        // Ignore an unencrypted Secret here. It is usually an example that someone fills in and applies by hand.
         if object.kind() == "Secret" && secret::encrypted_keys(object).is_none() {
             return Vec::new();
         }
@@ -91,7 +91,7 @@ impl Indexer {
         }
         let pod_templates = self.estate.pod_templates();
         let is_relevant = self.estate.add(&object.value, &reference);
-        // Any object may turn out to be a presumed maker.
+        // Record the position of every object, because the rules may later guess that it creates a Secret.
         self.sources
             .insert(reference.id, Source::new(&object, self.estate.uses_of(&object.value, &reference)));
         if let Some(finding) =
@@ -120,7 +120,7 @@ impl Indexer {
     }
 }
 
-/// An Application may have its Helm values as YAML in a string, which the rules cannot read.
+/// Parses `helm.values` of an Argo CD Application from a YAML string into JSON, so that Secret references in it are found.
 fn parse_helm_values(object: &mut Object) {
     if object.kind() != "Application" {
         return;
@@ -145,7 +145,7 @@ impl Source {
             let keys = secret::keys(object).into_iter();
             places.extend(keys.map(|(key, place)| ((String::new(), key.to_owned()), place)));
         }
-        // A finding is about a reference that is not optional, if there is one.
+        // Visit required references first, so that a finding points at a required reference rather than an optional one.
         for used in uses.iter().filter(|used| !used.optional).chain(uses) {
             let paths = [
                 (None, used.name_path().map(Vec::from_iter)),
@@ -159,7 +159,8 @@ impl Source {
         Self { place: object.place.clone(), has_namespace: object.namespace().is_some(), places }
     }
 
-    /// The field that names this key of the Secret, or else the Secret, or else the object. It may be in a patch.
+    /// The position to report for a Secret key: the field that refers to the key, or else to the Secret, or else the
+    /// object's first line. It may be in a kustomize patch.
     pub fn place_of(&self, secret: Option<&SecretName>, key: Option<&str>) -> &Place {
         let (name, key) = (secret.map_or("", |secret| &secret.name), key.unwrap_or_default());
         let place = |(name, key): (&str, &str)| self.places.get(&(name.to_owned(), key.to_owned()));

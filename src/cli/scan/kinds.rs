@@ -1,4 +1,4 @@
-//! The kinds that a scan of the cluster lists, and the note about those that it could not.
+//! Decides which resources `scan --server` lists, and reports those that it could not list.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,8 @@ use crate::rules::scan::makers::has_row;
 use crate::rules::scan::references::{Schema, is_skipped_kind};
 use crate::rules::text::{counted, first_of};
 
-/// API version, kind, resource, and whether it has namespaces. Owners come before what they own.
+/// The well-known kinds that use Secrets, as (API version, kind, plural, is namespaced). Owners come before the kinds they
+/// own.
 const KNOWN: [(&str, &str, &str, bool); 13] = [
     ("apps/v1", "Deployment", "deployments", true),
     ("apps/v1", "StatefulSet", "statefulsets", true),
@@ -28,10 +29,10 @@ const KNOWN: [(&str, &str, &str, bool); 13] = [
     ("storage.k8s.io/v1", "StorageClass", "storageclasses", false),
 ];
 
-/// How many kinds the note names for each cause.
+/// The maximum number of resources that the note lists as forbidden, and as unavailable.
 const NAMED: usize = 10;
 
-/// What could not be listed, as resources or as API groups.
+/// The resources and API groups that could not be listed.
 #[derive(Default)]
 pub struct Unread {
     pub forbidden: BTreeSet<String>,
@@ -39,7 +40,7 @@ pub struct Unread {
 }
 
 impl Unread {
-    /// One note for all of it.
+    /// Returns one note about everything that could not be listed, or `None` if nothing failed.
     pub fn note(&self) -> Option<Finding> {
         let causes = [
             (&self.forbidden, "you may not list", "ask for the permission, or scan one namespace with -n"),
@@ -64,7 +65,8 @@ impl Unread {
     }
 }
 
-/// The kinds that make Secrets or whose schema can hold a reference. Custom resources come first, because they own workloads.
+/// Returns the resources to list: those that create Secrets, or whose schema can refer to one. Custom resources come first,
+/// because they may own workloads.
 pub fn to_list(server: &Server, unread: &mut Unread, mut progress: impl FnMut()) -> Vec<Resource> {
     let known = KNOWN.map(|(api_version, kind, plural, is_namespaced)| Resource {
         api_version: api_version.to_owned(),
@@ -77,7 +79,8 @@ pub fn to_list(server: &Server, unread: &mut Unread, mut progress: impl FnMut())
         return known.into();
     };
     unread.unavailable.extend(discovery.unavailable.into_iter().filter(|group| is_extension(group)));
-    // The API server checks permissions first, so it would call a kind forbidden that is not installed.
+    // Drop the custom kinds that are not installed. Listing them could return 403 instead of 404, because the API server
+    // checks permissions first.
     let mut known = Vec::from(known);
     known
         .retain(|it| !is_extension(it.group()) || discovery.resources.iter().any(|other| is_same(it, other)));
@@ -88,7 +91,7 @@ pub fn to_list(server: &Server, unread: &mut Unread, mut progress: impl FnMut())
     });
     let mut resources = Vec::new();
     for version in discovery.resources.chunk_by(|left, right| left.api_version == right.api_version) {
-        // Without its schema, a kind is listed.
+        // If the schemas cannot be read, list all kinds of this API version.
         let schemas = version.first().and_then(|it| server.schemas(&it.api_version).ok()).unwrap_or_default();
         let is_needed =
             |it: &&Resource| has_row(it.group(), &it.kind) || Schema::can_refer(&schemas, &it.kind);
@@ -103,7 +106,7 @@ fn is_same(left: &Resource, right: &Resource) -> bool {
     left.kind == right.kind && left.group() == right.group()
 }
 
-/// Whether a group may have other users of Secrets than the known ones: it is not built into Kubernetes, and has no metrics.
+/// Whether `group` is a third-party API group, whose kinds may use Secrets. Built-in groups and metrics APIs are not.
 fn is_extension(group: &str) -> bool {
     #[rustfmt::skip]
     const BUILT_IN: [&str; 16] = [

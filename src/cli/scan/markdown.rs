@@ -1,5 +1,5 @@
-//! The report as the comment of a pull request. All text from the input is in code spans, where it cannot be markup, a link
-//! or a mention.
+//! Renders the scan report as Markdown for a pull request comment. All text from the input is put in code spans, so that it
+//! cannot inject markup, links or mentions.
 
 use std::fmt::Write as _;
 
@@ -9,15 +9,15 @@ use crate::cli::exit::printable;
 use crate::cli::report::{Entry, Finding};
 use crate::rules::text::{counted, cut};
 
-/// How many bytes the findings and the table may have together. GitHub refuses a comment of more than 65,536 characters;
-/// the difference is for the other lines, and for text that a workflow adds.
+/// The maximum size in bytes of the findings and the table together. GitHub limits a comment to 65,536 characters; the rest
+/// is reserved for the other lines and for text that a workflow adds.
 const BUDGET: usize = 60_000;
 
-/// The longest code span, in bytes, so that no single finding fills the comment.
+/// The maximum size in bytes of a code span, so that a single finding cannot fill the comment.
 const SPAN: usize = 2_000;
 
-/// The report in GitHub Flavored Markdown. If it is too long, the rows of the table are left out first, then the least
-/// severe findings.
+/// Renders the report as GitHub Flavored Markdown. If it is too long, table rows are dropped first, then the least severe
+/// findings.
 pub fn render(report: &ScanReport, all: bool) -> String {
     let mut budget = BUDGET;
     let findings = report.by_severity();
@@ -43,7 +43,7 @@ pub fn render(report: &ScanReport, all: bool) -> String {
     text.trim_end().to_owned() + "\n"
 }
 
-/// The first pieces, as far as the budget lasts, and how many are left out.
+/// Concatenates `pieces` until `budget` bytes are used up. Returns the text and the number of pieces that did not fit.
 fn fit(pieces: impl ExactSizeIterator<Item = String>, budget: &mut usize) -> (String, usize) {
     let (mut text, mut left) = (String::new(), pieces.len());
     for piece in pieces {
@@ -56,7 +56,7 @@ fn fit(pieces: impl ExactSizeIterator<Item = String>, budget: &mut usize) -> (St
 }
 
 fn row([cells @ .., result]: &[String; 5]) -> String {
-    // In a table a bar ends the cell, also inside a code span.
+    // Escape `|`, which ends a table cell even inside a code span.
     let cells = cells.each_ref().map(|cell| code(cell).replace('|', "\\x7c"));
     format!("| {} | {result} |\n", cells.join(" | "))
 }
@@ -75,7 +75,7 @@ fn item(entry: &Entry, finding: &Finding) -> String {
     text
 }
 
-/// A code span that nothing in the text can end.
+/// Wraps `text` in a code span, truncating it and escaping its backticks.
 fn code(text: &str) -> String {
     format!("`{}`", cut(printable(text).replace('`', "\\x60"), SPAN))
 }

@@ -1,8 +1,11 @@
-//! `covenant scan`: checks every reference to a Secret against what makes the Secret, without a contract.
+//! `covenant scan`: checks every reference to a Secret against the objects that create the Secret. It needs no contract.
 //!
-//! `side` reads the roots of the work tree, and with `--base` those of a `revision`. `indexer` hands their objects to
-//! [`rules::scan`](crate::rules::scan), and `cluster` those of `--server`. `collect` makes one `report` of the results of all
-//! roots, which `text`, `markdown` and the writers shared with `check` print.
+//! A *root* is a set of objects that are applied together, such as a kustomize overlay. A *maker* is an object that creates
+//! a Secret, such as an ExternalSecret, and a *user* is an object that refers to one.
+//!
+//! `side` reads the roots from the work tree, and with `--base` from a Git `revision`. `indexer` feeds their objects to
+//! [`rules::scan`](crate::rules::scan), and `cluster` adds those that `--server` reads. `collect` merges the results into
+//! one `report`, which `text`, `markdown` and the formats shared with `check` print.
 
 mod cluster;
 mod collect;
@@ -39,20 +42,21 @@ use crate::rules::scan::{Declaration, Settings};
 #[derive(Clone, Debug, clap::Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub struct Flags {
-    /// Folder, which is read as kustomize, Flux and Argo CD would; or a file, or - for standard input. By default standard
-    /// input, or the cluster with --server.
+    /// Folder, file, or - for standard input. A folder is built as kustomize, Flux and Argo CD would build it. The default
+    /// is standard input, or the cluster with --server.
     #[arg(value_name = "PATH")]
     pub paths: Vec<PathBuf>,
 
-    /// The same as PATH, as kubectl writes it. Repeatable.
+    /// Same as PATH, in kubectl's syntax. Repeatable.
     #[arg(short = 'f', long = "filename", value_name = "PATH")]
     pub files: Vec<PathBuf>,
 
-    /// Files or folders to leave out, as a pattern of .gitignore. They are still read where a root includes them. Repeatable.
+    /// Files or folders to skip, as a .gitignore pattern. They are still read if a kustomization, Flux or Argo CD includes
+    /// them. Repeatable.
     #[arg(long, value_name = "PATTERN")]
     pub exclude: Vec<String>,
 
-    /// Report only what is new since this Git revision, such as a maker that was removed.
+    /// Report only what is new since this Git revision, such as a Secret whose ExternalSecret was removed.
     #[arg(long, value_name = "REV", conflicts_with_all = ["server", "contracts"])]
     pub base: Option<String>,
 
@@ -60,17 +64,17 @@ pub struct Flags {
     #[arg(long, conflicts_with = "contracts")]
     pub strict: bool,
 
-    /// Format of the report; by default text, and github in a GitHub Actions workflow.
+    /// Output format. The default is text, or github in a GitHub Actions workflow.
     #[arg(short, long, value_name = "FORMAT")]
     pub output: Option<Output>,
 
-    /// Namespace of objects that name none, and the one that --server scans; by default that of the context with
-    /// --server, else default.
+    /// Namespace for objects that do not set one, and the namespace that --server scans. The default is "default", or the
+    /// context's namespace with --server.
     #[arg(short, long, value_name = "NAME", value_parser = namespace)]
     pub namespace: Option<String>,
 
-    /// Without a PATH, scan your cluster with your own permissions. With one, look up there what the input lacks. Nothing
-    /// is written.
+    /// Without a PATH, scan your cluster with your own permissions. With a PATH, read what the input lacks from the cluster.
+    /// Nothing is written.
     #[arg(long)]
     pub server: bool,
 
@@ -78,21 +82,23 @@ pub struct Flags {
     #[arg(short = 'A', long, requires = "server", conflicts_with_all = ["paths", "files", "namespace"])]
     pub all_namespaces: bool,
 
-    /// Which cluster --server asks.
+    /// Selects the cluster for --server.
     #[command(flatten)]
     pub cluster: ClusterFlags,
 
-    /// Secrets that a Job, an operator or a person makes, as [NAMESPACE/]NAME, where * matches any text. After a colon,
-    /// all their keys. Repeatable.
+    /// Declare Secrets that a Job, an operator or a person creates, as [NAMESPACE/]NAME, where * matches any text.
+    /// Optionally list all their keys after a colon. Repeatable.
     #[arg(long, value_name = "PATTERN[:KEY,KEY]")]
     pub made_elsewhere: Vec<Declaration>,
 
-    /// Nothing else makes Secrets: one without a maker is an error. So is a file or root that cannot be read or built,
-    /// and a skipped build step lowers no error. Findings in Helm values stay warnings; --strict fails on those.
+    /// Assume that the input creates every Secret it uses, so a Secret that nothing creates is an error. Unreadable files
+    /// and failed builds are errors too, and errors are not downgraded when a build step is skipped. Findings in Helm values
+    /// stay warnings; --strict fails on those.
     #[arg(long)]
     pub complete: bool,
 
-    /// Show every Secret that is used, not only those with an error or a warning, and every cause of a note (text, markdown).
+    /// Show every Secret in use, not only those with an error or a warning, and list every skipped file and build step
+    /// (text, markdown).
     #[arg(long)]
     pub all: bool,
 
@@ -100,33 +106,33 @@ pub struct Flags {
     #[arg(long, conflicts_with_all = ["output", "all", "quiet"])]
     pub contracts: bool,
 
-    /// Print only the line of counts (text, markdown, github).
+    /// Print only the summary line (text, markdown, github).
     #[arg(short, long)]
     pub quiet: bool,
 
-    /// Print the JSON Schema of the json output, and scan nothing.
+    /// Print the JSON Schema of the json output, and exit.
     #[arg(long)]
     pub print_schema: bool,
 }
 
-/// The format of the report.
+/// The output formats of `covenant scan`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Output {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// For programs: one JSON object. Its schema: --print-schema.
+    /// One JSON object. --print-schema prints its schema.
     Json,
-    /// For the comment of a pull request.
+    /// Markdown, for a pull request comment.
     Markdown,
     /// SARIF 2.1.0, for code scanning.
     Sarif,
     /// JUnit XML, for test reports.
     Junit,
-    /// Annotations of a GitHub Actions workflow.
+    /// Annotations for a GitHub Actions workflow.
     Github,
 }
 
-/// Runs the command.
+/// Runs `covenant scan` and prints its report.
 pub fn run(flags: &Flags) -> Result<Code, Failure> {
     if flags.print_schema {
         return print(&shared::schema::<ScanReport>());
@@ -160,7 +166,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     })
 }
 
-/// Reads the base revision, the paths and the cluster, as far as they are asked for.
+/// Reads the sources that the flags select: the `--base` revision, the paths and the cluster.
 fn read(
     flags: &Flags,
     paths: &[Named],

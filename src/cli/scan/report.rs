@@ -1,4 +1,4 @@
-//! What `covenant scan` answers, in the form that programs read. The field names and their order are fixed.
+//! The JSON report of `covenant scan`. Field names and order must not change.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,92 +13,94 @@ use crate::rules::scan::Tally;
 #[serde(rename_all = "camelCase")]
 #[schemars(title = "Report of covenant scan", deny_unknown_fields)]
 pub struct ScanReport {
-    /// Version of this form.
+    /// Version of the report format.
     #[schemars(extend("const" = API_VERSION))]
     pub api_version: &'static str,
-    /// Every Secret that is used, by namespace and name. With --base, those that are newly used or have a new finding.
+    /// Every Secret in use, sorted by namespace and name. With --base, only those that are newly used or have a new finding.
     pub secrets: Vec<Secret>,
     /// All errors, warnings and notes.
     pub findings: Vec<JsonFinding>,
-    /// Every build step and file that could not be followed or read. With --base, the new ones.
+    /// Every build step and file that was skipped or could not be read. With --base, only the new ones.
     pub gaps: Vec<Gap>,
-    /// The counts.
+    /// Totals over the whole scan.
     pub summary: ScanSummary,
-    /// The findings by object, and an entry for each user without any.
+    /// The findings grouped by object, for the non-JSON formats. Objects that use Secrets and passed have an empty entry.
     #[serde(skip)]
     pub entries: Vec<Entry>,
 }
 
-/// One Secret that is used.
+/// A Secret that at least one object refers to.
 #[derive(JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(deny_unknown_fields)]
 pub struct Secret {
-    /// Its namespace.
+    /// The Secret's namespace.
     pub namespace: String,
-    /// Its name.
+    /// The Secret's name.
     pub name: String,
-    /// What the scan has found.
+    /// The scan's overall result for this Secret.
     pub result: Outcome,
-    /// Its keys; null where they are not known.
+    /// The Secret's keys; null if they are not known.
     pub keys: Option<Vec<String>>,
-    /// The objects that make it.
+    /// The objects that create the Secret, such as an ExternalSecret.
     pub made_by: Vec<JsonObject>,
-    /// Whether --made-elsewhere covers it.
+    /// Whether a --made-elsewhere pattern matches the Secret.
     pub made_elsewhere: bool,
-    /// The objects that use it.
+    /// The objects that refer to the Secret.
     pub used_by: Vec<JsonObject>,
-    /// The roots that use it. The result is the worst of theirs, and the keys are those that it has in all of them.
+    /// The build roots, such as kustomize overlays, that use the Secret. With several, `result` is the worst of their
+    /// results, and `keys` lists only the keys that they all have.
     pub roots: Vec<String>,
 }
 
-/// What the scan has found about a Secret.
+/// The scan's overall result for a Secret, from worst to best.
 #[derive(Clone, Copy, Debug, JsonSchema, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub enum Outcome {
-    /// It has an error.
+    /// There is an error about the Secret.
     Error,
-    /// It has a warning.
+    /// There is a warning about the Secret.
     Warning,
-    /// Nothing in the input makes it.
+    /// Nothing in the input creates the Secret.
     NoMaker,
-    /// You may not read it.
+    /// You lack permission to read the Secret.
     NotReadable,
-    /// It is made, but whether it has the keys that are taken is not known.
+    /// The Secret is created, but it is not known whether it has the referenced keys.
     KeysUnknown,
-    /// An object of the input probably makes it.
+    /// An object in the input probably creates the Secret.
     MakerPresumed,
-    /// Nothing makes it, and all references to it are optional.
+    /// Nothing creates the Secret, but all references to it are optional.
     Optional,
-    /// It was compared with its references, and has what they need.
+    /// The Secret has every key that its references need.
     Ok,
 }
 
-/// An object that makes or uses a Secret.
+/// An object that creates or uses a Secret.
 #[derive(Clone, Hash, PartialEq, Eq, JsonSchema, Serialize)]
 #[schemars(rename = "Object", deny_unknown_fields)]
 pub struct JsonObject {
-    /// Its kind.
+    /// The object's kind.
     pub kind: String,
-    /// Its name.
+    /// The object's name.
     pub name: String,
-    /// File as it was named; `-` is standard input. Null for an object of the cluster.
+    /// The file's path as given on the command line; `-` is standard input. Null for an object from the cluster.
     pub file: Option<String>,
-    /// Line in the file, from 1.
+    /// The 1-based line in the file.
     pub line: Option<u32>,
 }
 
-/// One finding, with its object.
+/// A finding, with the position and name of the object that it is about.
 #[derive(JsonSchema, Serialize)]
 #[schemars(rename = "Located", deny_unknown_fields)]
 pub struct JsonFinding {
-    /// How much it weighs.
+    /// The finding's severity.
     #[schemars(extend("enum" = ["error", "warning", "note"]))]
     pub severity: &'static str,
-    /// A word for programs; covenant explain describes it.
+    /// The machine-readable reason; covenant explain describes it.
     pub reason: &'static str,
-    /// File as it was named; `-` is standard input. Null for an object of the cluster, and for the scan as a whole.
+    /// The file's path as given on the command line; `-` is standard input. Null for an object from the cluster, and for a
+    /// finding about the whole scan.
     pub file: Option<String>,
-    /// Line in the file, from 1.
+    /// The 1-based line in the file.
     pub line: Option<u32>,
     /// Kind of the object.
     pub kind: Option<String>,
@@ -106,59 +108,61 @@ pub struct JsonFinding {
     pub namespace: Option<String>,
     /// Name of the object.
     pub name: Option<String>,
-    /// The Secret that it is about, as NAMESPACE/NAME.
+    /// The affected Secret, as NAMESPACE/NAME.
     pub secret: Option<String>,
-    /// The first key that it is about.
+    /// The affected Secret key, or the first one if there are several.
     pub key: Option<String>,
-    /// What is wrong, and what to do.
+    /// Describes the problem and how to fix it.
     pub message: String,
-    /// The roots that have it. Empty for named files, standard input, the cluster, and the scan as a whole.
+    /// The build roots, such as kustomize overlays, in which the finding occurs. Empty for files given on the command line,
+    /// standard input, the cluster, and findings about the whole scan.
     pub roots: Vec<String>,
 }
 
-/// A build step or a file that could not be followed or read.
+/// A build step or file that was skipped or could not be read.
 #[derive(JsonSchema, Serialize)]
 #[schemars(deny_unknown_fields)]
 pub struct Gap {
-    /// The file.
+    /// The file that has the problem.
     pub file: String,
-    /// Line in the file, from 1.
+    /// The 1-based line in the file.
     pub line: u32,
-    /// What is there, and what to do.
+    /// Describes the problem and how to fix it.
     pub message: String,
-    /// The roots that it affects.
+    /// The affected build roots, such as kustomize overlays.
     pub roots: Vec<String>,
 }
 
-/// The counts.
+/// Totals over the whole scan.
 #[derive(JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[schemars(rename = "Summary", deny_unknown_fields)]
 pub struct ScanSummary {
-    /// Objects with a Pod template.
+    /// Number of objects with a Pod template.
     pub pod_templates: usize,
-    /// Secrets that are used.
+    /// Number of Secrets in use.
     pub secrets: usize,
     /// How many references were evaluated, and why the others were not.
     pub references: Tally,
-    /// Findings of severity error.
+    /// Number of errors.
     pub errors: usize,
-    /// Findings of severity warning.
+    /// Number of warnings.
     pub warnings: usize,
-    /// Objects and documents of the input that neither use nor make Secrets.
+    /// Number of objects and documents that neither use nor create Secrets.
     pub skipped: usize,
-    /// Documents and files that cannot be read.
+    /// Number of documents and files that could not be read.
     pub unreadable: usize,
-    /// Roots in the folders that were scanned. Pod templates, references and skipped objects count once in each.
+    /// Number of build roots, such as kustomize overlays. An object that several of them include is counted once for each in
+    /// `podTemplates`, `references` and `skipped`.
     pub roots: usize,
-    /// The revision of --base; null without it.
+    /// The revision given to --base; null without that flag.
     pub base: Option<String>,
-    /// Findings that are left out because that revision has them too.
+    /// Number of findings that are hidden because the --base revision has them too.
     pub older: usize,
 }
 
 impl ScanReport {
-    /// The findings for people: errors first.
+    /// All findings with their entries, errors first.
     pub fn by_severity(&self) -> Vec<(&Entry, &Finding)> {
         let mut findings: Vec<_> = shared::findings(&self.entries).collect();
         findings.sort_by_key(|(_, finding)| finding.severity);
@@ -167,7 +171,7 @@ impl ScanReport {
 }
 
 impl JsonFinding {
-    /// A finding of an entry.
+    /// Flattens a finding and its entry into the JSON form.
     pub fn new((entry, finding): (&Entry, &Finding)) -> Self {
         Self {
             severity: finding.severity.as_str(),
@@ -186,7 +190,7 @@ impl JsonFinding {
 }
 
 impl Gap {
-    /// A problem of these roots.
+    /// Converts a build problem to the JSON form. `roots` names the overlays that it affects.
     pub fn new(Problem { place, message, .. }: &Problem, roots: &[String]) -> Self {
         Self {
             file: place.file.to_string(),
@@ -197,7 +201,8 @@ impl Gap {
     }
 }
 
-/// `web.yaml:7: `, or `namespace shop: ` for an object of the cluster; empty for the scan as a whole.
+/// The prefix of a finding's message: `web.yaml:7: ` for a file, or `namespace shop: ` for an object from the cluster. Empty
+/// for a finding about the whole scan.
 pub fn position(entry: &Entry, finding: &Finding) -> String {
     match (finding.parts.first(), &entry.namespace) {
         (Some(first), _) if entry.has_position() => entry.prefix(first),

@@ -1,5 +1,5 @@
-//! The files of a Git revision, for `--base`. They are read through `git`, from its objects: the work tree and the index
-//! are not touched, no filter or hook runs, and nothing is fetched.
+//! Reads the files of a Git revision for `--base`, using the `git` command. It reads only Git's object database: it does not
+//! touch the work tree or the index, run filters or hooks, or fetch.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
@@ -12,10 +12,10 @@ use crate::cli::input::source::MAX_BYTES;
 use crate::cli::repository::{FileKind, Files};
 use crate::go::quote::quote_bounded;
 
-/// The tree of one commit.
+/// The file tree of one Git commit.
 pub struct Revision {
     name: String,
-    /// Kind and object name of the entries of each folder.
+    /// The entries of each folder by name, each with its file type and Git object ID.
     folders: HashMap<String, BTreeMap<String, (FileKind, String)>>,
     blobs: RefCell<Blobs>,
 }
@@ -24,7 +24,7 @@ pub struct Revision {
 struct Blobs {
     git: Child,
     answers: BufReader<ChildStdout>,
-    /// The first file that Git did not deliver.
+    /// The first file whose content Git could not provide.
     missing: Option<String>,
 }
 
@@ -57,7 +57,8 @@ impl Revision {
         })
     }
 
-    /// Fails if a file could not be read. A comparison with part of a revision would miss what the change removes.
+    /// Fails if any file could not be read. Comparing with an incomplete revision could miss objects that the change
+    /// removes.
     pub fn finish(self) -> Result<(), Failure> {
         let missing = self.blobs.borrow_mut().missing.take();
         missing
@@ -95,7 +96,8 @@ impl Files for Revision {
 }
 
 impl Blobs {
-    /// The content of a blob, up to one byte more than a file may have.
+    /// Reads a Git blob. Content beyond `MAX_BYTES` + 1 is discarded; the extra byte lets the caller detect an oversized
+    /// file.
     fn read(&mut self, object: &str) -> io::Result<Vec<u8>> {
         self.git
             .stdin
@@ -104,13 +106,13 @@ impl Blobs {
             .write_all(format!("{object}\n").as_bytes())?;
         let mut header = String::new();
         self.answers.read_line(&mut header)?;
-        // "OBJECT blob SIZE", or "OBJECT missing".
+        // The header line is "OBJECT blob SIZE", or "OBJECT missing".
         let size = header.split_whitespace().nth(2).and_then(|size| size.parse::<u64>().ok());
         let size = size.ok_or(io::ErrorKind::NotFound)?;
         let kept = size.min(MAX_BYTES as u64 + 1);
         let mut content = Vec::new();
         self.answers.by_ref().take(kept).read_to_end(&mut content)?;
-        // A line break follows the content.
+        // Discard the rest of the content and the line break that Git prints after it.
         let rest = size - kept + 1;
         if io::copy(&mut self.answers.by_ref().take(rest), &mut io::sink())? < rest {
             return Err(io::ErrorKind::UnexpectedEof.into());
@@ -126,7 +128,8 @@ impl Drop for Blobs {
     }
 }
 
-/// The commit that `name` means. None for `HEAD` before the first commit, when a pre-commit hook has everything to report.
+/// Resolves `name` to a commit ID. Returns `None` for `HEAD` in a repository without commits, so that a pre-commit hook
+/// treats everything as new.
 fn resolve(top: &Path, name: &str) -> Result<Option<String>, Failure> {
     let found =
         run(top, &["rev-parse", "--verify", "--quiet", "--end-of-options", &format!("{name}^{{commit}}")])?;
@@ -158,9 +161,9 @@ fn resolve(top: &Path, name: &str) -> Result<Option<String>, Failure> {
 fn git(top: &Path, arguments: &[&str]) -> Command {
     let mut git = Command::new("git");
     git.args(arguments).current_dir(top).stdin(Stdio::null());
-    // A hook of another repository may have set these.
+    // Inside a Git hook, these variables may point at a different repository.
     git.env_remove("GIT_DIR").env_remove("GIT_WORK_TREE");
-    // A partial clone would fetch the objects that it lacks. Older versions of Git know only the second variable.
+    // Stop a partial clone from fetching missing objects. Older Git versions support only the second variable.
     git.env("GIT_NO_LAZY_FETCH", "1").env("GIT_ALLOW_PROTOCOL", "");
     git
 }
@@ -185,7 +188,7 @@ fn text(output: &[u8]) -> String {
     String::from_utf8_lossy(output).trim().to_owned()
 }
 
-/// Path, kind and object name from a line of `git ls-tree`: "MODE TYPE OBJECT", a tab, and the path.
+/// Parses a line of `git ls-tree`, "MODE TYPE OBJECT", a tab and the path, into path, file type and object ID.
 fn entry(line: &str) -> Option<(&str, FileKind, &str)> {
     let (fields, path) = line.split_once('\t')?;
     let mut fields = fields.split(' ');
@@ -198,7 +201,7 @@ fn entry(line: &str) -> Option<(&str, FileKind, &str)> {
     Some((path, kind, fields.next()?))
 }
 
-/// The folder of a path, and its last name.
+/// Splits a path into its folder and its file name.
 fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }

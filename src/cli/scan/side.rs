@@ -1,4 +1,5 @@
-//! Reads one side of a scan, the work tree or the base revision, into roots for the rules.
+//! Reads one *side* of a scan: the work tree, or the `--base` revision that it is compared with. The objects are grouped
+//! into *roots*, which are sets of objects that are applied together, such as kustomize overlays.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::Path;
@@ -17,40 +18,40 @@ use crate::rules::finding::Severity;
 use crate::rules::scan::roots::{Holdings, Role, Root, Roots, Skipped};
 use crate::rules::scan::{Estate, Settings};
 
-/// What was read of one side, apart from the objects.
+/// The build results and read errors of the work tree, or of the `--base` revision.
 #[derive(Default)]
 pub struct Side {
-    /// The roots of the folders.
+    /// The build result of each overlay or other build root.
     pub roots: Vec<Built>,
-    /// The problems that belong to no root.
+    /// The problems outside any build, such as an unreadable file that no kustomization includes.
     pub problems: Vec<(Effect, Problem)>,
-    /// The objects and named files that cannot be read.
+    /// Report entries for malformed objects, and for files on the command line that could not be read.
     pub entries: Vec<Entry>,
-    /// The Helm charts that are not rendered.
+    /// The Helm charts that were skipped because they are not rendered.
     pub charts: BTreeSet<String>,
     /// For each folder, the exclude patterns that match nothing in it.
     pub unused_excludes: Vec<Vec<String>>,
 }
 
-/// How the build of a root went.
+/// The result of building one overlay or other build root.
 pub struct Built {
-    /// What identifies it on both sides.
+    /// An ID that is the same in the work tree and in the `--base` revision.
     pub id: String,
-    /// Its name in messages.
+    /// The name to show in messages.
     pub name: String,
-    /// Whether kustomize could build it, as far as that is known.
+    /// False if `kustomize build` is known to fail for it.
     pub builds: bool,
-    /// If it is only partly built, a hash that shows whether the change touches it.
+    /// If build steps were skipped, a hash of the build's inputs and objects. It shows whether they differ from `--base`.
     pub digest: Option<u64>,
-    /// Its problems.
+    /// The build's errors and skipped steps.
     pub problems: Vec<(Effect, Problem)>,
 }
 
-/// Hands the objects of one side to the indexer, root by root.
+/// Feeds the objects of the work tree or the `--base` revision to the indexer, one overlay at a time.
 pub struct SideReader<'a> {
     indexer: &'a mut Indexer,
     settings: &'a Settings,
-    /// The flag for which all roots must be one input.
+    /// If set, all overlays are evaluated as one input. The value is the flag that requires this, for error messages.
     joined_for: Option<&'static str>,
     roots: Vec<Root>,
     ids: HashSet<String>,
@@ -58,12 +59,12 @@ pub struct SideReader<'a> {
 }
 
 impl<'a> SideReader<'a> {
-    /// With `joined_for`, the objects of all roots stay in the estate of the indexer.
+    /// If `joined_for` is set, the objects of all overlays accumulate in `indexer` instead of being kept apart.
     pub fn new(indexer: &'a mut Indexer, settings: &'a Settings, joined_for: Option<&'static str>) -> Self {
         Self { indexer, settings, joined_for, roots: Vec::new(), ids: HashSet::new(), side: Side::default() }
     }
 
-    /// Reads the folders in the work tree, and then all named files as one input.
+    /// Reads the folders from disk. Then reads the individual files in `paths`, which are evaluated together.
     pub fn work_tree(&mut self, paths: &[Named]) -> Result<(), Failure> {
         let mut files = Vec::new();
         for path in paths {
@@ -86,7 +87,7 @@ impl<'a> SideReader<'a> {
         if files.is_empty() { Ok(()) } else { self.files(&files) }
     }
 
-    /// Reads the folders as they are in a revision.
+    /// Reads the folders in `paths` from the Git revision `name`.
     pub fn revision(&mut self, paths: &[Named], name: &str) -> Result<(), Failure> {
         for path in paths {
             let folder = match path {
@@ -108,12 +109,12 @@ impl<'a> SideReader<'a> {
         Ok(())
     }
 
-    /// The roots, each with its own estate.
+    /// Returns the overlays for separate evaluation, along with their build results.
     pub fn finish(self) -> (Roots, Side) {
         (Roots::new(self.roots), self.side)
     }
 
-    /// All roots as one. `complete` adds what the cluster has.
+    /// Returns all overlays as a single input. `complete` runs first, and can add objects from the cluster.
     pub fn finish_joined(
         mut self,
         complete: impl FnOnce(&mut Indexer) -> Result<(), Failure>,
@@ -132,7 +133,7 @@ impl<'a> SideReader<'a> {
         self.side.charts.extend(charts.iter().map(|chart| builds::argument(Path::new(chart))));
         self.side.unused_excludes.push(unused_excludes);
         for root in roots {
-            // Two paths may overlap.
+            // Skip an overlay that was already read through another path on the command line.
             if self.ids.insert(folder.id_of(&root)) {
                 self.root(folder.id_of(&root), root);
             }
@@ -143,7 +144,7 @@ impl<'a> SideReader<'a> {
         let effect = |problem: &Problem| {
             (Effect::of(problem, Some(&root), self.settings.is_complete), problem.clone())
         };
-        // In a root that is left out, the steps that are not followed make no difference.
+        // If the build failed, do not also report its skipped steps: its objects are not scanned anyway.
         let problems =
             root.problems.iter().map(effect).filter(|(it, _)| !root.is_broken || *it != Effect::NotFollowed);
         self.side.roots.push(Built {
@@ -153,7 +154,7 @@ impl<'a> SideReader<'a> {
             digest: root.digest(),
             problems: problems.collect(),
         });
-        // Flux or a script may replace `${NAME}`, and the repository need not show that.
+        // Assume that `${NAME}` gets substituted. Flux or a deploy script may do that without any sign in the repository.
         self.open(true);
         let mut holdings = Holdings::default();
         for mut object in root.objects().take_while(|_| !root.is_broken) {
@@ -166,7 +167,7 @@ impl<'a> SideReader<'a> {
         let role = if root.is_stray { Role::Stray } else { Role::Applied };
         let skipped = root.problems.iter().map(skipped).max().unwrap_or_default();
         let mut unlisted = Vec::new();
-        // A plugin may read any file.
+        // If the build has a plugin, do not report files that no kustomization lists: the plugin may read them.
         let has_plugin = root.problems.iter().any(|problem| problem.kind == ProblemKind::Plugin);
         for object in root.unlisted_objects().take_while(|_| !has_plugin) {
             let makers = self.indexer.unlisted_makers(&object);
@@ -198,17 +199,18 @@ impl<'a> SideReader<'a> {
         Ok(())
     }
 
-    /// Begins the estate of a root.
+    /// Resets the indexer for the next overlay, unless all overlays are evaluated as one input.
     fn open(&mut self, substitutes_variables: bool) {
         if self.joined_for.is_none() {
             self.indexer.estate = Estate::new(Settings { substitutes_variables, ..self.settings.clone() });
         }
     }
 
-    /// Gives `root` what was added since it was opened.
+    /// Moves everything indexed since `open` into `root`, and stores it.
     fn close(&mut self, mut root: Root) {
         if root.skipped != Skipped::Nothing && !self.settings.is_complete {
-            // The skipped step may write the values that a Secret cannot have as they are.
+            // A build step was skipped, and it might replace a Secret's invalid values. Downgrade errors about them to
+            // warnings.
             let findings = self.indexer.entries.iter_mut().flat_map(|entry| &mut entry.findings);
             findings.filter(|it| it.key.is_some()).for_each(|it| it.severity = Severity::Warning);
         }

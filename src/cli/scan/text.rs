@@ -1,4 +1,4 @@
-//! The report for people: a table of Secrets, the findings with `file:line`, and one line of counts.
+//! Renders the text report of `covenant scan`: a table of Secrets, the findings with `file:line`, and a summary line.
 
 use std::collections::{HashMap, HashSet};
 use std::fmt::Write as _;
@@ -16,13 +16,13 @@ use crate::rules::text::{counted, first_of};
 /// The titles of the table's columns.
 pub const COLUMNS: [&str; 5] = ["NAMESPACE", "SECRET", "MADE BY", "USED BY", "RESULT"];
 
-/// How many users a row names without `--all`.
+/// The maximum number of objects that a table cell lists without `--all`.
 const USERS: usize = 2;
 
-/// The widest that a column is padded to, so that one long cell does not stretch every row.
+/// The maximum width to which a column is padded, so that one long cell does not stretch every row.
 const WIDEST: usize = 60;
 
-/// The report without its counts.
+/// Renders the report, except for the final summary line.
 pub fn render(report: &ScanReport, all: bool, style: Style) -> String {
     let mut text = table(&rows(report, all), style);
     text.extend(rest(report, all).map(|rest| rest + "\n"));
@@ -33,7 +33,7 @@ pub fn render(report: &ScanReport, all: bool, style: Style) -> String {
     for (entry, finding) in findings.iter().filter(|(entry, _)| !entry.on_stderr) {
         let severity = painted(finding.severity.as_str(), finding.severity, style);
         let Some((first, related)) = finding.parts.split_first() else { continue };
-        // One line, as compilers write it: editors take it as the message.
+        // Do not wrap the message. Editors parse `file:line: message` from a single line, as for compilers.
         let _ = writeln!(text, "{}{severity}: {}", position(entry, finding), printable(&first.message));
         for part in related {
             let _ = writeln!(text, "  {}{}", entry.prefix(part), printable(&part.message));
@@ -50,7 +50,8 @@ pub fn render(report: &ScanReport, all: bool, style: Style) -> String {
     text
 }
 
-/// `7 of 12 references evaluated; 4 to keys that are not known, 1 without a maker in the input`.
+/// The line that counts references, such as `7 of 12 references evaluated; 5 to keys that are not known`. `None` if there
+/// are no references.
 pub fn references(tally: Tally) -> Option<String> {
     let others = [
         (tally.keys_unknown, "to keys that are not known"),
@@ -68,14 +69,14 @@ pub fn references(tally: Tally) -> Option<String> {
     })
 }
 
-/// The cells of the rows that are shown, the worst first.
+/// The table's rows, worst result first. Without `all`, only Secrets with an error or a warning are included.
 pub fn rows(report: &ScanReport, all: bool) -> Vec<[String; 5]> {
     let mut shown: Vec<_> = report.secrets.iter().filter(|it| all || it.result <= Outcome::Warning).collect();
     shown.sort_by_key(|secret| secret.result);
     if all {
         return shown.into_iter().map(|secret| cells(secret, usize::MAX)).collect();
     }
-    // Overlays give one Secret many namespaces or names. It gets one row, like its finding.
+    // Overlays often give the same Secret different namespaces or names. Merge those copies into one row.
     let (mut rows, mut indices) = (Vec::<(&Secret, usize)>::new(), HashMap::new());
     for secret in shown {
         let users: Vec<_> = secret.used_by.iter().map(|user| (&user.file, user.line)).collect();
@@ -94,7 +95,7 @@ pub fn rows(report: &ScanReport, all: bool) -> Vec<[String; 5]> {
 
 fn cells(secret: &Secret, most: usize) -> [String; 5] {
     let list = |objects: &[JsonObject]| {
-        // Each overlay may define the object in a file of its own.
+        // List each kind and name once, even if several overlays define that object in different files.
         let mut seen = HashSet::new();
         let titles = objects.iter().map(|it| format!("{}/{}", printable(&it.kind), name(&it.name)));
         let titles: Vec<_> = titles.filter(|title| seen.insert(title.clone())).collect();
@@ -123,12 +124,12 @@ fn cells(secret: &Secret, most: usize) -> [String; 5] {
     [namespace, name(&secret.name), made_by, list(&secret.used_by), result.to_owned()]
 }
 
-/// A name as it is; in quotes if no cluster would accept it.
+/// Formats a name for the table, quoting it if it is not a valid Kubernetes name.
 fn name(name: &str) -> String {
     if dns_subdomain(name).is_empty() { name.to_owned() } else { quote_bounded(name) }
 }
 
-/// The line that counts the rows that are not shown.
+/// The line below the table that counts the Secrets without errors or warnings, which only `--all` shows.
 pub fn rest(report: &ScanReport, all: bool) -> Option<String> {
     let parts = [
         (Outcome::Ok, "fine"),
@@ -175,7 +176,7 @@ fn table(rows: &[[String; 5]], style: Style) -> String {
     style.paint(Paint::Bold, &line(COLUMNS)) + "\n" + &rows.collect::<String>()
 }
 
-/// `12 Pod templates, 9 Secrets in use; 1 error, 0 warnings; 40 other objects skipped`.
+/// The summary line, such as `12 Pod templates, 9 Secrets in use; 1 error, 0 warnings; 40 other objects skipped`.
 pub fn counts(summary: &ScanSummary) -> String {
     let mut text = if summary.roots > 1 { counted(summary.roots, "root") + ", " } else { String::new() };
     let _ = write!(

@@ -1,4 +1,7 @@
-//! One report for several environments. A result that is the same in many roots is listed once, with those roots.
+//! Merges the `check` reports of several environments, such as kustomize overlays, into one. If several overlays give the
+//! same result, it is listed once with their names.
+//!
+//! The parent module defines *root* and *shared objects*.
 
 use std::collections::{HashMap, HashSet};
 
@@ -6,16 +9,16 @@ use crate::cli::check::report::{Entry, Report};
 use crate::cli::input::object::Object;
 use crate::cli::report::Identity;
 
-/// The results so far.
+/// Accumulates the reports of all environments.
 pub struct Merged {
-    /// The namespace of objects that name none.
+    /// The default namespace for objects without `metadata.namespace`.
     namespace: String,
     common: Report,
-    /// The root of each object of the common part.
+    /// For each object that all environments share, the name of the kustomization that built it.
     common_roots: HashMap<Identity, String>,
-    /// The results of the common part by itself; filled when the first root is added.
+    /// The entries of `common` in comparable form. Computed by the first call to `add_root`.
     common_results: Option<HashSet<(Identity, String)>>,
-    /// The results of the roots that have alternatives, where they differ from `common_results`.
+    /// The results of the individual overlays that differ from `common_results`.
     results: Vec<Entry>,
 }
 
@@ -30,11 +33,11 @@ impl Merged {
         }
     }
 
-    /// Records which root an object of the common part comes from.
+    /// Records that `object`, which all environments share, was built by the kustomization named `root`.
     pub fn set_root(&mut self, object: &Object, root: &str) {
         let mut entry = Entry::of_object(object, &self.namespace, Vec::new());
         self.common_roots.insert(entry.identity(), root.to_owned());
-        // The entry of a cluster-scoped object has no namespace.
+        // Also record the object without a namespace, in case its kind is cluster-scoped.
         entry.namespace = None;
         self.common_roots.insert(entry.identity(), root.to_owned());
     }
@@ -43,7 +46,7 @@ impl Merged {
         self.common = report;
     }
 
-    /// Adds the report for one root together with the common part.
+    /// Adds the report of the overlay named `root`. Results that the shared objects already give without it are dropped.
     pub fn add_root(&mut self, report: Report, root: &str) {
         let key = |entry: &Entry| (entry.identity(), outcome(entry));
         let common = self.common_results.get_or_insert_with(|| self.common.results.iter().map(key).collect());
@@ -53,9 +56,10 @@ impl Merged {
         self.common.suggests_affected |= report.suggests_affected;
     }
 
-    /// The report, with `more` entries at its end.
+    /// Returns the merged report, with the entries of `more` appended.
     pub fn finish(self, more: impl Iterator<Item = Entry>) -> Report {
-        // A common contract is Unknown on its own if only the overlays have its Secret, so use the overlays' results.
+        // If an overlay has its own result for a shared object, drop the shared result. For example, a shared contract is
+        // Unknown when evaluated alone if only the overlays define its Secret.
         let replaced: HashSet<_> = self.results.iter().map(Entry::identity).collect();
         let common = self.common.results.into_iter().filter(|entry| !replaced.contains(&entry.identity()));
         let common = common.map(|entry| Entry {
@@ -68,7 +72,8 @@ impl Merged {
             if !entry.roots.is_empty() {
                 let (file, line, mut object) = entry.identity();
                 if !entry.findings.is_empty() {
-                    // Overlays often change the namespace or name, but the line to edit is the same.
+                    // Ignore kind, namespace and name when merging. Overlays often rename an object, but the line to fix is
+                    // the same.
                     object = Default::default();
                 }
                 let index = *indices.entry((file, line, object, outcome(&entry))).or_insert(results.len());

@@ -1,8 +1,8 @@
-//! Reads the paths of `check` and keeps environments apart.
+//! Reads the paths given to `check`, and evaluates each environment separately.
 //!
-//! Files, plain folders and the roots that have no alternative are one input: the *common* part. Each root that has an
-//! alternative, such as one overlay of several, is evaluated by itself together with the common part. `merge` puts the
-//! results into one report.
+//! A *root* is a set of objects that are applied together, such as a kustomize overlay. Roots that define the same object,
+//! such as `dev` and `prod`, are *alternatives*, and each is its own environment. All other files and roots hold the *shared
+//! objects*, which are added to every environment. `merge` combines the results into one report.
 
 mod merge;
 
@@ -29,19 +29,21 @@ const LEFT_OUT: Message = Message::new(
     "add it to the resources, or remove it",
 );
 
-/// All input from the given paths.
+/// All manifests read from the paths given to `check`.
 #[derive(Default)]
 pub struct Environments {
-    /// What is common to all environments.
+    /// The objects that all environments share.
     common: Inventory,
     installation: Installation,
     namespace: String,
     input: Input,
-    /// The objects of `--old`, by the folder of their root below that path; empty for plain files.
+    /// The previous object versions from `--old`, keyed by their kustomization's folder relative to that path. Objects from
+    /// plain files have an empty key.
     former: BTreeMap<String, Vec<Object>>,
-    /// The built roots, each with its folder below the path that was named.
+    /// The built kustomizations, each with its folder relative to the path on the command line.
     roots: Vec<(String, Root)>,
-    /// The contents of plain files, if there are also roots. Otherwise they go straight to `common`.
+    /// The contents of files outside any kustomization. If the input has no kustomizations, they are added to `common`
+    /// instead.
     plain: Vec<Item>,
     gaps: Gaps,
     /// Notes about the input as a whole.
@@ -49,7 +51,7 @@ pub struct Environments {
 }
 
 impl Environments {
-    /// Objects without a namespace are in `namespace`.
+    /// `namespace` is the default for objects without `metadata.namespace`.
     pub fn new(installation: Installation, namespace: &str) -> Self {
         Self {
             common: Inventory::new(installation.clone(), namespace),
@@ -59,7 +61,7 @@ impl Environments {
         }
     }
 
-    /// Reads `--old`.
+    /// Reads the previous versions of the objects from the path given to `--old`.
     pub fn read_former(&mut self, path: &Named) -> Result<(), Failure> {
         let (mut broken, mut plain) = (Vec::new(), Vec::new());
         let mut visit = |item| match item {
@@ -92,7 +94,7 @@ impl Environments {
         broken.first().map(failure).map_or(Ok(()), Err)
     }
 
-    /// Reads the paths.
+    /// Reads the files and builds the kustomizations under `paths`.
     pub fn read(&mut self, paths: &[Named], config: &Config) -> Result<(), Failure> {
         let read = |path: &Named| path.folder().map(Folder::read).unwrap_or_default();
         let repositories: Vec<_> = paths.iter().map(read).collect();
@@ -101,7 +103,7 @@ impl Environments {
         let unused = paths.iter().zip(&repositories).filter(|(path, _)| path.folder().is_some());
         self.notes = gaps::unused_excludes(unused.map(|(_, it)| it.unused_excludes.as_slice()), config);
         if let Some(folder) = paths.iter().find_map(Named::folder) {
-            // Every entry needs a file, even a note about a flag.
+            // The JSON report requires a file for every entry, so attach notes about flags to the first folder.
             let place = Place { file: folder.path.to_string_lossy().into(), document: 1, line: 1 };
             for note in self.notes.iter_mut().filter(|note| !note.has_position()) {
                 *note = Entry { findings: std::mem::take(&mut note.findings), ..Entry::at(&place) };
@@ -122,7 +124,7 @@ impl Environments {
                 Item::Object(object) | Item::Patch(object, _) => visit(Item::Patch(object, LEFT_OUT)),
                 _ => {}
             })?;
-            // Errors in plain files were already reported above.
+            // Skip problems in files outside kustomizations: `read_plain` has already reported them.
             let plain: HashSet<&Path> = repository.plain_files.iter().map(AsRef::as_ref).collect();
             for problem in repository.problems.iter().filter(|it| !plain.contains(Path::new(&*it.place.file)))
             {
@@ -147,7 +149,7 @@ impl Environments {
         Ok(())
     }
 
-    /// Runs `evaluate` on each environment. With a `server` there must be only one.
+    /// Runs `evaluate` on each environment and merges the reports. With `--server`, several environments are an error.
     pub fn evaluate(
         mut self,
         server: Option<Server>,
@@ -207,7 +209,8 @@ impl Environments {
         holdings
     }
 
-    /// Adds the `--old` objects. If an object has several old versions, the one from the same folder wins.
+    /// Adds the `--old` objects to `inventory`. If several overlays have an old version of an object, the one in `folder`
+    /// wins.
     fn add_former(&self, inventory: &mut Inventory, folder: &str) {
         let others = self.former.iter().filter(|(other, _)| *other != folder).map(|(_, objects)| objects);
         others
@@ -217,8 +220,8 @@ impl Environments {
     }
 }
 
-/// The objects of the common part, by namespace. PostgreSQL kinds are under `None`, because they can conflict across
-/// namespaces.
+/// The objects that all environments share, by namespace. The PostgreSQL kinds are stored under `None`, because they can
+/// conflict across namespaces.
 #[derive(Default)]
 struct Shared {
     objects: HashMap<Option<String>, Vec<Object>>,
@@ -235,12 +238,12 @@ impl Shared {
         self.objects.entry(scope).or_default().push(object.clone());
     }
 
-    /// The common objects that can affect the result of `own`, or be affected by `own`.
+    /// Selects the shared objects that must be evaluated together with one overlay's objects, `own`.
     fn beside(&self, own: &[Object], namespace: &str) -> impl Iterator<Item = &Object> + use<'_> {
         let scopes = own.iter().map(|object| (scope(object, namespace), kind_of(object).is_some()));
         let scopes = scopes.filter(|(scope, is_ours)| *is_ours || self.with_contract.contains(scope));
         let mut scopes: BTreeSet<_> = scopes.map(|(scope, _)| scope).collect();
-        // A Tenant makes a Secret that a contract may name.
+        // Always include the PostgreSQL kinds, because a contract may refer to the Secret of a PostgreSQLTenant.
         if !scopes.is_empty() {
             scopes.insert(None);
         }
@@ -269,7 +272,7 @@ fn read_plain(
     input.each_found(&repository.plain_files, visit)
 }
 
-/// The folder of a root, relative to the path that was named.
+/// The folder of the kustomization `root`, relative to the folder given on the command line.
 fn below(folder: &Folder, root: &Root) -> String {
     let path = Path::new(&root.folder);
     path.strip_prefix(&folder.path).unwrap_or(path).to_string_lossy().into_owned()

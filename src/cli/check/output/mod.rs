@@ -1,4 +1,4 @@
-//! The formats of the report. All are made from the same entries.
+//! Prints the report of `covenant check` in the format that `--output` selects.
 
 mod text;
 
@@ -10,18 +10,18 @@ use crate::cli::layout::Style;
 use crate::cli::report as shared;
 use crate::cli::stdout::{print, print_json};
 
-/// How the report is written.
+/// The output formats of `covenant check`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Output {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// For programs: one JSON object. Its schema: --print-schema.
+    /// One JSON object. --print-schema prints its schema.
     Json,
     /// SARIF 2.1.0, for code scanning.
     Sarif,
-    /// JUnit XML, for reports of tests.
+    /// JUnit XML, for test reports.
     Junit,
-    /// Annotations of a GitHub Actions workflow.
+    /// Annotations for a GitHub Actions workflow.
     Github,
 }
 
@@ -31,7 +31,7 @@ impl Output {
         if shared::is_for_workflow() { Self::Github } else { Self::Text }
     }
 
-    /// Prints the report in this format. With `quiet`, `text` and `github` print only the counts.
+    /// Prints the report in this format. If `quiet` is set, the text and GitHub formats print only the summary line.
     pub fn print(self, report: &Report, quiet: bool) -> Result<Code, Failure> {
         let counts = text::counts(&report.summary) + "\n";
         print(&match self {

@@ -1,5 +1,7 @@
-//! The text report. Objects with errors come first, each problem has a `file:line` line with its remedy below, and a line of
-//! counts ends the report. As in JSON, a check that finds several problems counts as one error; they are listed under it.
+//! Renders the text report of `covenant check`.
+//!
+//! Objects with errors come first. Each problem is printed as `file:line: message`, with its remedy below. A finding with
+//! several problems, such as three missing keys, lists them all but counts as one error in the summary line.
 
 use std::collections::HashSet;
 use std::fmt::Write as _;
@@ -18,10 +20,10 @@ const FINDING: usize = 2;
 /// The extra indentation of a finding's parts and of remedies.
 const STEP: usize = 2;
 
-/// How many objects without an error or a warning are shown. The rest are counted, so that they do not bury what is wrong.
+/// The maximum number of objects shown that have neither errors nor warnings. More would distract from the real problems.
 const SHOWN: usize = 5;
 
-/// The report without its counts.
+/// Renders the report, except for the final summary line.
 pub fn render(report: &Report, style: Style) -> String {
     let mut entries: Vec<_> = report.results.iter().filter(|entry| !entry.on_stderr).collect();
     let has = |entry: &Entry, severity| entry.with_severity(severity).next().is_some();
@@ -49,7 +51,7 @@ pub fn render(report: &Report, style: Style) -> String {
                 continue;
             }
         }
-        // Broken items of the same list share their document's heading.
+        // Print one heading for consecutive unreadable items of the same YAML document.
         let document = entry.kind.is_none().then_some((&entry.file, entry.document));
         if std::mem::replace(&mut last_document, document) != document || document.is_none() {
             let gap = if text.is_empty() { "" } else { "\n" };
@@ -77,7 +79,7 @@ pub fn pointer_to_scan(report: &Report) -> &'static str {
     }
 }
 
-/// An object's position, name and outcome.
+/// The heading above an object's findings, such as `web.yaml:1: SecretContract shop/web: would be Ready`.
 fn heading(entry: &Entry) -> String {
     let title = match entry.kind.as_deref() {
         Some("") => entry.title(),
@@ -113,7 +115,7 @@ struct ReportLine<'a> {
 }
 
 impl<'a> ReportLine<'a> {
-    /// The line for a finding with one part, or for an unknown if `severity` is `None`.
+    /// Formats a finding that has a single problem. If `severity` is `None`, the line is labelled `unknown`.
     fn single(
         entry: &Entry,
         severity: Option<Severity>,
@@ -152,13 +154,13 @@ fn finding_lines<'a>(entry: &Entry, finding: &'a Finding, style: Style) -> Vec<R
     lines
 }
 
-/// `error: `.
+/// The coloured severity prefix of a line, such as `error: `.
 fn label(severity: Option<Severity>, style: Style) -> String {
     severity.map_or_else(|| "unknown".to_owned(), |severity| painted(severity.as_str(), severity, style))
         + ": "
 }
 
-/// The `web.yaml:7: ` prefix. Empty if the part applies to the whole entry.
+/// The position prefix of a problem, such as `web.yaml:7: `. Empty if the problem is about the whole object.
 fn position(entry: &Entry, part: &Part) -> String {
     part.line.map(|_| entry.prefix(part)).unwrap_or_default()
 }
@@ -179,7 +181,8 @@ fn with_remedies(lines: &[ReportLine<'_>], style: Style) -> String {
     text
 }
 
-/// `3 objects: 2 admitted, 1 refused; contracts: 1 Ready, 1 not Ready, 0 Unknown; 5 errors, 1 warning`.
+/// The summary line, such as `3 objects: 2 admitted, 1 refused; contracts: 1 Ready, 1 not Ready, 0 Unknown; 5 errors, 1
+/// warning`.
 pub fn counts(summary: &Summary) -> String {
     let objects = match summary.objects {
         0 => "no object of Covenant's kinds".to_owned(),

@@ -11,26 +11,25 @@ use super::problem::{self, RepeatedKey, Unreadable, line_of};
 use super::resolve;
 use crate::api::Message;
 
-/// How deep lists and maps may nest. Kubernetes objects stay below a hundred levels; the largest are other people's
-/// CustomResourceDefinitions.
+/// The maximum nesting depth of lists and maps. Real Kubernetes objects, even large CRDs, stay below 100 levels.
 pub const MAX_DEPTH: usize = 200;
-/// How much a document may grow through aliases, by [`Node::weight`]. This stops "billion laughs" documents early.
+/// The maximum number of bytes that expanding aliases may add to a document. This stops "billion laughs" attacks early.
 const MAX_ALIAS_WEIGHT: usize = 16 << 20;
 
-/// How many keys and strings are remembered for reuse.
+/// The maximum number of strings in the interning cache.
 const MAX_INTERNED: usize = 4096;
 
 type Found<'a> = (Event<'a>, Span);
 
-/// A document as a tree of nodes, which can be shared and patched.
+/// A parsed YAML document. Its nodes are cheap to share and to patch.
 #[derive(Clone)]
 pub(crate) struct Tree {
     pub node: Node,
-    /// Duplicate keys in its maps.
+    /// The keys that occur more than once in the same map.
     pub repeated: Vec<RepeatedKey>,
 }
 
-/// The documents of a YAML text that begins on `first_line` of its file. `origin` is called once for each.
+/// Parses the documents of a YAML text that starts on `first_line` of its file. `origin` is called once for each document.
 pub(super) fn trees(
     text: &str,
     first_line: u32,
@@ -72,7 +71,7 @@ pub(super) fn trees(
     })
 }
 
-/// Reads the values of one document.
+/// Builds the node tree of one YAML document from parser events.
 struct Composer<'p, 'a> {
     parser: &'p mut Parser<'a, StrInput<'a>>,
     text: &'a str,
@@ -82,7 +81,7 @@ struct Composer<'p, 'a> {
     anchors: HashMap<usize, Node>,
     alias_weight: usize,
     repeated: Vec<RepeatedKey>,
-    /// The keys and strings of the file so far. Manifests repeat most of them, so each is allocated once.
+    /// Interned keys and strings. Manifests repeat most of them, so this saves allocations.
     texts: &'p mut HashSet<Arc<str>>,
 }
 
@@ -120,7 +119,7 @@ impl<'a> Composer<'_, 'a> {
         }
         let line = self.line(&span);
         let block_line = match &event {
-            // The span begins at the first line that is not empty.
+            // The parser's span starts at the first non-empty line, so subtract the block's leading empty lines.
             Event::Scalar(text, ScalarStyle::Literal, ..) => {
                 let empty_lines = text.bytes().take_while(|byte| *byte == b'\n').count();
                 line.saturating_sub(u32::try_from(empty_lines).unwrap_or(u32::MAX))
@@ -151,7 +150,7 @@ impl<'a> Composer<'_, 'a> {
     }
 
     fn intern(&mut self, text: &str) -> Arc<str> {
-        // A scan drops each object after reading it, so the set must not grow with the input.
+        // Bound the cache. `scan` frees each object after reading it, and the cache must not keep all their strings alive.
         if self.texts.len() >= MAX_INTERNED {
             self.texts.clear();
         }
@@ -169,7 +168,7 @@ impl<'a> Composer<'_, 'a> {
         indentation.contains('\t') && indentation.trim().is_empty()
     }
 
-    /// Whether a key in a flow map is all of its entry.
+    /// Whether `,` or `}` directly follows a key in a flow map, as with `b` in `{a: 1, b}`.
     fn ends_entry(&self, key: &Span) -> bool {
         let after = key.end.byte_offset().and_then(|offset| self.text.get(offset..)).unwrap_or_default();
         after.trim_start().starts_with([',', '}'])
@@ -189,7 +188,8 @@ impl<'a> Composer<'_, 'a> {
     }
 
     fn map(&mut self, depth: usize) -> Result<Vec<Entry>, Unreadable> {
-        // The flag marks entries from a merge key, which may be overridden without counting as duplicates.
+        // The boolean is true for entries that come from a merge key (`<<`). Overriding those does not count as a duplicate
+        // key.
         let mut entries: Vec<(Entry, bool)> = Vec::new();
         loop {
             let (event, span) = match self.next()? {
@@ -258,8 +258,8 @@ impl<'a> Composer<'_, 'a> {
     }
 }
 
-/// The entries that `<<: *other` adds. Later entries override them. As in kubectl, and unlike the YAML spec, they
-/// override entries written before the `<<`. If several maps are merged, the first wins.
+/// Returns the entries that the merge key in `<<: *other` adds. As in kubectl, but unlike in the YAML spec, they override
+/// entries written before the `<<`. If `source` is a list of maps, the first map wins.
 fn merge(source: &Node) -> Option<Vec<Entry>> {
     let maps = if source.is_list() { source.items() } else { std::slice::from_ref(source) };
     maps.iter().all(Node::is_map).then(|| maps.iter().rev().flat_map(Node::entries).cloned().collect())

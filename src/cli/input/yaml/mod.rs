@@ -1,10 +1,9 @@
-//! Reads YAML and JSON text into documents, the way the API server's tools read them.
+//! Parses YAML and JSON text into documents, the same way as kubectl.
 //!
-//! - Each document becomes a JSON value, with the line of every part of it. One that cannot be read does not hide the
-//!   next.
-//! - Scalars are read as in YAML 1.1, see `resolve`: `yes` and `on` are booleans.
-//! - Anchors, aliases and merge keys are followed within one document, up to a limit that no honest document meets.
-//! - No text of a document is in any message, and a [`Document`] cannot be printed: it may hold a Secret.
+//! - Each document becomes a JSON value with a line number for every field. Parsing continues after an invalid document.
+//! - Scalars follow YAML 1.1, so `yes` and `on` are booleans. See `resolve`.
+//! - Anchors, aliases and merge keys are expanded within a document, up to a size limit.
+//! - A document may hold a Secret, so messages never quote it, and [`Document`] does not implement `Debug`.
 
 mod compose;
 mod node;
@@ -27,34 +26,34 @@ pub use problem::{
     MISSING_SPACE, RepeatedKey, Unreadable, lacks_space, lookalike, lookalike_before, repeated_keys,
 };
 
-/// Where the parts of a value were written.
+/// A YAML tree that is used to look up the line of a field.
 pub type Lines = Node;
 
-/// One document of a text.
+/// One document of a YAML or JSON text.
 pub struct Document {
-    /// Which one, from 1; empty documents count.
+    /// The document's 1-based number in the text. Empty documents are counted too.
     pub number: u32,
-    /// Its root, or why it cannot be read.
+    /// The parsed content, or the parse error.
     pub root: Result<Root, Unreadable>,
 }
 
-/// What a document holds.
+/// The content of a successfully parsed document.
 pub struct Root {
-    /// Its value. For duplicate keys the last one wins, as in kubectl.
+    /// The document as JSON. If a key is duplicated, the last value wins, as in kubectl.
     pub value: Value,
-    /// The positions of its fields.
+    /// The line of each field.
     pub lines: Lines,
-    /// Duplicate keys in its maps.
+    /// The keys that occur more than once in the same map.
     pub repeated: Vec<RepeatedKey>,
 }
 
-/// The documents of a text, read one by one. Empty ones are left out, but counted in `number`.
+/// Parses the documents of `text` lazily. Empty documents are skipped, but still counted in [`Document::number`].
 pub fn documents(text: &str) -> impl Iterator<Item = Document> {
     let root = |Tree { node, repeated }| Root { value: node.to_value(), lines: node, repeated };
     trees(text, None).map(move |(number, tree)| Document { number, root: tree.map(root) })
 }
 
-/// The documents of a text as trees, each with its number. Their nodes remember `file`.
+/// Parses the documents of `text` into trees, each with its 1-based number. Every node records `file` as its origin.
 pub(crate) fn trees(
     text: &str,
     file: Option<Arc<str>>,
@@ -77,12 +76,12 @@ pub(crate) fn trees(
     (1..).zip(trees).filter(|(_, tree)| !tree.as_ref().is_ok_and(|tree| tree.node.is_null()))
 }
 
-/// The warning about a text that only some releases of kubectl read.
+/// Returns a warning if `text` is YAML that starts with `{`. kubectl 1.32 and older reject such a file as invalid JSON.
 pub fn portability_warning(text: &str) -> Option<Message> {
     (text.trim_start().starts_with('{') && json_values(text).is_none()).then_some(problem::YAML_LIKE_JSON)
 }
 
-/// Finds a `---` after a lone CR. It ends a document in YAML, but kubectl splits its input only after LF.
+/// Returns an error for a `---` that follows a lone CR. YAML treats it as a document separator, but kubectl does not.
 fn hidden_separator(text: &str) -> Option<Unreadable> {
     let is_separator = |(start, found): &(usize, &str)| {
         text.as_bytes().get(start + found.len()).is_some_and(u8::is_ascii_whitespace)
@@ -91,8 +90,8 @@ fn hidden_separator(text: &str) -> Option<Unreadable> {
     Some(Unreadable { line: 1 + line_breaks(text.get(..=start)?), problem: problem::CARRIAGE_RETURN })
 }
 
-/// The JSON values of a text, each with its line; none when the text is YAML. JSON with a typical mistake is an error,
-/// although it may be valid YAML: comments, for example, would become a part of keys and values.
+/// Splits JSON text into its top-level values, each with its line. Returns `None` if the text should be parsed as YAML. JSON
+/// with a typical mistake is an error even if it is valid YAML, because YAML would read a `//` comment as part of a key.
 fn json_values(text: &str) -> Option<Result<Vec<(u32, &str)>, Unreadable>> {
     if !text.trim_start().starts_with(['{', '[']) {
         return None;
@@ -130,8 +129,8 @@ fn json_mistake(text: &str, error: &serde_json::Error, complete: usize) -> Optio
     Some(Unreadable { line: 1 + line_breaks(before), problem })
 }
 
-/// Parses JSON as YAML to get line numbers. JSON allows longer keys and more characters than YAML; in those cases only
-/// the first line is known.
+/// Parses one JSON value with the YAML parser, to get line numbers. If that rejects it, for example for a very long key,
+/// falls back to the JSON parser; all fields then get the value's first line.
 fn json(line: u32, text: &str, origin: Option<Arc<Origin>>) -> Result<Tree, Unreadable> {
     let read = compose::trees(text, line, || origin.clone()).next();
     read.unwrap_or(Err(Unreadable { line, problem: problem::SYNTAX })).or_else(|error| {

@@ -1,20 +1,20 @@
-//! A value that knows where each of its parts was written.
+//! A YAML tree in which every value records its file and line.
 //!
-//! A node is immutable and cheap to clone. A changed copy shares all unchanged parts with the original, so a base that a
-//! hundred overlays patch is in memory once. It has no `Debug`, because it may hold a Secret.
+//! Nodes are immutable and cheap to clone. A modified copy shares its unchanged subtrees with the original, so a kustomize
+//! base is in memory once, however many overlays patch it. `Node` does not implement `Debug`, because it may hold a Secret.
 
 use std::sync::Arc;
 
 use serde_json::{Number, Value};
 
-/// The fixed cost of one value in [`Node::weight`].
+/// The estimated overhead of one value, in bytes, for [`Node::weight`].
 const NODE_WEIGHT: usize = 64;
 
-/// The document in which a node was written.
+/// The file and YAML document that a node was parsed from.
 pub struct Origin {
-    /// The file, as it was named.
+    /// The file's path as the user gave it.
     pub file: Arc<str>,
-    /// Which document of the file, from 1.
+    /// The document's 1-based number in the file.
     pub document: u32,
 }
 
@@ -29,22 +29,22 @@ enum Content {
     Number(Number),
     Text(Arc<str>),
     List(Arc<[Node]>),
-    /// Sorted by key.
+    /// The map's entries, sorted by key.
     Map(Arc<[Entry]>),
 }
 
 /// A YAML value with its file and line. Two nodes are equal if their values are.
 #[derive(Clone, Default)]
 pub struct Node {
-    /// Line in the file, from 1: of the key, where the value has one.
+    /// The 1-based line in the file. For a value in a map, this is the line of its key.
     pub line: u32,
-    /// For a literal block (`|`), the line on which its text begins; else 0.
+    /// For a literal block scalar (`|`), the line on which its text starts. 0 for other values.
     block_line: u32,
     origin: Option<Arc<Origin>>,
     content: Content,
     weight: u32,
     depth: u16,
-    /// Whether it is the null of a key that has no colon, as `b` in `{a: 1, b}`.
+    /// Whether this is the implicit null value of a key without a colon, such as `b` in `{a: 1, b}`.
     pub(super) lacks_colon: bool,
 }
 
@@ -54,9 +54,9 @@ impl PartialEq for Node {
     }
 }
 
-/// Position.
+/// Methods for file positions.
 impl Node {
-    /// A null on this line.
+    /// Creates a null node on the given line.
     pub fn at(line: u32) -> Self {
         Self { line, ..Self::default() }
     }
@@ -69,12 +69,12 @@ impl Node {
         Self { line, ..self }
     }
 
-    /// The document in which it was written, if that was read from a named file.
+    /// The file and document that this node was parsed from, if the parser was given a file name.
     pub(crate) fn origin(&self) -> Option<&Origin> {
         self.origin.as_deref()
     }
 
-    /// The deepest existing node on `path`. A missing field is thus reported at its parent.
+    /// Follows `path` as far as it exists, so that a missing field is reported at its parent.
     pub(crate) fn nearest<S: AsRef<str>>(&self, path: impl IntoIterator<Item = S>) -> &Self {
         let mut node = self;
         for step in path {
@@ -84,7 +84,7 @@ impl Node {
         node
     }
 
-    /// The line of the last step of `path` that exists.
+    /// The line of the field at `path`, or of its nearest existing parent.
     pub fn line_of<S: AsRef<str>>(&self, path: impl IntoIterator<Item = S>) -> u32 {
         self.nearest(path).line
     }
@@ -96,7 +96,8 @@ impl Node {
         self.child(step).cloned().unwrap_or_else(|| Self::at(self.line))
     }
 
-    /// Moves a node that was parsed from the text `outer`, such as an inline patch, to its lines in the file of `outer`.
+    /// Adjusts the positions in a tree that was parsed from the string `outer`, such as an inline patch. Afterwards they
+    /// refer to the file that contains `outer`.
     pub(crate) fn embedded_in(&self, outer: &Self) -> Self {
         let moved = |line: u32| outer.block_line.saturating_add(line.saturating_sub(1));
         let (line, block_line) = match (outer.block_line, self.block_line) {
@@ -115,14 +116,14 @@ impl Node {
     }
 }
 
-/// Reading.
+/// Accessors.
 impl Node {
-    /// Roughly the bytes that it needs as a [`Value`], in which nothing is shared.
+    /// The approximate size in bytes that this node would have as a [`Value`], where no subtree is shared.
     pub(crate) fn weight(&self) -> usize {
         NODE_WEIGHT.saturating_add(self.weight as usize)
     }
 
-    /// How many levels of lists and maps it has.
+    /// The nesting depth of lists and maps in this node.
     pub(crate) fn depth(&self) -> usize {
         self.depth.into()
     }
@@ -154,7 +155,7 @@ impl Node {
         }
     }
 
-    /// A text, a number or a boolean, as text.
+    /// Formats a string, number or boolean as a string. Returns `None` for other values.
     pub(crate) fn scalar(&self) -> Option<String> {
         match &self.content {
             Content::Text(text) => Some(text.to_string()),
@@ -164,7 +165,7 @@ impl Node {
         }
     }
 
-    /// The items of a list; none for other values.
+    /// The items of a list. Empty if this node is not a list.
     pub(crate) fn items(&self) -> &[Self] {
         match &self.content {
             Content::List(items) => items,
@@ -172,7 +173,7 @@ impl Node {
         }
     }
 
-    /// The entries of a map, sorted by key; none for other values.
+    /// The entries of a map, sorted by key. Empty if this node is not a map.
     pub(crate) fn entries(&self) -> &[Entry] {
         match &self.content {
             Content::Map(entries) => entries,
@@ -180,39 +181,39 @@ impl Node {
         }
     }
 
-    /// A field of a map.
+    /// Looks up `key` if this node is a map.
     pub(crate) fn get(&self, key: &str) -> Option<&Self> {
         let entries = self.entries();
         let index = entries.binary_search_by(|(other, _)| (**other).cmp(key)).ok()?;
         entries.get(index).map(|(_, value)| value)
     }
 
-    /// A field of a map, or an item of a list by its index.
+    /// Looks up a map's value by key, or a list's item by index.
     fn child(&self, step: &str) -> Option<&Self> {
         if self.is_list() { self.items().get(step.parse::<usize>().ok()?) } else { self.get(step) }
     }
 
-    /// A field of nested maps.
+    /// Follows a path of keys through nested maps.
     pub(crate) fn field(&self, path: &[&str]) -> Option<&Self> {
         path.iter().try_fold(self, |node, key| node.get(key))
     }
 
-    /// The text of a field; empty if there is none.
+    /// The string at `path`. Empty if the field is missing or not a string.
     pub(crate) fn text_at(&self, path: &[&str]) -> &str {
         self.field(path).and_then(Self::text).unwrap_or_default()
     }
 
-    /// The items of a field; none if it is no list.
+    /// The items of the list at `path`. Empty if the field is missing or not a list.
     pub(crate) fn items_at(&self, path: &[&str]) -> &[Self] {
         self.field(path).map_or(&[], Self::items)
     }
 
-    /// The entries of a field; none if it is no map.
+    /// The entries of the map at `path`. Empty if the field is missing or not a map.
     pub(crate) fn entries_at(&self, path: &[&str]) -> &[Entry] {
         self.field(path).map_or(&[], Self::entries)
     }
 
-    /// The value without its positions.
+    /// Converts this node to JSON, dropping the positions.
     pub(crate) fn to_value(&self) -> Value {
         match &self.content {
             Content::Null => Value::Null,
@@ -227,7 +228,7 @@ impl Node {
     }
 }
 
-/// Changed copies. Each keeps the position of `self`.
+/// Methods that return a modified copy. The copy keeps the file position of `self`.
 impl Node {
     fn holding(&self, content: Content) -> Self {
         let add = |(weight, depth): (usize, u16), (key, node): (usize, &Self)| {
@@ -254,7 +255,7 @@ impl Node {
         }
     }
 
-    /// All parts of `value` get this position too.
+    /// Converts a JSON value to a node. All its nested nodes get the position of `self`.
     pub(crate) fn with_value(&self, value: Value) -> Self {
         match value {
             Value::Null => self.holding(Content::Null),
@@ -280,7 +281,7 @@ impl Node {
         self.holding(Content::List(items.into_iter().collect()))
     }
 
-    /// Of several entries with one key, the last counts.
+    /// Builds a map from `entries`. If a key occurs more than once, the last value wins.
     pub(crate) fn with_entries(&self, entries: impl IntoIterator<Item = Entry>) -> Self {
         let mut entries: Vec<Entry> = entries.into_iter().collect();
         entries.sort_by(|(left, _), (right, _)| left.cmp(right));
@@ -294,19 +295,20 @@ impl Node {
         self.holding(Content::Map(entries.into()))
     }
 
-    /// Sets one field.
+    /// Returns a copy of this map with `key` set to `value`.
     pub(crate) fn with(&self, key: &str, value: Self) -> Self {
         self.with_entries(self.entries().iter().cloned().chain([(key.into(), value)]))
     }
 
-    /// Sets a field of nested maps. Missing maps are created at the position of `value`.
+    /// Returns a copy with the field at `path` set to `value`. Missing parent maps are created, with the position of
+    /// `value`.
     pub(crate) fn with_field(&self, path: &[&str], value: Self) -> Self {
         let Some((key, rest)) = path.split_first() else { return value };
         let inner = self.get(key).cloned().unwrap_or_else(|| value.with_entries([]));
         self.with(key, inner.with_field(rest, value))
     }
 
-    /// Removes one field.
+    /// Returns a copy of this map without `key`.
     pub(crate) fn without(&self, key: &str) -> Self {
         self.with_entries(self.entries().iter().filter(|(other, _)| **other != *key).cloned())
     }

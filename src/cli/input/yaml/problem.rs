@@ -6,12 +6,12 @@ use granit_parser::{ErrorKind, ScanError};
 use crate::api::Message;
 use crate::rules::text::counted;
 
-/// A file or document that cannot be read, and where.
+/// A read or parse error in a file or document, with its line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unreadable {
-    /// Line in the file, from 1.
+    /// The 1-based line in the file.
     pub line: u32,
-    /// What is wrong there, and what to do.
+    /// The error message and its remedy.
     pub problem: Message,
 }
 
@@ -22,7 +22,7 @@ pub const QUOTES: Message =
     Message::new("a quoted text does not end, or holds an escape that does not exist", "");
 pub const BRACKETS: Message = Message::new("a bracket, brace or comma is missing or misplaced", "");
 pub const COLON: Message = Message::new("a colon is missing or misplaced", "quote a text that holds one");
-/// `kind:Secret`
+/// The error for a missing space after a colon, as in `kind:Secret`.
 pub const MISSING_SPACE: Message = Message::new("a space is missing after a colon", "write KEY: VALUE");
 pub const COMMENT: Message =
     Message::new("JSON has no comments", "remove them, or begin them with # as in YAML");
@@ -57,7 +57,8 @@ pub const ALIAS: Message = Message::new("an alias (*…) has no anchor before it
 pub const ALIASES: Message = Message::new("aliases unfold to more than 16 MiB", "write the parts out");
 pub const DEPTH: Message = Message::new("nests deeper than 200 levels", "");
 
-/// The error for a lookalike character that word processors and web pages substitute, such as a curly quote.
+/// Returns an error if `character` is a no-break space or a curly quote. Word processors and web pages substitute these for
+/// the plain characters.
 pub const fn lookalike(character: char) -> Option<Message> {
     match character {
         '\u{a0}' | '\u{2007}' | '\u{202f}' | '\u{3000}' => {
@@ -75,8 +76,8 @@ pub fn lookalike_before(text: &str) -> Option<Message> {
     text.chars().next().and_then(lookalike)
 }
 
-/// A duplicate key in a map. Its name is never reported, because it may be part of a Secret's value that lost its
-/// indentation.
+/// A key that occurs twice in a map. Messages never quote the key, because it may be a wrongly indented line of a secret
+/// value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RepeatedKey {
     /// The line of the previous occurrence.
@@ -89,7 +90,7 @@ pub struct RepeatedKey {
 
 /// The error message for duplicate keys.
 pub fn repeated_keys(keys: &[RepeatedKey]) -> Message {
-    /// How many duplicates are listed.
+    /// The maximum number of duplicates that the message lists.
     const LISTED: usize = 5;
     if let [only] = keys {
         let summary = format!("a key stands twice in one map, first on line {}", only.first);
@@ -110,10 +111,10 @@ pub fn repeated_keys(keys: &[RepeatedKey]) -> Message {
 }
 
 impl Unreadable {
-    /// From the parser's error about `text`, which begins on `first_line`.
+    /// Converts a parser error in `text`, which starts on `first_line` of its file.
     pub(super) fn scan(error: &ScanError, text: &str, first_line: u32) -> Self {
         let (line, problem) = (error.marker().line(), problem_of(error.kind()));
-        // The parser names the line on which the text before the tab began.
+        // For a tab error, the parser reports the line where the preceding scalar started. Move on to the line with the tab.
         let line = if problem == TAB { line + lines_to_tab(text, line) } else { line };
         Self { line: line_of(line, first_line), problem }
     }
@@ -121,7 +122,7 @@ impl Unreadable {
     /// Replaces the error with its likely cause, if the source shows an unrendered template, a merge conflict or a typo.
     /// The parser may report a typo a few lines late, so earlier lines are checked too.
     pub(super) fn explained(self, text: &str, first_line: u32) -> Self {
-        /// How many lines above are looked at.
+        /// The number of lines before the error to search for a typo.
         const ABOVE: u32 = 3;
         if [ALIASES, DEPTH].contains(&self.problem) {
             return self;
@@ -134,7 +135,7 @@ impl Unreadable {
             if let Some(problem) = left_over.or_else(|| mistyped(text)) {
                 return Self { line, problem };
             }
-            // Lines above the current list item are unrelated.
+            // Stop at the start of the current list item. Earlier lines cannot have caused the error.
             if text.trim_start().starts_with("- ") {
                 break;
             }
@@ -172,7 +173,7 @@ fn mistyped(line: &str) -> Option<Message> {
     }
 }
 
-/// Whether a text reads as `kind:Secret`, and not as a URL.
+/// Whether `text` looks like a key and value without a space after the colon, such as `kind:Secret`. URLs do not match.
 pub fn lacks_space(text: &str) -> bool {
     let Some((key, value)) = text.split_once(':') else { return false };
     let is_key = key.starts_with(|first: char| first.is_ascii_alphabetic())
@@ -180,7 +181,7 @@ pub fn lacks_space(text: &str) -> bool {
     is_key && !value.is_empty() && !value.starts_with([' ', '/', ':'])
 }
 
-/// The distance from `line` (from 1) to the first tab-indented line at or after it.
+/// Counts the lines from the 1-based `line` to the next line that is indented with a tab. Returns 0 if `line` itself is.
 fn lines_to_tab(text: &str, line: usize) -> usize {
     let is_indented = |line: &str| line.trim_start_matches(' ').starts_with('\t');
     text.lines().skip(line.saturating_sub(1)).position(is_indented).unwrap_or_default()
@@ -242,7 +243,7 @@ const fn problem_of(kind: &ErrorKind) -> Message {
     }
 }
 
-/// The parser's line (from 1) as a line of the file.
+/// Converts a 1-based line of the parsed text to a line of the file, in which the text starts on `first_line`.
 pub(super) fn line_of(line: usize, first_line: u32) -> u32 {
     u32::try_from(line.max(1) - 1).unwrap_or(u32::MAX).saturating_add(first_line)
 }

@@ -25,7 +25,7 @@ pub(super) fn resolve(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Resu
             let bytes = base64::engine::general_purpose::STANDARD.decode(packed).map_err(|_| problem::TAG)?;
             String::from_utf8(bytes).map(Value::String).map_err(|_| problem::TAG)
         }
-        // `!!str`, `!!timestamp` and custom tags too.
+        // Everything else is a string, including values tagged `!!str`, `!!timestamp` or with a custom tag.
         _ => Ok(Value::String(text.to_owned())),
     }
 }
@@ -60,7 +60,8 @@ fn guess(text: &str) -> Result<Value, Message> {
 
 fn number(text: &str) -> Option<Number> {
     match text.bytes().next()? {
-        // Underscores are ignored in whatever begins with a digit or a sign, but not after a leading point.
+        // Like kubectl, ignore underscores in a number that starts with a digit or sign, but not in one that starts with
+        // `.`.
         b'0'..=b'9' | b'+' | b'-' => {
             let digits = text.replace('_', "");
             integer(&digits).or_else(|| float(&digits))
@@ -70,7 +71,7 @@ fn number(text: &str) -> Option<Number> {
     }
 }
 
-/// A whole number with Go's prefixes: `0x`, `0o`, `0b`, and `0` alone for octal.
+/// Parses an integer with Go's radix prefixes: `0x`, `0o`, `0b`, or a leading `0` for octal.
 fn integer(text: &str) -> Option<Number> {
     let (negative, digits) = match text.strip_prefix('-') {
         Some(digits) => (true, digits),
@@ -83,7 +84,7 @@ fn integer(text: &str) -> Option<Number> {
         [b'0', _, ..] => (8, digits.get(1..)?),
         _ => (10, digits),
     };
-    // `from_str_radix` would take a second sign.
+    // Reject a second sign here, because `from_str_radix` would accept it.
     if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         return None;
     }

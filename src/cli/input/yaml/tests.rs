@@ -1,11 +1,11 @@
-//! Reading YAML as kubectl does: documents, lines, limits, and what is refused.
+//! Tests that YAML is parsed as kubectl parses it, including line numbers, limits and errors.
 
 use serde_json::{Value, json};
 
 use super::*;
 use crate::api::Message;
 
-/// The number of a document, and its root or where and why it cannot be read.
+/// A document's number, and either its value or the line and message of its parse error.
 type Read = (u32, Result<Value, (u32, Message)>);
 
 fn read(text: &str) -> Vec<Read> {
@@ -23,7 +23,7 @@ fn one(text: &str) -> Result<Value, Message> {
     read.remove(0).1.map_err(|(_, problem)| problem)
 }
 
-/// As the API server's decoder reads numbers: 64 bits with a sign, else floating point.
+/// Converts numbers as the API server's decoder does: to `i64` if they fit, otherwise to `f64`.
 fn as_decoded(value: Value) -> Value {
     match value {
         Value::Number(number) => match number.as_i64() {

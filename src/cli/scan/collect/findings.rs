@@ -1,4 +1,5 @@
-//! The findings of all roots as entries. A finding that several roots share is listed once, with those roots.
+//! Merges the findings of all build roots, such as kustomize overlays, into report entries. A finding that occurs in several
+//! overlays is listed once, with their names.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -8,25 +9,25 @@ use crate::cli::scan::indexer::Sources;
 use crate::rules::scan::roots::{Evaluated, Role, Root};
 use crate::rules::scan::{self, ObjectRef, ScanReason};
 
-/// The findings so far.
+/// Accumulates the findings of all overlays, merging duplicates.
 pub struct MergedFindings<'a> {
     sources: &'a Sources,
-    /// Each with the roots that have it.
+    /// The distinct findings, each with the overlays or other build roots in which it occurs.
     found: Vec<(scan::Finding, Vec<&'a Root>)>,
-    /// Indices into `found`.
+    /// Maps each deduplication key to the finding's index in `found`.
     indices: HashMap<Key<'a>, usize>,
-    /// The users without a finding, by id. Each is a passed test in JUnit.
+    /// The objects that use Secrets and have no finding, by ID. JUnit output lists each as a passed test.
     passed: BTreeMap<usize, ObjectRef>,
 }
 
-/// Reason, place and key of a finding, and one more thing that it must have in common with another to be the same.
+/// The deduplication key of a finding: its reason, its position, the Secret key, and its message or related object.
 type Key<'a> = (&'static str, &'a Place, Option<String>, Likeness<'a>);
 
 #[derive(Hash, PartialEq, Eq)]
 enum Likeness<'a> {
-    /// The text, although each overlay may have its own maker.
+    /// Matches findings with the same message, even if each overlay creates the Secret in a different file.
     Text(String),
-    /// The place of the maker, although each overlay may have its own names.
+    /// Matches findings whose Secret is created at the same position, even if each overlay renames the objects.
     Related(Option<&'a Place>),
 }
 
@@ -39,7 +40,7 @@ impl<'a> MergedFindings<'a> {
         self.found.len()
     }
 
-    /// Adds the users of a root that have no finding.
+    /// Records the objects of one overlay that use Secrets and have no finding.
     pub fn add_users(&mut self, evaluated: &Evaluated<'_>) {
         let failed: HashSet<_> =
             evaluated.findings.iter().chain(&evaluated.older).map(|it| it.object.id).collect();
@@ -72,7 +73,7 @@ impl<'a> MergedFindings<'a> {
         }
     }
 
-    /// None for an object of the cluster.
+    /// The two deduplication keys of a finding. `None` for an object from the cluster, which has no file position.
     fn keys(&self, finding: &scan::Finding) -> Option<[Key<'a>; 2]> {
         let place =
             self.sources.get(&finding.object.id)?.place_of(finding.secret.as_ref(), finding.key.as_deref());
@@ -85,7 +86,8 @@ impl<'a> MergedFindings<'a> {
         Some(&self.sources.get(&finding.related.as_ref()?.id)?.place)
     }
 
-    /// One entry for each object and set of roots, and one for each user without a finding.
+    /// Groups the findings into report entries by object and set of overlays. Objects that passed get an entry without
+    /// findings.
     pub fn into_entries(self) -> Vec<Entry> {
         let mut entries = BTreeMap::new();
         for (found, roots) in &self.found {

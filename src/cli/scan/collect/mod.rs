@@ -1,4 +1,4 @@
-//! Makes one report of the results of all roots.
+//! Evaluates all build roots of a scan, such as kustomize overlays, and merges their results into one report.
 
 mod findings;
 mod notes;
@@ -19,34 +19,35 @@ use crate::rules::finding::Severity;
 use crate::rules::scan::Tally;
 use crate::rules::scan::roots::{Baseline, Roots};
 
-/// Everything that a scan has read.
+/// Everything that a scan has read, ready to be evaluated.
 pub struct Scan {
-    /// The objects of the work tree, or of the cluster.
+    /// The objects from the work tree or the cluster, grouped by overlay or other build root.
     pub roots: Roots,
-    /// What else was read there.
+    /// The build problems and unreadable input of the work tree or the cluster.
     pub side: Side,
-    /// The revision of `--base`.
+    /// The Git revision to compare with, if `--base` is given.
     pub base: Option<Base>,
-    /// Where the objects of both sides are.
+    /// The file positions of the objects, from both the work tree and the `--base` revision.
     pub sources: Sources,
-    /// Objects that neither use nor make Secrets.
+    /// The number of objects that neither use nor create Secrets.
     pub skipped: usize,
     /// Whether `--complete` is given.
     pub is_complete: bool,
 }
 
-/// The revision of `--base`.
+/// The scan of the Git revision given to `--base`.
 pub struct Base {
-    /// As it was named.
+    /// The revision as the user gave it, such as `origin/main`.
     pub name: String,
-    /// Its results.
+    /// The revision's scan results, used to hide findings that are not new.
     pub baseline: Baseline,
-    /// What else was read of it.
+    /// The revision's build problems and unreadable input.
     pub side: Side,
 }
 
 impl Scan {
-    /// Runs the rules. With `names_all`, a note names all its causes.
+    /// Evaluates the objects and builds the report. With `names_all`, notes list all skipped files and steps instead of a
+    /// few.
     pub fn report(mut self, config: &Config, names_all: bool) -> ScanReport {
         let (mut findings, mut secrets) =
             (MergedFindings::new(&self.sources), MergedSecrets::new(&self.sources));
@@ -78,7 +79,8 @@ impl Scan {
             |chart: &&String| self.base.as_ref().is_none_or(|base| !base.side.charts.contains(*chart));
         notes.extend(notes::charts(self.side.charts.iter().filter(is_new).collect()));
         notes.extend(notes::unchecked(&secrets));
-        // What cannot be read may hold the Pod templates, and has its own error.
+        // Do not report missing Pod templates if some input is unreadable. It may contain them, and already has its own
+        // error.
         if pod_templates == 0
             && (self.is_complete || self.base.is_none())
             && !entries.iter().any(Entry::is_unreadable)
@@ -102,7 +104,7 @@ impl Scan {
         };
         let findings = shared::findings(&entries).map(JsonFinding::new).collect();
         if self.roots.iter().len() == 1 {
-            // People need not be told the only root.
+            // With a single overlay, do not repeat its name on every finding. The JSON findings above keep it.
             for entry in &mut entries {
                 entry.roots.clear();
             }
@@ -111,7 +113,7 @@ impl Scan {
         ScanReport { api_version: API_VERSION, secrets, findings, gaps, summary, entries }
     }
 
-    /// The problems of the build that the base revision does not have. `older` counts the errors that it has too.
+    /// Collects the build problems that are new since the `--base` revision. Errors that are not new are counted in `older`.
     fn gaps(&self, older: &mut usize) -> Gaps {
         let key =
             |problem: &Problem| (problem.kind, problem.place.file.clone(), problem.message.summary.clone());
@@ -127,7 +129,8 @@ impl Scan {
             self.side.roots.iter().flat_map(|root| root.problems.iter().map(move |it| (it, Some(root))));
         let (mut new, mut old) = (Gaps::default(), Gaps::default());
         for ((effect, problem), root) in of_roots.chain(self.side.problems.iter().map(|it| (it, None))) {
-            // Where the key of git-crypt is present, the build works.
+            // A file encrypted with git-crypt does not count as breaking the build, which works wherever the key is
+            // available.
             let is_newly_broken = root.is_some_and(|root| !root.builds && built.contains(&root.id))
                 && problem.kind != ProblemKind::Encrypted
                 && (*effect != Effect::NotFollowed || problem.kind == ProblemKind::Patch);
@@ -135,7 +138,8 @@ impl Scan {
             if is_newly_broken {
                 new.insert(Effect::NewlyBroken.min(*effect), problem, name);
             } else {
-                // Silence about a changed root would read as if all of it had been checked.
+                // If the overlay changed, report a skipped build step even if it is not new. Otherwise the change would look
+                // fully checked.
                 let hides_change = *effect == Effect::NotFollowed
                     && root.is_some_and(|root| digests.get(&root.id) != Some(&root.digest));
                 if known.contains(&key(problem)) && !hides_change { &mut old } else { &mut new }
@@ -146,7 +150,8 @@ impl Scan {
         new
     }
 
-    /// The objects and files that cannot be read, each once, as far as the base revision does not have them.
+    /// Returns the entries for unreadable objects and files, without duplicates. Those that were already unreadable at the
+    /// `--base` revision are only counted in `older`.
     fn unreadable_objects(&mut self, older: &mut usize) -> Vec<Entry> {
         let messages = |entry: &Entry| entry.findings.iter().map(|it| it.message.clone()).collect::<Vec<_>>();
         let known = self.base.iter().flat_map(|base| &base.side.entries);

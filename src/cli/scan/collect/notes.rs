@@ -1,4 +1,4 @@
-//! The notes about a scan as a whole.
+//! Builds the notes that apply to the whole scan rather than to one object.
 
 use crate::cli::report::Finding;
 use crate::cli::scan::report::{Outcome, Secret};
@@ -6,7 +6,7 @@ use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
 use crate::rules::scan::ScanReason;
 
-/// One note for all charts, each of which is given as an argument of a command.
+/// Returns one note for all Helm charts that were not rendered. The chart paths must already be shell-quoted.
 pub fn charts(charts: Vec<&String>) -> Option<Finding> {
     let first = charts.first()?;
     let more = if charts.len() > 1 { format!(" and of {} more", charts.len() - 1) } else { String::new() };
@@ -15,7 +15,8 @@ pub fn charts(charts: Vec<&String>) -> Option<Finding> {
     Some(Finding::new(Severity::Note, ScanReason::ChartNotRendered.as_str(), &summary, &remedy))
 }
 
-/// What the scan as a whole could not check: one note for each cause.
+/// Returns notes about Secrets that could not be checked: one for those that nothing in the input creates, and one for those
+/// that the user may not read.
 pub fn unchecked(secrets: &[Secret]) -> Vec<Finding> {
     let note =
         |reason: ScanReason, text: &str, remedy| Finding::new(Severity::Note, reason.as_str(), text, remedy);
@@ -41,7 +42,8 @@ pub fn unchecked(secrets: &[Secret]) -> Vec<Finding> {
     [no_maker, unread].into_iter().flatten().collect()
 }
 
-/// With `--complete` it is an error: a pipeline must not pass because its renderer has failed.
+/// The finding for input without any Pod template. With `--complete` it is an error, so that CI fails if `helm template` or
+/// a similar step printed nothing.
 pub fn no_pod_template(is_complete: bool) -> Finding {
     Finding::new(
         if is_complete { Severity::Error } else { Severity::Note },

@@ -1,4 +1,4 @@
-//! The Secrets of all roots, each once.
+//! Merges the Secrets that all build roots, such as kustomize overlays, use into one list without duplicates.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -8,11 +8,11 @@ use crate::rules::finding::Severity;
 use crate::rules::scan::roots::{Evaluated, Role, Root};
 use crate::rules::scan::{Declaration, Evaluation, ObjectRef, Row, SecretName};
 
-/// The Secrets so far.
+/// Accumulates the Secrets that the overlays use.
 pub struct MergedSecrets<'a> {
     sources: &'a Sources,
     in_use: BTreeSet<&'a SecretName>,
-    /// With `--base`, only those about which there is something new.
+    /// The Secrets to list in the report. With `--base`, unchanged Secrets are left out.
     listed: BTreeMap<&'a SecretName, Secret>,
 }
 
@@ -21,7 +21,8 @@ impl<'a> MergedSecrets<'a> {
         Self { sources, in_use: BTreeSet::new(), listed: BTreeMap::new() }
     }
 
-    /// Adds those of one root. A Secret of several roots has the worst of their results, and the keys that all of them make.
+    /// Adds the Secrets that one overlay uses. If several overlays use a Secret, it gets their worst result, and only the
+    /// keys that it has in all of them.
     pub fn add(&mut self, root: &Root, evaluated: &Evaluated<'a>) {
         let mut worst = HashMap::new();
         for finding in &evaluated.findings {
@@ -37,7 +38,8 @@ impl<'a> MergedSecrets<'a> {
                 continue;
             };
             if secret.result < known.result {
-                // The table names the first makers and users, which should be those of the worst root.
+                // Put the overlay with the worst result first, because the table shows only the first few objects that use a
+                // Secret.
                 std::mem::swap(known, &mut secret);
             }
             let keys = known.keys.take().zip(secret.keys);
@@ -49,12 +51,12 @@ impl<'a> MergedSecrets<'a> {
         }
     }
 
-    /// Whether a declaration covers a Secret that is used.
+    /// Whether a `--made-elsewhere` pattern matches any Secret that is in use.
     pub fn has_any(&self, declaration: &Declaration) -> bool {
         self.in_use.iter().any(|secret| declaration.covers(secret))
     }
 
-    /// How many Secrets are used, and those that the report lists.
+    /// Returns the number of Secrets in use, and the Secrets to list in the report.
     pub fn finish(mut self) -> (usize, Vec<Secret>) {
         for secret in self.listed.values_mut().filter(|secret| !secret.roots.is_empty()) {
             secret.roots.sort();
