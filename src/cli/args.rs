@@ -93,7 +93,7 @@ pub enum Command {
 /// Parses a command line that starts with the program name. Help and version are returned as errors.
 pub fn read(arguments: impl IntoIterator<Item = OsString>) -> Result<Command, clap::Error> {
     let arguments = without_separator(arguments);
-    let name = called(arguments.first());
+    let name = command_name(arguments.first());
     let command = Arguments::command().bin_name(name).mut_subcommands(without_empty_variables);
     Ok(Arguments::from_arg_matches(&command.try_get_matches_from(arguments)?)?.command)
 }
@@ -107,7 +107,7 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
 }
 
 /// The command name to show in usage text. It is `kubectl covenant` if the binary is installed as a kubectl plugin.
-fn called(program: Option<&OsString>) -> &'static str {
+fn command_name(program: Option<&OsString>) -> &'static str {
     let name = program.and_then(|path| Path::new(path).file_stem());
     if name.is_some_and(|name| name == "kubectl-covenant" || name == "kubectl_covenant") {
         "kubectl covenant"

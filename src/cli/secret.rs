@@ -47,33 +47,33 @@ pub fn keys(object: &Object) -> Vec<(&str, Place)> {
 
 /// Parses a Secret manifest as the API server would store it. On failure, returns all errors, sorted by line.
 pub fn parse(object: &Object) -> Result<SecretFacts, Vec<Finding>> {
-    let mut faults = unknown_fields(object);
+    let mut errors = unknown_fields(object);
     let bytes = |text: &str| SecretBytes::new(text.as_bytes().to_vec());
     let mut data = BTreeMap::new();
-    for (key, text) in texts(object, &["data"], &mut faults) {
+    for (key, text) in strings(object, &["data"], &mut errors) {
         match decode(text) {
             Some(value) => {
                 data.insert(key.clone(), value);
             }
-            None => faults.push(of_value(object, &["data"], key, "no base64")),
+            None => errors.push(invalid_value(object, &["data"], key, "no base64")),
         }
     }
-    let plain = texts(object, &["stringData"], &mut faults);
+    let plain = strings(object, &["stringData"], &mut errors);
     data.extend(plain.into_iter().map(|(key, text)| (key.clone(), bytes(text))));
-    let annotations = texts(object, &["metadata", "annotations"], &mut faults);
+    let annotations = strings(object, &["metadata", "annotations"], &mut errors);
     let annotations = annotations.into_iter().filter(|(key, _)| *key != SecretFacts::LAST_APPLIED_ANNOTATION);
     let annotations = annotations.map(|(key, text)| (key.clone(), bytes(text))).collect();
-    if !faults.is_empty() {
-        faults.sort_by_key(|fault| fault.parts.first().and_then(|part| part.line));
-        return Err(faults);
+    if !errors.is_empty() {
+        errors.sort_by_key(|error| error.parts.first().and_then(|part| part.line));
+        return Err(errors);
     }
     let secret = Some(&object.value);
     let metadata = raw::object(secret, "metadata");
     Ok(SecretFacts {
-        name: word(metadata, "name"),
-        uid: word(metadata, "uid"),
-        resource_version: word(metadata, "resourceVersion"),
-        type_: Some(word(secret, "type"))
+        name: string(metadata, "name"),
+        uid: string(metadata, "uid"),
+        resource_version: string(metadata, "resourceVersion"),
+        type_: Some(string(secret, "type"))
             .filter(|type_| !type_.is_empty())
             .unwrap_or_else(|| SecretFacts::DEFAULT_TYPE.to_owned()),
         annotations,
@@ -122,8 +122,8 @@ pub fn encrypted_keys(object: &Object) -> Option<BTreeSet<String>> {
     if secret.get("sops").is_none() && undecrypted_keys(object).is_empty() {
         return None;
     }
-    let holders = ["data", "stringData"].into_iter().filter_map(|holder| secret.get(holder)?.as_object());
-    Some(holders.flat_map(Map::keys).cloned().collect())
+    let maps = ["data", "stringData"].into_iter().filter_map(|map| secret.get(map)?.as_object());
+    Some(maps.flat_map(Map::keys).cloned().collect())
 }
 
 /// Lists the keys whose values are SOPS ciphertext, as when kustomize generates a Secret from encrypted files.
@@ -137,16 +137,16 @@ pub fn undecrypted_keys(secret: &Object) -> Vec<String> {
 }
 
 /// Returns the errors that would make a cluster reject a Secret or SealedSecret.
-pub fn faults(object: &Object) -> Vec<Finding> {
-    let mut faults = Vec::new();
+pub fn errors(object: &Object) -> Vec<Finding> {
+    let mut errors = Vec::new();
     if object.kind() == "SealedSecret" {
-        texts(object, &["spec", "encryptedData"], &mut faults);
+        strings(object, &["spec", "encryptedData"], &mut errors);
     } else if object.kind() == "Secret" {
         if object.name().is_none() {
             let place = object.place_of(["metadata", "name"]);
-            faults.push(Finding::unreadable_at(&place, "the Secret has no name", "give it a metadata.name"));
+            errors.push(Finding::unreadable_at(&place, "the Secret has no name", "give it a metadata.name"));
         }
-        faults.extend(malformed_keys(&object.lines).map(|(map, key, value)| {
+        errors.extend(malformed_keys(&object.lines).map(|(map, key, value)| {
             let remedy = if value.lacks_colon() {
                 "put a space after the colon, and quote a value that has a comma"
             } else {
@@ -156,43 +156,43 @@ pub fn faults(object: &Object) -> Vec<Finding> {
             Finding::unreadable_at(&object.place_of([map, key]), &problem, remedy)
         }));
         if object.value.get("sops").is_none() {
-            faults.extend(parse(object).err().unwrap_or_default());
+            errors.extend(parse(object).err().unwrap_or_default());
         }
     }
-    faults
+    errors
 }
 
-fn word(object: Option<&Value>, field: &str) -> String {
+fn string(object: Option<&Value>, field: &str) -> String {
     raw::text(object, field).unwrap_or_default().to_owned()
 }
 
 fn owner(reference: &Value) -> OwnerReference {
-    let word = |field| word(Some(reference), field);
+    let string = |field| string(Some(reference), field);
     OwnerReference {
-        api_version: word("apiVersion"),
-        kind: word("kind"),
-        name: word("name"),
-        uid: word("uid"),
+        api_version: string("apiVersion"),
+        kind: string("kind"),
+        name: string("name"),
+        uid: string("uid"),
         controller: raw::flag(Some(reference), "controller") == Some(true),
     }
 }
 
 /// The error for an invalid value of `key` in the map at `path`. `is` completes the sentence "the value … is".
-fn of_value(object: &Object, path: &[&str], key: &str, is: &str) -> Finding {
-    let (holder, path) = (path.join("."), [path, &[key]].concat());
+fn invalid_value(object: &Object, path: &[&str], key: &str, is: &str) -> Finding {
+    let (map_name, path) = (path.join("."), [path, &[key]].concat());
     let remedy = match object.at(&path) {
-        _ if holder == "data" => "encode it as base64, or put the text itself under stringData",
+        _ if map_name == "data" => "encode it as base64, or put the text itself under stringData",
         Some(Value::Array(_) | Value::Object(_)) => "write all of it as one text, as after |",
         _ => "quote it",
     };
-    let problem = format!("the value of {} in {holder} is {is}", quote_bounded(key));
-    let key = Some(key.to_owned()).filter(|_| holder != "metadata.annotations");
+    let problem = format!("the value of {} in {map_name} is {is}", quote_bounded(key));
+    let key = Some(key.to_owned()).filter(|_| map_name != "metadata.annotations");
     Finding { key, ..Finding::unreadable_at(&object.place_of(&path), &problem, remedy) }
 }
 
 /// Returns the string entries of the map at `path`, if it exists. A null value counts as an empty string, as in the API
 /// server. Values of other types add an error to `errors`.
-fn texts<'a>(object: &'a Object, path: &[&str], faults: &mut Vec<Finding>) -> Vec<(&'a String, &'a str)> {
+fn strings<'a>(object: &'a Object, path: &[&str], errors: &mut Vec<Finding>) -> Vec<(&'a String, &'a str)> {
     let entries = match object.at(path) {
         None | Some(Value::Null) => return Vec::new(),
         Some(Value::Object(entries)) => entries,
@@ -201,19 +201,19 @@ fn texts<'a>(object: &'a Object, path: &[&str], faults: &mut Vec<Finding>) -> Ve
             let place = object.place_of(path.iter().chain(&["0"]));
             let problem = format!("{} is no map", path.join("."));
             let remedy = "write it as lines of KEY: VALUE, with a space after the colon";
-            faults.push(Finding::unreadable_at(&place, &problem, remedy));
+            errors.push(Finding::unreadable_at(&place, &problem, remedy));
             return Vec::new();
         }
     };
-    let mut texts = Vec::new();
+    let mut strings = Vec::new();
     for (key, value) in entries {
         match value {
-            Value::Null => texts.push((key, "")),
-            Value::String(text) => texts.push((key, text.as_str())),
-            _ => faults.push(of_value(object, path, key, "no text")),
+            Value::Null => strings.push((key, "")),
+            Value::String(text) => strings.push((key, text.as_str())),
+            _ => errors.push(invalid_value(object, path, key, "no text")),
         }
     }
-    texts
+    strings
 }
 
 fn decode(text: &str) -> Option<SecretBytes> {
@@ -269,15 +269,15 @@ data:
 stringData:
   nested: [canary]
 ";
-        let Err(faults) = read(text) else { panic!("it is a Secret") };
-        let told: Vec<_> = faults
+        let Err(errors) = read(text) else { panic!("it is a Secret") };
+        let reported: Vec<_> = errors
             .iter()
             .map(|found| {
                 (found.parts[0].line.unwrap(), found.key.as_deref(), found.parts[0].message.as_str())
             })
             .collect();
         assert_eq!(
-            told,
+            reported,
             [
                 (2, None, "the value of \"true\" in metadata.annotations is no text"),
                 (4, Some("url"), "the value of \"url\" in data is no base64"),
@@ -286,9 +286,9 @@ stringData:
                 (9, Some("nested"), "the value of \"nested\" in stringData is no text"),
             ]
         );
-        for holder in ["data", "stringData"] {
-            let Err(faults) = read(&format!("{holder}: canary")) else { panic!("it is a Secret") };
-            assert_eq!(faults[0].parts[0].message, format!("{holder} is no map"));
+        for map_name in ["data", "stringData"] {
+            let Err(errors) = read(&format!("{map_name}: canary")) else { panic!("it is a Secret") };
+            assert_eq!(errors[0].parts[0].message, format!("{map_name} is no map"));
         }
     }
 }

@@ -30,13 +30,13 @@ pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Objec
         let stored = match server.list(Kind::SecretContract, Some(namespace)) {
             Ok(stored) => stored,
             Err(failure @ ReadFailure::Status(404)) => {
-                inventory.diagnostics.push(lookup::not_known(Kind::SecretContract, failure));
+                inventory.diagnostics.push(lookup::not_read(Kind::SecretContract, failure));
                 break;
             }
             // Fail here. Continuing without the list would wrongly report that no contract breaks.
             Err(failure) => {
                 let what =
-                    format!("in namespace {namespace}, {}", lookup::not_known(Kind::SecretContract, failure));
+                    format!("in namespace {namespace}, {}", lookup::not_read(Kind::SecretContract, failure));
                 return Err(Failure::new(what, "--affected must be able to list them"));
             }
         };

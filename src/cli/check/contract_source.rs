@@ -22,7 +22,7 @@ use crate::rules::suggestion;
 const NOT_IN_INPUT: &str = ContractReason::NotInInput.next_step();
 
 /// The remedy when the missing Secret is created by an ExternalSecret.
-const MADE: &str = "an ExternalSecret makes it in the cluster, where --server looks it up";
+const IN_CLUSTER: &str = "an ExternalSecret makes it in the cluster, where --server looks it up";
 
 /// The remedy when the user may not read an object.
 const FORBIDDEN: &str =
@@ -32,7 +32,7 @@ const FORBIDDEN: &str =
 const OTHER_VERSION: &str = "name its version with --external-secret-api-version, or change it";
 
 /// The remedy when kustomize has added a hash to the Secret's name, but not to the contract's reference.
-const FOLLOW: &str = "list Covenant's manifests/recipes/kustomize/names.yaml under configurations in the kustomization, so that \
+const RENAMED_BY_KUSTOMIZE: &str = "list Covenant's manifests/recipes/kustomize/names.yaml under configurations in the kustomization, so that \
                       the contract follows it";
 
 /// A contract's manifest and the input objects that it can refer to.
@@ -52,7 +52,7 @@ pub struct ContractSource<'a> {
 
 impl<'a> ContractSource<'a> {
     /// Lists the problems that make `condition` False, each with its line. Always returns at least one.
-    pub fn faults(self, condition: ContractCondition, verdict: &Verdict, report: &Report) -> Vec<Part> {
+    pub fn problems(self, condition: ContractCondition, verdict: &Verdict, report: &Report) -> Vec<Part> {
         let parts = match condition {
             ContractCondition::KeysValid => self.keys(report),
             ContractCondition::WorkloadsConfigured => self.workloads(&report.workload_findings),
@@ -77,7 +77,7 @@ impl<'a> ContractSource<'a> {
                 found.push(self.condition(*condition, verdict));
             }
             for part in found {
-                if unknowns.iter().all(|told| told.message != part.message) {
+                if unknowns.iter().all(|listed| listed.message != part.message) {
                     unknowns.push(part);
                 }
             }
@@ -124,7 +124,7 @@ impl<'a> ContractSource<'a> {
                 let place = self.place(other, &[]);
                 format!("one of this name is in namespace {namespace}, {place}; give both the same namespace")
             }
-            None if kind == "Secret" && self.contract.external_secret.is_some() => MADE.to_owned(),
+            None if kind == "Secret" && self.contract.external_secret.is_some() => IN_CLUSTER.to_owned(),
             None if self.facts.has_any(kind) => format!("correct the name, or {NOT_IN_INPUT}"),
             None => NOT_IN_INPUT.to_owned(),
         }
@@ -165,7 +165,7 @@ impl<'a> ContractSource<'a> {
         }
         if let Some(generated) = self.generated().filter(|_| condition == ContractCondition::SecretExists) {
             let (name, place) = (generated.name().unwrap_or_default(), self.place(generated, &[]));
-            let remedy = format!("\"{name}\" {place} has a name that kustomize made; {FOLLOW}");
+            let remedy = format!("\"{name}\" {place} has a name that kustomize made; {RENAMED_BY_KUSTOMIZE}");
             return Part::at(&at, summary, &remedy);
         }
         let Some(Fact { object, is_readable }) = source else {
@@ -179,14 +179,14 @@ impl<'a> ContractSource<'a> {
         let (kind, place) = (object.kind(), self.place(object, if is_rotation { &annotation } else { &[] }));
         if !is_readable {
             // An ExternalSecret is only ever unreadable because its API version is not supported.
-            let (fault, remedy) = if condition == ContractCondition::ExternalSecretReady {
+            let (problem, remedy) = if condition == ContractCondition::ExternalSecretReady {
                 ("is in another version than those that are read", OTHER_VERSION)
             } else {
                 ("cannot be read", "mend it")
             };
-            Part::at(&at, &format!("{kind} \"{name}\" {fault}"), &format!("{remedy} {place}"))
+            Part::at(&at, &format!("{kind} \"{name}\" {problem}"), &format!("{remedy} {place}"))
         } else if verdict.status == ConditionStatus::False {
-            Part::at(&at, summary, &also(remedy, &format!("the {kind} stands {place}")))
+            Part::at(&at, summary, &join_texts(remedy, &format!("the {kind} stands {place}")))
         } else {
             Part::at(&at, summary, remedy)
         }
@@ -253,7 +253,7 @@ impl<'a> ContractSource<'a> {
             let Message { summary, remedy } = &found.text;
             let remedy = if remedy.is_empty() { "correct the value, or this rule" } else { remedy };
             let place = place_of(&found.key).map(|place| format!("the value stands {place}"));
-            add(&found.key, found.rule.as_str(), summary, &also(remedy, &place.unwrap_or_default()));
+            add(&found.key, found.rule.as_str(), summary, &join_texts(remedy, &place.unwrap_or_default()));
         }
         parts.sort_by_key(|(order, _)| *order);
         let of_type = report.type_mismatch.iter().map(|mismatch| {
@@ -301,7 +301,7 @@ impl<'a> ContractSource<'a> {
                     found.remedy
                 };
                 let place = source.map(|source| self.place_of_container(source, &found.container));
-                let remedy = also(remedy, &place.unwrap_or_default());
+                let remedy = join_texts(remedy, &place.unwrap_or_default());
                 Part::at(&at, &found.summary(keys), &remedy)
             }));
         }
@@ -327,7 +327,7 @@ fn group_by_problem<'a>(
 }
 
 /// Joins two texts with a semicolon, skipping empty ones.
-fn also(first: &str, second: &str) -> String {
-    let said: Vec<&str> = [first, second].into_iter().filter(|text| !text.is_empty()).collect();
-    said.join("; ")
+fn join_texts(first: &str, second: &str) -> String {
+    let texts: Vec<&str> = [first, second].into_iter().filter(|text| !text.is_empty()).collect();
+    texts.join("; ")
 }

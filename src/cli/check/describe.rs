@@ -22,7 +22,7 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
     });
     let path: Vec<_> = path.collect();
     let place = object.place_of(&path);
-    let fault = match finding.rule {
+    let problem = match finding.rule {
         RuleId::FieldType => "has the wrong type".to_owned(),
         RuleId::FieldUnknown => finding.detail.summary.to_string(),
         _ => finding.problem(),
@@ -35,7 +35,7 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
         message: finding.body(),
         rule: Some(finding.rule.identifier(kind)),
         place: Some(finding.field.identity()),
-        parts: vec![Part::at(&place, &fault, &finding.detail.remedy)],
+        parts: vec![Part::at(&place, &problem, &finding.detail.remedy)],
         hint: hint(finding, object.at(&path)),
     }
 }

@@ -41,7 +41,8 @@ pub fn run(
     for (kind, object) in inventory.objects.values() {
         let namespace = inventory.namespace_of(object);
         if rules::stands_beside_others(*kind) {
-            claims.insert(*kind, as_stored(*kind, &object.value, inventory.former(*kind, object), namespace));
+            claims
+                .insert(*kind, as_stored(*kind, &object.value, inventory.previous(*kind, object), namespace));
         } else {
             references.extend(referred(&EffectiveContract::of_object(&object.value), namespace));
         }
@@ -98,10 +99,10 @@ struct Evaluator {
 impl Evaluator {
     fn object(&mut self, entry: &mut Entry, kind: Kind, object: &Object) {
         let stored = self.stored(kind, entry);
-        let former = self.inventory.former(kind, object).or(stored.as_ref());
+        let previous = self.inventory.previous(kind, object).or(stored.as_ref());
         let shape = self.shape(kind, &object.value);
-        let findings = match former {
-            Some(former) => shape.clone().ratcheted(&self.shape(kind, former)),
+        let findings = match previous {
+            Some(previous) => shape.clone().ratcheted(&self.shape(kind, previous)),
             None => shape.clone(),
         };
         entry.verdict = Some(if findings.has_errors() { Verdict::Invalid } else { Verdict::Valid });
@@ -110,7 +111,7 @@ impl Evaluator {
         if kind == Kind::SecretContract {
             return self.contract(entry, object, &shape);
         }
-        self.claim(entry, kind, object, former);
+        self.postgresql_object(entry, kind, object, previous);
         if self.server.is_some() {
             entry.findings.push(stored::note(kind, &object.value, stored.as_ref()));
         }
@@ -119,7 +120,7 @@ impl Evaluator {
     /// Reads the object's current version from the cluster. Returns `None` without `--server`, or if the read fails.
     fn stored(&mut self, kind: Kind, Entry { namespace, name, .. }: &Entry) -> Option<Value> {
         self.server.as_ref()?.get(kind, namespace.as_deref(), name.as_deref()?).unwrap_or_else(|failure| {
-            let warning = format!("{}; each is judged as a new one", lookup::not_known(kind, failure));
+            let warning = format!("{}; each is judged as a new one", lookup::not_read(kind, failure));
             if !self.inventory.diagnostics.contains(&warning) {
                 self.inventory.diagnostics.push(warning);
             }
@@ -182,10 +183,10 @@ impl Evaluator {
 
     /// Validates a PostgreSQL Instance, Database or Tenant against the others, for example for a database name that is
     /// taken.
-    fn claim(&self, entry: &mut Entry, kind: Kind, object: &Object, former: Option<&Value>) {
+    fn postgresql_object(&self, entry: &mut Entry, kind: Kind, object: &Object, previous: Option<&Value>) {
         let namespace = self.inventory.namespace_of(object);
-        let new = as_stored(kind, &object.value, former, namespace);
-        let old = former.map(|former| as_stored(kind, former, None, namespace));
+        let new = as_stored(kind, &object.value, previous, namespace);
+        let old = previous.map(|previous| as_stored(kind, previous, None, namespace));
         let findings = rules::beside(kind, &new, old.as_ref(), &self.claims);
         if findings.has_errors() {
             entry.verdict = Some(Verdict::Invalid);
@@ -229,19 +230,19 @@ fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
     )
 }
 
-/// Returns the manifest as the API server would store it: with its namespace, and with the UID and status of `former`, its
+/// Returns the manifest as the API server would store it: with its namespace, and with the UID and status of `previous`, its
 /// previous version.
-fn as_stored(kind: Kind, manifest: &Value, former: Option<&Value>, namespace: &str) -> Value {
+fn as_stored(kind: Kind, manifest: &Value, previous: Option<&Value>, namespace: &str) -> Value {
     let mut object = manifest.as_object().cloned().unwrap_or_default();
     let recorded = raw::field(Some(manifest), "status").filter(|status| **status != crd::default_status());
-    if let Some(status) = recorded.or(raw::field(former, "status")) {
+    if let Some(status) = recorded.or(raw::field(previous, "status")) {
         object.insert("status".to_owned(), status.clone());
     }
     if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
         if kind.namespaced() {
             metadata.insert("namespace".to_owned(), namespace.into());
         }
-        if let Some(uid) = former.and_then(|former| former.pointer("/metadata/uid")) {
+        if let Some(uid) = previous.and_then(|previous| previous.pointer("/metadata/uid")) {
             metadata.entry("uid").or_insert_with(|| uid.clone());
         }
     }

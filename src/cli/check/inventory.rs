@@ -31,7 +31,7 @@ pub struct Inventory {
     /// For each named object in `objects`, its index in `entries` and its file position.
     by_name: HashMap<Key, (usize, Place)>,
     /// The previous versions from `--old`, for the rules that apply to updates.
-    former: HashMap<Key, Value>,
+    previous: HashMap<Key, Value>,
     /// The Secrets, workloads and other objects that contracts can refer to.
     pub facts: InputFacts,
     /// The number of skipped objects, such as Services, which `check` does not need.
@@ -118,7 +118,7 @@ impl Inventory {
         {
             self.objects.remove(&earlier);
             replaced.findings.clear();
-            entry.findings.push(given_twice(&place));
+            entry.findings.push(duplicate_warning(&place));
         }
         self.report(entry);
         self.objects.insert(index, (kind, object));
@@ -127,32 +127,32 @@ impl Inventory {
     fn add_fact(&mut self, object: Object) {
         let namespace = self.namespace_of(&object).to_owned();
         if let Some(before) = object.name().and_then(|name| self.facts.get(object.kind(), &namespace, name)) {
-            self.report_if_referred(&object, vec![given_twice(&before.object.place)]);
+            self.report_if_referred(&object, vec![duplicate_warning(&before.object.place)]);
         }
-        let faults = secret::faults(&object);
+        let errors = secret::errors(&object);
         // An ExternalSecret can be evaluated only if Covenant is configured to read its API version.
         let versions = &self.installation.external_secret_api_versions;
         let is_read =
             object.kind() != "ExternalSecret" || versions.iter().any(|of| of == object.api_version());
-        let is_readable = is_read && faults.is_empty();
-        if !faults.is_empty() {
-            self.report(self.entry(&object, faults));
+        let is_readable = is_read && errors.is_empty();
+        if !errors.is_empty() {
+            self.report(self.entry(&object, errors));
         }
         self.facts.insert(Fact { object, is_readable }, &namespace);
     }
 
     /// Adds the previous version of an object, from `--old`.
-    pub fn add_former(&mut self, object: Object) {
+    pub fn add_previous(&mut self, object: Object) {
         if let Some(key) =
             Kind::of(object.api_version(), object.kind()).and_then(|kind| self.key(kind, &object))
         {
-            self.former.insert(key, object.value);
+            self.previous.insert(key, object.value);
         }
     }
 
     /// Looks up the previous version of `object` that `--old` supplied.
-    pub fn former(&self, kind: Kind, object: &Object) -> Option<&Value> {
-        self.former.get(&self.key(kind, object)?)
+    pub fn previous(&self, kind: Kind, object: &Object) -> Option<&Value> {
+        self.previous.get(&self.key(kind, object)?)
     }
 
     /// The position of a Covenant object in the input.
@@ -186,9 +186,9 @@ impl Inventory {
 }
 
 /// The warning for an object that was already defined at `before`.
-fn given_twice(before: &Place) -> Finding {
+fn duplicate_warning(before: &Place) -> Finding {
     let Place { file, document, line } = before;
-    let fault = format!("is given twice, before at {file}:{line} (document {document})");
+    let problem = format!("is given twice, before at {file}:{line} (document {document})");
     let reason = CheckReason::DuplicateObject.as_str();
-    Finding::new(Severity::Warning, reason, &fault, "this one, the last, counts; remove the other")
+    Finding::new(Severity::Warning, reason, &problem, "this one, the last, counts; remove the other")
 }

@@ -32,7 +32,7 @@ pub fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
             Ok(found) => objects.replace(kind, found),
             Err(ReadFailure::Status(403)) => forbidden.push(format!("{kind}s")),
             Err(failure) => {
-                diagnostics.push(format!("{}; claims are not judged beside them", not_known(kind, failure)));
+                diagnostics.push(format!("{}; claims are not judged beside them", not_read(kind, failure)));
             }
         }
     }
@@ -48,7 +48,7 @@ pub fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
 }
 
 /// Formats the warning that the cluster's objects of `kind` could not be read.
-pub fn not_known(kind: Kind, failure: ReadFailure) -> String {
+pub fn not_read(kind: Kind, failure: ReadFailure) -> String {
     let why = match failure {
         ReadFailure::Status(403) => "you may not read them".to_owned(),
         ReadFailure::Status(404) => "the cluster does not have this kind".to_owned(),

@@ -124,7 +124,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     let named = |path: &PathBuf| Named::new(path, &flags.exclude, &config);
     let mut environments = Environments::new(installation, &namespace);
     if let Some(old) = &flags.old {
-        environments.read_former(&named(old)?)?;
+        environments.read_previous(&named(old)?)?;
     }
     environments.read(&paths.iter().map(named).collect::<Result<Vec<_>, _>>()?, &config)?;
     let (now, strict) = (flags.now.unwrap_or_else(clock::now), flags.strict || config.strict);

@@ -15,7 +15,7 @@ pub fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, 
         if *condition != ContractCondition::Ready && status == ConditionStatus::False {
             let counts = state::counts(*condition, source.contract.policy);
             let severity = if counts { Severity::Error } else { Severity::Warning };
-            let parts = source.faults(*condition, verdict, report);
+            let parts = source.problems(*condition, verdict, report);
             entry.findings.push(Finding::new(severity, reason, &message, "").with_parts(parts));
         }
         entry.conditions.push(Condition { type_: condition.as_str(), status, reason, message });

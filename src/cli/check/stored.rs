@@ -13,39 +13,39 @@ use crate::rules::finding::Severity;
 /// Returns a note that quotes the Ready condition of `stored`, the cluster's version of `object`.
 pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     let unknown = CheckReason::ReadyNotJudged.as_str();
-    let say = |reason, fault: &str, remedy| Finding::new(Severity::Note, reason, fault, remedy);
+    let new_note = |reason, text: &str, remedy| Finding::new(Severity::Note, reason, text, remedy);
     let Some(stored) = stored else {
-        let fault = "Ready cannot be told beforehand: it is the outcome of what the controller does";
-        return say(unknown, fault, "once it is applied, covenant status tells it");
+        let text = "Ready cannot be told beforehand: it is the outcome of what the controller does";
+        return new_note(unknown, text, "once it is applied, covenant status tells it");
     };
     let Some(ready) = conditions(stored).into_iter().find(|condition| condition.type_ == READY) else {
-        return say(
+        return new_note(
             unknown,
             "the controller has not looked at the stored object yet",
             "covenant status tells what it says",
         );
     };
-    let fault = format!(
+    let text = format!(
         "in the cluster Ready is {} since {}: {}",
         ready.status, ready.last_transition_time, ready.message
     );
     let generation = stored.pointer("/metadata/generation").and_then(Value::as_i64);
-    let limit = if !holds(stored.get("spec"), object.get("spec")) {
+    let limit = if !contains_fields(stored.get("spec"), object.get("spec")) {
         "that is about the stored spec, which is another one than this"
     } else if ready.observed_generation < generation {
         "that is about an older spec; the controller has not looked at this one yet"
     } else {
         ""
     };
-    say(words::reason(kind, &ready.reason).map_or(unknown, |(reason, _)| reason), &fault, limit)
+    new_note(words::reason(kind, &ready.reason).map_or(unknown, |(reason, _)| reason), &text, limit)
 }
 
 /// Whether every field of `given` has the same value in `stored`. Extra fields in `stored`, such as defaults, are ignored.
-fn holds(stored: Option<&Value>, given: Option<&Value>) -> bool {
+fn contains_fields(stored: Option<&Value>, given: Option<&Value>) -> bool {
     match (stored, given) {
         (_, None | Some(Value::Null)) => true,
         (Some(Value::Object(stored)), Some(Value::Object(given))) => {
-            given.iter().all(|(field, value)| holds(stored.get(field), Some(value)))
+            given.iter().all(|(field, value)| contains_fields(stored.get(field), Some(value)))
         }
         (stored, given) => stored == given,
     }

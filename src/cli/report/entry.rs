@@ -285,10 +285,10 @@ impl Part {
 }
 
 impl Finding {
-    /// Creates a finding about a whole object. `fault` describes the problem, and `remedy` how to fix it.
-    pub fn new(severity: Severity, reason: &'static str, fault: &str, remedy: &str) -> Self {
-        let message = if remedy.is_empty() { fault.to_owned() } else { format!("{fault}; {remedy}") };
-        let part = Part { line: None, file: None, message: fault.to_owned(), remedy: remedy.to_owned() };
+    /// Creates a finding about a whole object. `problem` describes the problem, and `remedy` how to fix it.
+    pub fn new(severity: Severity, reason: &'static str, problem: &str, remedy: &str) -> Self {
+        let message = if remedy.is_empty() { problem.to_owned() } else { format!("{problem}; {remedy}") };
+        let part = Part { line: None, file: None, message: problem.to_owned(), remedy: remedy.to_owned() };
         Self {
             severity,
             reason,
@@ -303,8 +303,8 @@ impl Finding {
     }
 
     /// Creates an `InputUnreadable` error on `line`.
-    pub fn unreadable(line: u32, fault: &str, remedy: &str) -> Self {
-        Self::new(Severity::Error, CheckReason::InputUnreadable.as_str(), fault, remedy).at(line)
+    pub fn unreadable(line: u32, problem: &str, remedy: &str) -> Self {
+        Self::new(Severity::Error, CheckReason::InputUnreadable.as_str(), problem, remedy).at(line)
     }
 
     /// Creates an `InputUnreadable` error at `place`, the position of a malformed field.

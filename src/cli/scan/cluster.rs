@@ -197,7 +197,7 @@ impl<'a> ClusterReader<'a> {
 
     /// Some references do not say which namespace their Secret is in. Searches all namespaces for Secrets with those names,
     /// and returns whether the search ran and succeeded.
-    fn find_namesakes(&mut self) -> bool {
+    fn find_in_any_namespace(&mut self) -> bool {
         let estate = &mut self.indexer.estate;
         let wanted = estate.secrets_to_read().into_iter().filter(SecretName::is_anywhere);
         let wanted: BTreeSet<_> = wanted.map(|secret| secret.name).collect();
@@ -228,13 +228,13 @@ impl<'a> ClusterReader<'a> {
     fn read_secrets(mut self, namespaces: &[Option<&str>]) -> Result<(), Failure> {
         let listed = self.list_secrets(namespaces);
         let has_all = listed.contains(&None);
-        let has_namesakes = has_all || self.find_namesakes();
+        let searched_all = has_all || self.find_in_any_namespace();
         self.find_config_maps();
         let estate = &mut self.indexer.estate;
         let mut present = Vec::new();
         for name in estate.secrets_to_read() {
             if name.is_anywhere() {
-                estate.add_stored(name, if has_namesakes { Lookup::Absent } else { Lookup::Forbidden });
+                estate.add_stored(name, if searched_all { Lookup::Absent } else { Lookup::Forbidden });
             } else if !estate.is_listed(&name) && (has_all || listed.contains(&Some(&name.namespace))) {
                 estate.add_stored(name, Lookup::Absent);
             } else {

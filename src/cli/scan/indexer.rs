@@ -104,7 +104,7 @@ impl Indexer {
     }
 
     fn add_secret(&mut self, object: &Object, reference: &ObjectRef) {
-        let errors = secret::faults(object);
+        let errors = secret::errors(object);
         if let Some(first) = object.repeated.first() {
             let problem = repeated_keys(&object.repeated);
             self.report(object, vec![Finding::unreadable(first.line, &problem.summary, &problem.remedy)]);

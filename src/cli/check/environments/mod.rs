@@ -39,7 +39,7 @@ pub struct Environments {
     input: Input,
     /// The previous object versions from `--old`, keyed by their kustomization's folder relative to that path. Objects from
     /// plain files have an empty key.
-    former: BTreeMap<String, Vec<Object>>,
+    previous: BTreeMap<String, Vec<Object>>,
     /// The built kustomizations, each with its folder relative to the path on the command line.
     roots: Vec<(String, Root)>,
     /// The contents of files outside any kustomization. If the input has no kustomizations, they are added to `common`
@@ -62,7 +62,7 @@ impl Environments {
     }
 
     /// Reads the previous versions of the objects from the path given to `--old`.
-    pub fn read_former(&mut self, path: &Named) -> Result<(), Failure> {
+    pub fn read_previous(&mut self, path: &Named) -> Result<(), Failure> {
         let (mut broken, mut plain) = (Vec::new(), Vec::new());
         let mut visit = |item| match item {
             Item::Object(object) if kind_of(&object).is_some() => plain.push(object),
@@ -84,11 +84,11 @@ impl Environments {
                         .filter(|it| Effect::of(it, Some(root), true) == Effect::Unreadable);
                     broken.extend(problems.map(|it| format!("{}: {}", it.place.file_and_line(), it.message)));
                     let ours = root.objects().filter(|object| kind_of(object).is_some());
-                    self.former.entry(below(folder, root)).or_default().extend(ours);
+                    self.previous.entry(below(folder, root)).or_default().extend(ours);
                 }
             }
         }
-        self.former.entry(String::new()).or_default().extend(plain);
+        self.previous.entry(String::new()).or_default().extend(plain);
         let failure =
             |broken| Failure::new(format!("--old: {broken}"), "without it no former version is known");
         broken.first().map(failure).map_or(Ok(()), Err)
@@ -184,19 +184,19 @@ impl Environments {
             }
             common.add(item);
         }
-        self.add_former(&mut common, "");
+        self.add_previous(&mut common, "");
         merged.add_common(evaluate(common, server)?);
         for ((folder, root), _) in &alternatives {
             let own: Vec<_> = root.objects().collect();
             let mut inventory = Inventory::new(self.installation.clone(), &self.namespace);
             shared
-                .beside(&own, &self.namespace)
+                .relevant_to(&own, &self.namespace)
                 .for_each(|object| inventory.add(Item::Object(object.clone())));
             inventory.skipped = 0;
             for object in own {
                 inventory.add(Item::Object(object));
             }
-            self.add_former(&mut inventory, folder);
+            self.add_previous(&mut inventory, folder);
             merged.add_root(evaluate(inventory, None)?, &root.name);
         }
         let notes = self.gaps.notes(false, false).into_iter().map(gaps::at_first_cause);
@@ -211,12 +211,12 @@ impl Environments {
 
     /// Adds the `--old` objects to `inventory`. If several overlays have an old version of an object, the one in `folder`
     /// wins.
-    fn add_former(&self, inventory: &mut Inventory, folder: &str) {
-        let others = self.former.iter().filter(|(other, _)| *other != folder).map(|(_, objects)| objects);
+    fn add_previous(&self, inventory: &mut Inventory, folder: &str) {
+        let others = self.previous.iter().filter(|(other, _)| *other != folder).map(|(_, objects)| objects);
         others
-            .chain(self.former.get(folder))
+            .chain(self.previous.get(folder))
             .flatten()
-            .for_each(|object| inventory.add_former(object.clone()));
+            .for_each(|object| inventory.add_previous(object.clone()));
     }
 }
 
@@ -239,7 +239,7 @@ impl Shared {
     }
 
     /// Selects the shared objects that must be evaluated together with one overlay's objects, `own`.
-    fn beside(&self, own: &[Object], namespace: &str) -> impl Iterator<Item = &Object> + use<'_> {
+    fn relevant_to(&self, own: &[Object], namespace: &str) -> impl Iterator<Item = &Object> + use<'_> {
         let scopes = own.iter().map(|object| (scope(object, namespace), kind_of(object).is_some()));
         let scopes = scopes.filter(|(scope, is_ours)| *is_ours || self.with_contract.contains(scope));
         let mut scopes: BTreeSet<_> = scopes.map(|(scope, _)| scope).collect();

@@ -126,10 +126,10 @@ impl<'a> ReportLine<'a> {
     ) -> Self {
         let start = format!("{:FINDING$}{}", "", position(entry, part));
         let taken = start.chars().count() + label(severity, Style { colour: false, ..style }).len();
-        let fault =
+        let problem =
             subject.map_or_else(|| part.message.clone(), |subject| format!("{subject}: {}", part.message));
-        let fault = wrapped(&printable(&fault), taken, FINDING + 2 * STEP, style.width);
-        let text = start + &label(severity, style) + &fault;
+        let problem = wrapped(&printable(&problem), taken, FINDING + 2 * STEP, style.width);
+        let text = start + &label(severity, style) + &problem;
         Self { text, indentation: FINDING + STEP, remedies: [&part.remedy, hint] }
     }
 }
@@ -147,8 +147,8 @@ fn finding_lines<'a>(entry: &Entry, finding: &'a Finding, style: Style) -> Vec<R
     let mut lines = vec![ReportLine { text, indentation, remedies: ["", ""] }];
     for part in &finding.parts {
         let start = format!("{:taken$}{}", "", position(entry, part));
-        let fault = wrapped(&printable(&part.message), start.chars().count(), indentation, style.width);
-        let text = start + &fault;
+        let problem = wrapped(&printable(&part.message), start.chars().count(), indentation, style.width);
+        let text = start + &problem;
         lines.push(ReportLine { text, indentation, remedies: [&part.remedy, hint] });
     }
     lines
@@ -190,17 +190,17 @@ pub fn counts(summary: &Summary) -> String {
             format!("{}: {} admitted, {} refused", counted(objects, "object"), summary.valid, summary.invalid)
         }
     };
-    let faults = format!("{}, {}", counted(summary.errors, "error"), counted(summary.warnings, "warning"));
-    let (holds, broken) = (summary.ready, summary.not_ready);
-    let contracts = format!("contracts: {holds} Ready, {broken} not Ready, {} Unknown", summary.unknown);
-    let has_contracts = holds + broken + summary.unknown > 0;
+    let findings = format!("{}, {}", counted(summary.errors, "error"), counted(summary.warnings, "warning"));
+    let (ready, not_ready) = (summary.ready, summary.not_ready);
+    let contracts = format!("contracts: {ready} Ready, {not_ready} not Ready, {} Unknown", summary.unknown);
+    let has_contracts = ready + not_ready + summary.unknown > 0;
     let parts = [
         (summary.objects > 0 || !has_contracts, objects),
         (has_contracts, contracts),
-        (summary.errors + summary.warnings > 0, faults),
+        (summary.errors + summary.warnings > 0, findings),
         (summary.unreadable > 0, format!("{} unreadable", summary.unreadable)),
         (summary.skipped > 0, format!("{} skipped", counted(summary.skipped, "other object"))),
     ];
-    let said: Vec<_> = parts.into_iter().filter(|(say, _)| *say).map(|(_, part)| part).collect();
-    said.join("; ")
+    let shown: Vec<_> = parts.into_iter().filter(|(is_shown, _)| *is_shown).map(|(_, part)| part).collect();
+    shown.join("; ")
 }

@@ -131,8 +131,8 @@ impl Unreadable {
         let before = usize::try_from(first - first_line).unwrap_or(usize::MAX);
         let lines: Vec<(u32, &str)> = (first..=self.line).zip(text.lines().skip(before)).collect();
         for (line, text) in lines.into_iter().rev() {
-            let left_over = left_over(text).filter(|_| line == self.line);
-            if let Some(problem) = left_over.or_else(|| mistyped(text)) {
+            let tool_leftover = tool_leftover(text).filter(|_| line == self.line);
+            if let Some(problem) = tool_leftover.or_else(|| typo(text)) {
                 return Self { line, problem };
             }
             // Stop at the start of the current list item. Earlier lines cannot have caused the error.
@@ -145,7 +145,7 @@ impl Unreadable {
 }
 
 /// Detects leftovers of other tools: template syntax, merge conflict markers and Markdown fences.
-fn left_over(line: &str) -> Option<Message> {
+fn tool_leftover(line: &str) -> Option<Message> {
     if ["{{", "${", "{%"].iter().any(|mark| line.contains(mark)) {
         Some(TEMPLATE)
     } else if ["<<<<<<< ", "=======", ">>>>>>> "].iter().any(|mark| line.starts_with(mark)) {
@@ -158,7 +158,7 @@ fn left_over(line: &str) -> Option<Message> {
 }
 
 /// Detects common typos in a line.
-fn mistyped(line: &str) -> Option<Message> {
+fn typo(line: &str) -> Option<Message> {
     let line = line.split(" #").next().unwrap_or_default();
     let mut words = line.split([' ', ':', ',', '{', '[']);
     let entry = line.trim_start_matches([' ', '-']);

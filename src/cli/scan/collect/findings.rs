@@ -21,10 +21,10 @@ pub struct MergedFindings<'a> {
 }
 
 /// The deduplication key of a finding: its reason, its position, the Secret key, and its message or related object.
-type Key<'a> = (&'static str, &'a Place, Option<String>, Likeness<'a>);
+type Key<'a> = (&'static str, &'a Place, Option<String>, Similarity<'a>);
 
 #[derive(Hash, PartialEq, Eq)]
-enum Likeness<'a> {
+enum Similarity<'a> {
     /// Matches findings with the same message, even if each overlay creates the Secret in a different file.
     Text(String),
     /// Matches findings whose Secret is created at the same position, even if each overlay renames the objects.
@@ -77,9 +77,9 @@ impl<'a> MergedFindings<'a> {
     fn keys(&self, finding: &scan::Finding) -> Option<[Key<'a>; 2]> {
         let place =
             self.sources.get(&finding.object.id)?.place_of(finding.secret.as_ref(), finding.key.as_deref());
-        let likenesses =
-            [Likeness::Text(finding.text.summary.to_string()), Likeness::Related(self.related(finding))];
-        Some(likenesses.map(|likeness| (finding.reason.as_str(), place, finding.key.clone(), likeness)))
+        let similarities =
+            [Similarity::Text(finding.text.summary.to_string()), Similarity::Related(self.related(finding))];
+        Some(similarities.map(|similarity| (finding.reason.as_str(), place, finding.key.clone(), similarity)))
     }
 
     fn related(&self, finding: &scan::Finding) -> Option<&'a Place> {
