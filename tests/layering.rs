@@ -66,9 +66,6 @@ const BANNED_IN_PURE: &[(&str, &str)] = &[
     ("static mut", "a rule has no memory"),
 ];
 
-/// The folders of `cli` whose files still import each other. No cycle may leave such a folder.
-const WITH_INNER_CYCLES: &[&str] = &["cli/demo", "cli/repository", "cli/status"];
-
 /// The maximum number of lines in a file, without and with its unit tests.
 const LINES: usize = 400;
 const LINES_WITH_TESTS: usize = 600;
@@ -217,9 +214,7 @@ fn the_files_of_cli_have_no_import_cycle() {
     }
     let mut wrong = String::new();
     for (from, to) in cyclic_imports(&code_of) {
-        if !WITH_INNER_CYCLES.iter().any(|folder| from.starts_with(folder) && to.starts_with(folder)) {
-            writeln!(wrong, "{} imports {}", from.display(), to.display()).unwrap();
-        }
+        writeln!(wrong, "{} imports {}", from.display(), to.display()).unwrap();
     }
     assert!(wrong.is_empty(), "these imports form a cycle; move the shared item to its own file:\n{wrong}");
 }

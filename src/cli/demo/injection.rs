@@ -1,6 +1,6 @@
 //! The part of the demo's script that shows how a SecretContract injects environment variables into Pods.
 
-use super::scenes::{Scene, refuses, shows};
+use super::scene::{Scene, refuses, shows};
 
 /// The manifest that the demo writes to `payments.yaml` and applies.
 pub(super) const PAYMENTS: &str = include_str!("payments.yaml");

@@ -1,23 +1,23 @@
 //! `covenant demo`: starts a local control plane with Covenant, runs a scripted tour, and keeps running so that the user can
 //! try it.
 //!
-//! `install` applies the manifests. `scenes`, `rotation` and `injection` contain the script of the tour.
+//! `install` applies the manifests. `scenes`, `rotation` and `injection` contain the script of the tour. `scene` defines one step.
 
 mod injection;
 mod install;
 mod rotation;
+mod scene;
 mod scenes;
 
-use std::fmt::Display;
 use std::io::{self, Write as _};
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 pub use install::install;
+use scene::{bold, say};
 
 use super::exit::{Code, Failure};
-use super::layout::{Paint, Style};
 use crate::api::names;
 use crate::controlplane::postgresql::{self, PostgreSql};
 use crate::controlplane::{Binaries, ControlPlane, Error, Version, free_port};
@@ -132,13 +132,4 @@ fn step<T>(what: &str, work: impl FnOnce() -> Result<T, Error>) -> Result<T, Fai
     let done = work();
     say(format_args!("{:.1} s", begun.elapsed().as_secs_f64()));
     done.map_err(failure)
-}
-
-/// Prints one line. Write errors, such as a closed pipe, are ignored.
-fn say(line: impl Display) {
-    let _ = writeln!(io::stdout(), "{line}");
-}
-
-fn bold(text: &str) -> String {
-    Style::of_output().paint(Paint::Bold, text)
 }

@@ -1,6 +1,6 @@
 //! The part of the demo's script that shows a password rotation, during which both the old and the new login work.
 
-use super::scenes::{Scene, refuses, shows};
+use super::scene::{Scene, refuses, shows};
 
 /// The manifest that the demo writes to `billing.yaml` and applies.
 pub(super) const BILLING: &str = include_str!("billing.yaml");

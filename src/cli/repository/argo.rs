@@ -6,11 +6,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::FileKind;
-use super::deployment::{Deployment, Tool, describe, edits};
+use super::deployment::{Deployment, Directory, Tool, describe, edits};
+use super::files::FileKind;
 use super::glob::Pattern;
-use super::paths::{Paths, Unresolved, below, file_name, join};
+use super::paths::{Paths, Unresolved};
 use super::resource::Resource;
+use super::segments::{below, file_name, join};
 use crate::cli::input::yaml::Node;
 
 /// Maps each field of an Application's `source.kustomize` to the kustomization field that it sets.
@@ -28,43 +29,6 @@ const MAX_COMBINATIONS: usize = 10_000;
 /// The parameter names under which a Git directory generator provides a folder's path and its base name.
 const GIT_PATH: [&str; 2] = ["path", "path.path"];
 const GIT_BASENAME: [&str; 2] = ["path.basename", "path.basenameNormalized"];
-
-/// An Application's `source.directory`, which selects the files to apply from a folder without a kustomization.
-#[derive(Clone)]
-pub struct Directory {
-    pub key: String,
-    is_recursive: bool,
-    include: Option<Pattern>,
-    exclude: Option<Pattern>,
-}
-
-impl Directory {
-    fn new(source: &Node) -> Self {
-        // In Argo CD's include and exclude globs, `*` also matches a slash.
-        let pattern = |field| match source.text_at(&["directory", field]) {
-            "" => None,
-            glob => Pattern::glob(&glob.replace("**", "*").replace('*', "***")),
-        };
-        Self {
-            key: source
-                .get("directory")
-                .map(|directory| directory.to_value().to_string())
-                .unwrap_or_default(),
-            is_recursive: source.field(&["directory", "recurse"]).is_some_and(Node::is_true),
-            include: pattern("include"),
-            exclude: pattern("exclude"),
-        }
-    }
-
-    /// Whether Argo CD applies this file, or enters this subfolder. `path` is relative to the Application's folder.
-    pub fn admits(&self, path: &str, is_folder: bool) -> bool {
-        if is_folder {
-            return self.is_recursive;
-        }
-        self.include.as_ref().is_none_or(|include| include.matches(path))
-            && !self.exclude.as_ref().is_some_and(|exclude| exclude.matches(path))
-    }
-}
 
 /// The template parameters of one Application that an ApplicationSet generates, by name.
 type Parameters = BTreeMap<String, String>;

@@ -7,13 +7,14 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use super::argo::Directory;
-use super::flux::Variables;
+use super::glob::Pattern;
 use super::kustomize::{Build, Builder, Kustomization, Stop};
-use super::paths::{Found, Unresolved, ancestors, below};
+use super::paths::{Found, Unresolved};
 use super::plain::{self, Plain};
+use super::problem::{Problem, ProblemKind};
 use super::resource::Resource;
-use super::{Problem, ProblemKind, argo, flux};
+use super::segments::{ancestors, below};
+use super::variables::Variables;
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
 
@@ -48,20 +49,6 @@ pub struct Output {
     /// The folders whose kustomizations were built directly, not as a base of another kustomization.
     pub kustomizations: Vec<String>,
     pub is_kustomized: bool,
-}
-
-/// Returns the folders that the Flux and Argo CD objects among `objects` deploy, each with its settings.
-pub fn find(builder: &mut Builder<'_>, objects: &[Resource]) -> Vec<Deployment> {
-    let paths = &mut builder.loader.paths;
-    let mut found = Vec::new();
-    for object in objects {
-        if flux::is_kustomization(object) {
-            found.extend(flux::deployment(paths, object, objects));
-        } else if object.group_and_version().0 == "argoproj.io" {
-            found.extend(argo::deployments(paths, object));
-        }
-    }
-    found
 }
 
 /// Formats an object's kind, namespace and name, as in `Kustomization flux-system/apps`.
@@ -189,5 +176,42 @@ impl Output {
             self.plain_problems.extend(problems);
             self.files.push(file);
         }
+    }
+}
+
+/// An Application's `source.directory`, which selects the files to apply from a folder without a kustomization.
+#[derive(Clone)]
+pub struct Directory {
+    pub key: String,
+    is_recursive: bool,
+    include: Option<Pattern>,
+    exclude: Option<Pattern>,
+}
+
+impl Directory {
+    pub fn new(source: &Node) -> Self {
+        // In Argo CD's include and exclude globs, `*` also matches a slash.
+        let pattern = |field| match source.text_at(&["directory", field]) {
+            "" => None,
+            glob => Pattern::glob(&glob.replace("**", "*").replace('*', "***")),
+        };
+        Self {
+            key: source
+                .get("directory")
+                .map(|directory| directory.to_value().to_string())
+                .unwrap_or_default(),
+            is_recursive: source.field(&["directory", "recurse"]).is_some_and(Node::is_true),
+            include: pattern("include"),
+            exclude: pattern("exclude"),
+        }
+    }
+
+    /// Whether Argo CD applies this file, or enters this subfolder. `path` is relative to the Application's folder.
+    pub fn admits(&self, path: &str, is_folder: bool) -> bool {
+        if is_folder {
+            return self.is_recursive;
+        }
+        self.include.as_ref().is_none_or(|include| include.matches(path))
+            && !self.exclude.as_ref().is_some_and(|exclude| exclude.matches(path))
     }
 }

@@ -4,7 +4,7 @@ use std::fs::{self, File, FileType};
 use std::io;
 use std::path::PathBuf;
 
-use super::Location;
+use super::location::Location;
 use crate::cli::input::source;
 
 /// The type of a directory entry. Symbolic links are not followed.

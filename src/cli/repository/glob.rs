@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::paths::{ancestors, below};
+use super::segments::{ancestors, below};
 use crate::api::Message;
 use crate::go::regexp::{Budget, Program};
 

@@ -5,9 +5,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use super::paths::Paths;
-use super::problem::message;
+use super::problem::{Problem, ProblemKind, message};
 use super::resource::Resource;
-use super::{Problem, ProblemKind};
 use crate::api::Message;
 use crate::cli::input::object::{self, Part, Place};
 use crate::cli::input::source::{self, MAX_BYTES};

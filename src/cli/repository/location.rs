@@ -3,8 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::Exclude;
-use super::paths::below;
+use super::glob::Exclude;
+use super::segments::below;
 use crate::api::Message;
 
 /// A folder that was named on the command line.

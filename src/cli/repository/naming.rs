@@ -1,7 +1,7 @@
 //! Assigns ids and names to roots, the sets of objects that are applied together. A folder's path is not always enough: a
 //! folder that is deployed with different settings gives several roots.
 
-use super::Root;
+use super::root::Root;
 
 /// A [`Root`] that is not named yet, with the details that distinguish it from other roots of the same folder.
 pub struct Draft {

@@ -4,35 +4,15 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
-use super::{FileKind, Files, Location, Problem, ProblemKind};
+use super::files::{FileKind, Files};
+use super::location::Location;
+use super::problem::{Problem, ProblemKind};
+use super::segments::{join, parent};
 use crate::cli::input::object::Place;
 use crate::cli::input::source::{self, KUSTOMIZATION_NAMES};
 
 /// The maximum number of symbolic links to follow for one path. Linux has the same limit.
 const MAX_LINKS: usize = 40;
-
-pub fn join(folder: &str, name: &str) -> String {
-    if folder.is_empty() { name.to_owned() } else { format!("{folder}/{name}") }
-}
-
-pub fn parent(path: &str) -> Option<&str> {
-    (!path.is_empty()).then(|| path.rsplit_once('/').map_or("", |(parent, _)| parent))
-}
-
-pub fn file_name(path: &str) -> &str {
-    path.rsplit_once('/').map_or(path, |(_, name)| name)
-}
-
-/// Yields `path`, and then each of its parent folders.
-pub fn ancestors(path: &str) -> impl Iterator<Item = &str> {
-    std::iter::successors(Some(path), |path| parent(path))
-}
-
-/// Returns `path` relative to `folder`, or `None` if it is outside `folder`.
-pub fn below<'a>(path: &'a str, folder: &str) -> Option<&'a str> {
-    let rest = path.strip_prefix(folder)?;
-    if folder.is_empty() || rest.is_empty() { Some(rest) } else { rest.strip_prefix('/') }
-}
 
 /// Why a path cannot be resolved: it does not exist, or it leaves the repository.
 #[derive(Clone, Copy, PartialEq, Eq)]

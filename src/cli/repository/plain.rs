@@ -1,9 +1,9 @@
 //! Classifies a *plain* file: a YAML or JSON file that no kustomization lists.
 
 use super::loader::Loader;
-use super::paths::{ancestors, file_name, parent};
+use super::problem::{Problem, ProblemKind};
 use super::resource::Resource;
-use super::{Problem, ProblemKind};
+use super::segments::{ancestors, file_name, parent};
 
 pub enum Plain {
     /// A manifest, or an encrypted file that may be one.

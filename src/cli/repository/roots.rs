@@ -11,16 +11,22 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::PathBuf;
 
-use super::deployment::{self, Deployment, Output};
+use super::deployment::{Deployment, Output};
+use super::files::Files;
+use super::glob::Exclude;
 use super::graph::sources_first;
 use super::kustomize::{Build, Builder, finish};
 use super::loader::Loader;
+use super::location::Location;
 use super::naming::{Draft, named};
-use super::paths::{Found, Paths, Unresolved, join, parent};
+use super::paths::{Found, Paths, Unresolved};
 use super::plain::{self, Plain};
-use super::problem::PATH_MISSING;
+use super::problem::{PATH_MISSING, Problem, ProblemKind};
+use super::resource::Resource;
+use super::root::{Repository, Root};
+use super::segments::{join, parent};
 use super::survey::{is_in_kustomization, survey};
-use super::{Exclude, Files, Location, Problem, ProblemKind, Repository, Root, flux, unlisted};
+use super::{argo, flux, unlisted};
 use crate::api::Message;
 
 /// How many times one folder may be built with different settings. Without a limit, Flux Kustomizations that use variables
@@ -159,7 +165,7 @@ impl Finder<'_> {
                 objects.retain(flux::is_kustomization);
             }
             let (mut deploys, mut unfollowed) = (Vec::new(), Vec::new());
-            for deployment in deployment::find(&mut self.builder, &objects) {
+            for deployment in find_deployments(&mut self.builder, &objects) {
                 match &deployment.folder {
                     Ok(folder) => deploys.extend(self.deploy(&deployment, folder)),
                     Err(_) => unfollowed.push(deployment),
@@ -338,4 +344,18 @@ impl Finder<'_> {
         let root = self.root(&folder, output);
         Some(Draft { root, by, reached_from: self.location.display(reached_from) })
     }
+}
+
+/// Returns the folders that the Flux and Argo CD objects among `objects` deploy, each with its settings.
+fn find_deployments(builder: &mut Builder<'_>, objects: &[Resource]) -> Vec<Deployment> {
+    let paths = &mut builder.loader.paths;
+    let mut found = Vec::new();
+    for object in objects {
+        if flux::is_kustomization(object) {
+            found.extend(flux::deployment(paths, object, objects));
+        } else if object.group_and_version().0 == "argoproj.io" {
+            found.extend(argo::deployments(paths, object));
+        }
+    }
+    found
 }

@@ -4,10 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
 
+use super::files::FileKind;
+use super::glob::Exclude;
 use super::graph::sources_first;
 use super::kustomize::{Builder, Kustomization};
-use super::paths::{Found, ancestors, below};
-use super::{Exclude, FileKind, plain};
+use super::paths::Found;
+use super::plain;
+use super::segments::{ancestors, below};
 use crate::cli::input::source::has_manifest_ending;
 
 pub struct Survey {

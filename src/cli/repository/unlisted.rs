@@ -4,8 +4,8 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
-use super::Root;
 use super::resource::Resource;
+use super::root::Root;
 
 /// Fills in `Root::unlisted` from `left_out`, the objects that no kustomization includes. A [`Root`] gets the objects that
 /// are in its own folder, or next to one of its manifests.

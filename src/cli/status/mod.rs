@@ -4,10 +4,12 @@
 mod advice;
 mod commands;
 mod events;
+mod managed_secrets;
 mod namespace;
 mod notes;
 mod report;
 mod requests;
+mod subject;
 mod text;
 mod wait;
 
@@ -17,7 +19,7 @@ use std::time::Duration;
 use events::Events;
 use report::Report;
 use serde::Serialize;
-use serde_json::Value;
+use subject::{Subject, place, unreadable};
 
 use super::exit::{Code, Failure};
 use super::flags::ClusterFlags;
@@ -30,7 +32,6 @@ use crate::api::Kind;
 use crate::format::shell;
 use crate::process::clock::now;
 use crate::process::flags::duration_between;
-use crate::rules::facts::ReadFailure;
 
 /// Flags of `covenant status`.
 #[derive(Clone, Debug, clap::Args)]
@@ -104,23 +105,6 @@ fn target(text: &str) -> Result<Target, String> {
     }
 }
 
-/// An object from the cluster, with the report on its status.
-struct Subject {
-    kind: Kind,
-    object: Value,
-    report: Report,
-    /// Whether the object was named on the command line. If so, its Events are shown even if it is Ready.
-    is_named: bool,
-    /// Whether the object must be Ready for the command to exit with code 0.
-    counts: bool,
-}
-
-impl Subject {
-    fn new(kind: Kind, object: Value) -> Self {
-        Self { kind, report: Report::of(kind, &object), object, is_named: false, counts: true }
-    }
-}
-
 /// What `covenant status -o json` prints.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -158,7 +142,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         Some(limit) => wait::wait(&server, limit, read)?,
         None => read()?,
     };
-    advice::for_made_secrets(&server, &mut subjects);
+    managed_secrets::advise(&server, &mut subjects);
     notes::add(&server, &mut subjects);
     match flags.output {
         Output::Json => {
@@ -193,15 +177,6 @@ fn text_with_events(server: &Server, namespace: Option<&str>, subjects: &[Subjec
     texts.join("\n")
 }
 
-/// A message suffix such as ` in namespace shop`.
-fn place(is_namespaced: bool, namespace: Option<&str>) -> String {
-    match namespace {
-        _ if !is_namespaced => String::new(),
-        Some(namespace) => format!(" in namespace {namespace}"),
-        None => " in any namespace".to_owned(),
-    }
-}
-
 /// Reads the named object, or lists all objects of the kind if the target has no name.
 fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Result<Vec<Subject>, Failure> {
     let kind = target.kind;
@@ -221,27 +196,6 @@ fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Res
         return Err(Failure::new(format!("there is no {kind} {title}"), remedy));
     };
     Ok(vec![Subject { is_named: true, ..Subject::new(kind, object) }])
-}
-
-/// Converts a failed get or list request to an error message with a remedy.
-fn unreadable(kind: Kind, verb: &str, namespace: Option<&str>, failure: ReadFailure) -> Failure {
-    let place = place(kind.namespaced(), namespace);
-    let role = match kind {
-        Kind::SecretContract => "covenant-contract-viewer",
-        Kind::PostgreSQLTenant => "covenant-tenant-viewer",
-        Kind::PostgreSQLInstance | Kind::PostgreSQLDatabase => "covenant-resource-admin",
-    };
-    match failure {
-        ReadFailure::Status(401 | 403) => Failure::new(
-            format!("you may not {verb} {}{place}", kind.resource()),
-            format!("an administrator can bind the ClusterRole {role} to you"),
-        ),
-        ReadFailure::Status(404) => Failure::new(
-            format!("the cluster does not know the kinds of {}", kind.group()),
-            "Covenant is not installed there: choose another cluster with --context, or install it",
-        ),
-        other => Failure::new(format!("{} cannot be read{place}: {other}", kind.resource()), "try again"),
-    }
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::{Subject, unreadable};
+use super::subject::{Subject, unreadable};
 use crate::api::Kind;
 use crate::cli::exit::{Failure, tell};
 use crate::cli::json::text_at;

@@ -1,9 +1,9 @@
 //! The status report for one object: whether it is Ready, each problem, and the next step.
 
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 use serde_json::Value;
 
-use super::advice;
+use super::advice::{self, Problem, Remedy};
 use super::commands::command;
 use crate::api::Kind;
 use crate::api::conditions::{
@@ -42,38 +42,6 @@ pub(super) struct Report {
     pub(super) is_outdated: bool,
     #[serde(skip)]
     pub(super) is_deleted: bool,
-}
-
-/// A condition that is not True, with its error messages and remedy.
-#[derive(Debug, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub(super) struct Problem {
-    pub(super) condition: String,
-    pub(super) status: ConditionStatus,
-    pub(super) reason: String,
-    /// Whether Ready depends on the condition.
-    pub(super) counts_for_ready: bool,
-    pub(super) faults: Vec<String>,
-    /// What the user should do about the errors.
-    pub(super) remedy: Option<Remedy>,
-}
-
-/// Advice for fixing a problem, with an optional command to run first.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct Remedy {
-    pub(super) step: &'static str,
-    pub(super) command: Option<String>,
-    /// Whether the error messages already contain the advice. If so, the text output prints only the command.
-    pub(super) is_in_messages: bool,
-}
-
-impl Serialize for Remedy {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match &self.command {
-            Some(command) => format!("{}: {command}", self.step).serialize(serializer),
-            None => self.step.serialize(serializer),
-        }
-    }
 }
 
 impl Report {

@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use super::advice::check_controller;
-use super::report::{Remedy, Report};
+use super::advice::{Remedy, check_controller};
+use super::report::Report;
 use crate::api::conditions::{ConditionStatus, READY};
 use crate::cli::exit::printable;
 use crate::cli::layout::{Paint, Style, fault, remedy};

@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use super::Subject;
 use super::requests::{Reading, Tracker};
+use super::subject::Subject;
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, PodsCondition, WorkloadFindingReason};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;

@@ -8,9 +8,8 @@ use super::fields::Field;
 use crate::api::Message;
 use crate::cli::input::object::Place;
 use crate::cli::input::yaml::{MAX_DEPTH, Node};
-use crate::cli::repository::problem::message;
+use crate::cli::repository::problem::{Problem, ProblemKind, message};
 use crate::cli::repository::resource::Resource;
-use crate::cli::repository::{Problem, ProblemKind};
 
 const MAX_OBJECTS: usize = 20_000;
 const TOO_MANY_OBJECTS: Message = Message::new("the build has more than 20,000 objects", SPLIT);

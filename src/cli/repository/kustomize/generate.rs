@@ -10,8 +10,7 @@ use super::kustomization::file_source;
 use super::{Builder, Kustomization};
 use crate::api::Message;
 use crate::cli::input::yaml::{Entry, Node};
-use crate::cli::repository::ProblemKind;
-use crate::cli::repository::problem::message;
+use crate::cli::repository::problem::{ProblemKind, message};
 use crate::cli::repository::resource::Resource;
 
 const NO_NAME: Message = Message::new("a generator needs a name", "");

@@ -11,9 +11,10 @@ use super::merge::merge;
 use super::{Builder, Kustomization};
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
+use crate::cli::repository::files::FileKind;
 use crate::cli::repository::loader::Parsed;
+use crate::cli::repository::problem::ProblemKind;
 use crate::cli::repository::resource::Resource;
-use crate::cli::repository::{FileKind, ProblemKind};
 
 const KIND: &str = "HelmChartInflationGenerator";
 const CHART: Message = Message::new("a Helm chart is not rendered", "");

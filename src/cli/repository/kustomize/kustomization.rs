@@ -3,7 +3,7 @@
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Parsed;
-use crate::cli::repository::{Problem, ProblemKind};
+use crate::cli::repository::problem::{Problem, ProblemKind};
 
 const LISTS: [&str; 20] = [
     "bases",

@@ -27,10 +27,10 @@ pub use build::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
 pub use kustomization::Kustomization;
 pub use names::finish;
 
+use super::files::FileKind;
 use super::loader::{Loader, Parsed};
 use super::paths::Unresolved;
-use super::problem::{PATH_MISSING, PATH_OUTSIDE};
-use super::{FileKind, Problem, ProblemKind};
+use super::problem::{PATH_MISSING, PATH_OUTSIDE, Problem, ProblemKind};
 use crate::api::Message;
 use crate::cli::input::source::KUSTOMIZATION_NAMES;
 use crate::cli::input::yaml::Node;

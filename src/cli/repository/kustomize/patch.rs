@@ -8,9 +8,8 @@ use super::select::Target;
 use super::{Builder, Kustomization, json_patch};
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
-use crate::cli::repository::ProblemKind;
 use crate::cli::repository::loader::Parsed;
-use crate::cli::repository::problem::message;
+use crate::cli::repository::problem::{ProblemKind, message};
 use crate::cli::repository::resource::Resource;
 
 const NO_PATCH: Message = Message::new("a patch needs either path or patch", "");

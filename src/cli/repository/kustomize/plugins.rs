@@ -6,9 +6,10 @@ use super::build::{Build, Stop};
 use super::{Builder, Kustomization, transform};
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
+use crate::cli::repository::files::FileKind;
 use crate::cli::repository::loader::Parsed;
+use crate::cli::repository::problem::ProblemKind;
 use crate::cli::repository::resource::Resource;
-use crate::cli::repository::{FileKind, ProblemKind};
 
 const TRANSFORMER: Message = Message::new("a transformer is not run", "");
 

@@ -1,0 +1,76 @@
+//! The result of reading a repository: its roots, which are sets of objects that are applied together.
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::path::PathBuf;
+
+use super::problem::Problem;
+use super::resource::Resource;
+use crate::cli::input::object::Object;
+
+/// The result of reading a folder of manifests and kustomizations.
+#[derive(Default)]
+pub struct Repository {
+    /// The sets of objects that are applied together, such as one per overlay. Sorted by id.
+    pub roots: Vec<Root>,
+    /// Problems that belong to no single root, such as an unreadable file that nothing includes.
+    pub problems: Vec<Problem>,
+    /// The Helm charts whose templates were skipped.
+    pub charts: Vec<String>,
+    /// Manifests that are in or below a kustomization's folder, but that no kustomization includes.
+    pub left_out: Vec<PathBuf>,
+    /// The YAML and JSON files that are not part of a kustomize build, including those of Helm charts.
+    pub plain_files: Vec<PathBuf>,
+    /// The exclude patterns that matched nothing.
+    pub unused_excludes: Vec<String>,
+}
+
+/// A set of objects that are applied together, such as the output of one overlay or a folder that Flux deploys.
+pub struct Root {
+    /// An identifier that is unique in the repository, and stable between Git revisions.
+    pub id: String,
+    /// The display name: the folder's path. If the folder is built in several ways, the name also has the object that
+    /// deploys it.
+    pub name: String,
+    /// The path of the folder from which the objects are built.
+    pub folder: String,
+    /// Whether the objects come from a kustomize build, and not directly from the manifests in the folder.
+    pub is_kustomized: bool,
+    /// Whether the folder may never be applied: neither Flux nor Argo CD deploys it, and it either has no kustomization or
+    /// is inside another kustomization's folder.
+    pub is_stray: bool,
+    /// Whether the build failed. If so, some objects may be missing.
+    pub is_broken: bool,
+    /// The errors and skipped steps of the build, sorted.
+    pub problems: Vec<Problem>,
+    /// Maps each generated name with a hash suffix to the name without the suffix.
+    pub hashed_names: BTreeMap<String, String>,
+    pub(super) resources: Vec<Resource>,
+    /// Objects from files that are next to this root's files, but that no kustomization includes.
+    pub(super) unlisted: Vec<Resource>,
+    /// A hash of the kustomizations and patches that were read after a skipped build step. See `Build::inputs`.
+    pub(super) inputs: u64,
+}
+
+impl Root {
+    /// Returns copies of the root's objects. Unlike the parsed files, the copies are not shared between roots, so drop each
+    /// after use to save memory.
+    pub fn objects(&self) -> impl Iterator<Item = Object> + '_ {
+        self.resources.iter().map(Resource::to_object)
+    }
+
+    /// Returns the objects from files that are next to this root's files, but that no kustomization includes.
+    pub fn unlisted_objects(&self) -> impl Iterator<Item = Object> + '_ {
+        self.unlisted.iter().map(Resource::to_object)
+    }
+
+    /// A hash for detecting whether a partly built root changed between two Git revisions. `None` if the build had no
+    /// problems.
+    pub fn digest(&self) -> Option<u64> {
+        self.problems.first()?;
+        let mut hasher = DefaultHasher::new();
+        self.inputs.hash(&mut hasher);
+        self.resources.iter().for_each(|resource| resource.node.to_value().hash(&mut hasher));
+        Some(hasher.finish())
+    }
+}

@@ -1,0 +1,103 @@
+//! Remedies for a contract whose Secret is managed by a PostgreSQLTenant or an ExternalSecret.
+
+use std::collections::HashMap;
+
+use serde_json::Value;
+
+use super::advice::Remedy;
+use super::subject::Subject;
+use crate::api::Kind;
+use crate::api::conditions::ContractReason;
+use crate::api::postgresql_tenant::requests::Request;
+use crate::api::secret_contract::EffectiveContract;
+use crate::cli::json::text_at;
+use crate::cli::server::Server;
+use crate::format::shell::quote;
+use crate::rules::scan::ObjectRef;
+use crate::rules::scan::makers::Maker;
+
+/// Replaces the advice to create or edit a Secret if a Tenant or ExternalSecret manages it and would undo the edit.
+pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
+    // Caches of each namespace's Tenants and ExternalSecrets. A list is empty if the user may not read it.
+    let (mut tenants, mut external_secrets) = (HashMap::new(), HashMap::new());
+    for Subject { object: contract, report, .. } in subjects {
+        let (Some(namespace), Some(secret)) =
+            (&report.namespace, EffectiveContract::of_object(contract).secret_name)
+        else {
+            continue;
+        };
+        let creates_secret = |object: &&Value| {
+            let makers = Maker::of_object(object, &ObjectRef::new(object, namespace, 0));
+            text_at(object, "/status/secretName") == secret
+                || makers.iter().any(|maker| maker.secret == secret)
+        };
+        for problem in &mut report.problems {
+            let list = || server.list(Kind::PostgreSQLTenant, Some(namespace)).unwrap_or_default();
+            let tenant = tenants.entry(namespace.clone()).or_insert_with(list).iter().find(creates_secret);
+            let remedy = if let Some(tenant) = tenant {
+                of_delivered(&problem.reason, contract, tenant)
+            } else {
+                let all = external_secrets
+                    .entry(namespace.clone())
+                    .or_insert_with(|| server.external_secrets(namespace));
+                all.iter().find(creates_secret).and_then(|maker| of_external_secret(&problem.reason, maker))
+            };
+            if let Some(remedy) = remedy {
+                problem.remedy = Some(remedy);
+                if problem.reason == ContractReason::SecretNotFound.as_str() {
+                    // Replace the condition's message: its generic advice does not apply to a Secret that a Tenant or
+                    // ExternalSecret creates.
+                    problem.faults = vec![format!("Secret \"{secret}\" does not exist")];
+                }
+            }
+        }
+    }
+}
+
+fn of_external_secret(reason: &str, maker: &Value) -> Option<Remedy> {
+    let step = match ContractReason::from_word(reason)? {
+        ContractReason::SecretNotFound => {
+            "an ExternalSecret is to make it, and its status says why it has not"
+        }
+        ContractReason::KeysInvalid => {
+            "an ExternalSecret makes this Secret; correct that, its source, or the rules"
+        }
+        _ => return None,
+    };
+    let [namespace, name] =
+        ["/metadata/namespace", "/metadata/name"].map(|field| quote(text_at(maker, field)));
+    let command = format!("kubectl --namespace {namespace} describe externalsecret {name}");
+    Some(Remedy { step, command: Some(command), is_in_messages: false })
+}
+
+fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy> {
+    use ContractReason as R;
+    let namespace = quote(text_at(contract, "/metadata/namespace"));
+    let (step, command) = match ContractReason::from_word(reason)? {
+        R::KeysInvalid | R::TypeMismatch | R::RotationTimeMissing => (
+            "Covenant delivers this Secret to a PostgreSQLTenant and undoes edits of it; correct the contract",
+            format!(
+                "kubectl --namespace {namespace} edit sctr {}",
+                quote(text_at(contract, "/metadata/name"))
+            ),
+        ),
+        R::MaxAgeExceeded if tenant.pointer("/spec/rotation").is_some() => (
+            "Covenant delivers this Secret to a PostgreSQLTenant; ask for a rotation, and set its spec.rotation.every",
+            Request::Rotate
+                .on_tenant(text_at(tenant, "/metadata/namespace"), text_at(tenant, "/metadata/name")),
+        ),
+        R::MaxAgeExceeded => (
+            "Covenant delivers this Secret to a PostgreSQLTenant; an administrator can ask for a new password",
+            Request::Rotate.on_database(text_at(tenant, "/status/databaseRef/name")),
+        ),
+        R::SecretNotFound => (
+            "Covenant delivers this Secret to a PostgreSQLTenant, whose status says why it is missing",
+            format!(
+                "covenant status --namespace {namespace} pgt/{}",
+                quote(text_at(tenant, "/metadata/name"))
+            ),
+        ),
+        _ => return None,
+    };
+    Some(Remedy { step, command: Some(command), is_in_messages: false })
+}
