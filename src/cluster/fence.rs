@@ -102,13 +102,13 @@ where
             return Box::pin(self.inner.call(request).err_into());
         }
         if !self.fence.is_open() {
-            return Box::pin(async { Err("not sent: this process may not lead any more".into()) });
+            return Box::pin(async { Err("not sent: this process may no longer be the leader".into()) });
         }
         let (write, fence) = (self.inner.call(request), self.fence.clone());
         Box::pin(async move {
             tokio::select! {
                 answer = write => answer.map_err(Into::into),
-                () = fence.grace_expired() => Err("given up: this process may not lead any more".into()),
+                () = fence.grace_expired() => Err("given up: this process may no longer be the leader".into()),
             }
         })
     }
@@ -154,7 +154,7 @@ mod tests {
         fence.open_until(end);
         let read = tokio::spawn(fence.layer(service()).oneshot(request(Method::GET)));
         let error = fence.layer(service()).oneshot(request(Method::PUT)).await.unwrap_err();
-        assert_eq!(error.to_string(), "given up: this process may not lead any more");
+        assert_eq!(error.to_string(), "given up: this process may no longer be the leader");
         assert!(Instant::now() >= end + GRACE, "it had its time");
         assert!(!read.is_finished(), "reads may go on");
         read.abort();

@@ -158,7 +158,7 @@ impl Election {
             spec.renew_time = Some(MicroTime(clock::now()));
         }
         if let Err(error) = self.write(lease).await {
-            tracing::debug!(error = %error, "lease not given up");
+            tracing::debug!(error = %error, "lease not released");
         }
     }
 

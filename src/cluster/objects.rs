@@ -182,7 +182,7 @@ fn object_path(path: &str, name: &str) -> Result<String, RequestError> {
     }
     // The name is invalid, so report 404 without sending a request. This happens only for an object that bypassed
     // validation.
-    let error = RequestError::new(ReadFailure::Status(404), "there can be no object of that name");
+    let error = RequestError::new(ReadFailure::Status(404), "not a valid object name");
     Err(RequestError { object: Some(name.to_owned()), ..error })
 }
 

@@ -270,7 +270,7 @@ fn refused(code: u16, body: &[u8], data: &Data<'_>, stored: Option<&StoredSecret
     let error = RequestError::of_response(code, &status);
     if confidential.any(|value| quotes(&status.message, value)) {
         let message =
-            format!("refused with HTTP status {code}; the reason is not shown, for it quotes the Secret");
+            format!("refused with HTTP status {code}; the reason is not shown, because it quotes the Secret");
         return RequestError { message, ..error };
     }
     error

@@ -51,7 +51,7 @@ fn programs_in(
 /// Returns Covenant's cache folder. For root it is under `/var/cache`: PostgreSQL then runs as `nobody`, and could not reach
 /// its binaries in root's home.
 fn folder() -> Result<PathBuf, Error> {
-    let missing = "no folder to keep programs in: set XDG_CACHE_HOME or HOME";
+    let missing = "no folder to cache programs in: set XDG_CACHE_HOME or HOME";
     let home = || variable("HOME").ok_or_else(|| Error::Missing(missing.to_owned()));
     let cache = if let Some(cache) = variable("XDG_CACHE_HOME") {
         cache

@@ -149,7 +149,7 @@ impl Processes {
         }
         let mut started = self.started();
         if started.get_mut(name).is_some_and(|process| process.ended().is_none()) {
-            return Err(Error::Failed(format!("{name} runs already")));
+            return Err(Error::Failed(format!("{name} is already running")));
         }
         let child = command.spawn().map_err(Error::file(command.get_program()))?;
         let pid = child.id();
@@ -311,7 +311,7 @@ mod tests {
         while processes.last_lines("deaf").is_empty() {
             std::thread::sleep(POLL);
         }
-        assert_eq!(processes.start("deaf", shell("")).unwrap_err().to_string(), "deaf runs already");
+        assert_eq!(processes.start("deaf", shell("")).unwrap_err().to_string(), "deaf is already running");
         let killed = processes.stop("deaf", Signal::TERM, POLL).unwrap();
         assert!(!killed.success());
         processes.start("stopped", shell("exec sleep 600")).unwrap();

@@ -147,11 +147,11 @@ impl Authority {
     /// Loads a CA from PEM. The certificate must allow signing certificates, and the private key (PKCS #8,
     /// SEC 1 or PKCS #1) must match it. Expiry is not checked.
     pub fn from_pem(cert_pem: &[u8], key_pem: &[u8]) -> Result<Self, Error> {
-        let refused = |reason| Error(format!("no authority: {reason}"));
+        let refused = |reason| Error(format!("invalid CA: {reason}"));
         let certificate = Certificate::all_in(cert_pem).into_iter().next();
         let certificate = certificate.ok_or(refused("there is no PEM certificate"))?;
         if !certificate.may_sign {
-            return Err(refused("the certificate is not that of an authority"));
+            return Err(refused("the certificate is not a CA certificate"));
         }
         let key_pem = std::str::from_utf8(key_pem).map_err(|_| refused("there is no PEM private key"))?;
         let key = KeyPair::from_pem(key_pem).map_err(|_| refused("there is no PEM private key"))?;

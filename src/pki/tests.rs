@@ -146,12 +146,12 @@ fn invalid_ca_is_rejected_with_the_reason() {
     let (cert, key) = (authority.cert_pem(), authority.key_pem());
     for (cert, key, reason) in [
         ("", key.pem(), "there is no PEM certificate"),
-        (&leaf.cert_pem, leaf.key_pem.pem(), "the certificate is not that of an authority"),
+        (&leaf.cert_pem, leaf.key_pem.pem(), "the certificate is not a CA certificate"),
         (&cert, "", "there is no PEM private key"),
         (&cert, other.key_pem().pem(), "the private key does not belong to the certificate"),
     ] {
         let Err(error) = Authority::from_pem(cert.as_bytes(), key.as_bytes()) else { panic!("{reason}") };
-        assert_eq!(error.to_string(), format!("no authority: {reason}"));
+        assert_eq!(error.to_string(), format!("invalid CA: {reason}"));
     }
 }
 

@@ -58,7 +58,7 @@ where
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     let runtime = match runtime.worker_threads(workers).max_blocking_threads(BLOCKING).enable_all().build() {
         Ok(runtime) => runtime,
-        Err(error) => return report(name, &StartError::Stopped(format!("no threads to run on: {error}"))),
+        Err(error) => return report(name, &StartError::Stopped(format!("cannot start threads: {error}"))),
     };
     let result = runtime.block_on(body());
     // Exit without waiting for blocking tasks, such as a contract evaluation that is still running.

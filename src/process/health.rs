@@ -209,7 +209,7 @@ mod tests {
     #[tokio::test]
     async fn liveness_fails_for_its_own_checks_alone() {
         let liveness = Checks::new();
-        liveness.register("judging", "a review does not end");
+        liveness.register("judging", "a review is stuck");
         let app = router(liveness, Checks::new(), Registry::default());
         let ask = async |path: &str| {
             let request = Request::get(path).body(Body::empty()).unwrap();

@@ -152,7 +152,7 @@ impl Certificates {
         };
         if let Source::Files { .. } = certificates.source {
             let pair = certificates.source.load().await.map_err(|error| {
-                let remedy = "give --tls-cert-file and --tls-key-file a PEM pair that belongs together";
+                let remedy = "give --tls-cert-file and --tls-key-file a matching PEM certificate and key";
                 StartError::configuration(error, remedy)
             })?;
             certificates.serve(pair);

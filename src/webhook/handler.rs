@@ -41,7 +41,7 @@ const CACHE_POLL: Duration = Duration::from_millis(50);
 /// rules have a bounded cost, so only a bug can cause such an overrun.
 const NOT_READY: Duration = Duration::from_secs(10);
 const NOT_ALIVE: Duration = Duration::from_secs(20);
-const HANGS: &str = "a review does not end; see the log";
+const HANGS: &str = "a review is stuck; see the log";
 
 /// A function that decides an admission review, such as `admit::validate`.
 pub type Judge = fn(&Review, &Installation, &View) -> Decision;
@@ -77,9 +77,9 @@ enum Failure {
     TooLarge(usize),
     #[error(transparent)]
     Unreadable(#[from] Unreadable),
-    #[error("the time for this review is over")]
+    #[error("the review timed out")]
     Late,
-    #[error("Covenant met an internal error; see the log of covenant-webhook")]
+    #[error("Covenant encountered an internal error; see the log of covenant-webhook")]
     Panicked,
 }
 

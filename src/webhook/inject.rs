@@ -40,7 +40,8 @@ pub fn inject(review: &Review, _: &Installation, view: &View) -> Decision {
     decision.unwrap_or_else(|| Decision {
         misses_contract: true,
         ..refuse(
-            "covenant-webhook has not listed the SecretContracts yet; if this stays, see its log".to_owned(),
+            "covenant-webhook has not listed the SecretContracts yet; if this persists, see its log"
+                .to_owned(),
         )
     })
 }

@@ -132,7 +132,7 @@ async fn export(endpoint: Uri, mut waiting: Receiver<Value>, metrics: Metrics) {
             "scopeSpans": [{"scope": {"name": "covenant"}, "spans": std::mem::take(&mut spans)}],
         }]});
         let rejected = send(&client, &endpoint, body.to_string().into()).await.unwrap_or_else(|error| {
-            tracing::warn!(error, "the collector does not take spans");
+            tracing::warn!(error, "the collector does not accept spans");
             sent
         });
         count(&metrics, "ok", sent.saturating_sub(rejected));
@@ -177,7 +177,7 @@ async fn send(
             return Ok(rejected.unwrap_or_default());
         }
         if !is_busy || attempt == ATTEMPTS {
-            return Err(format!("it answers {}", head.status));
+            return Err(format!("it responded with {}", head.status));
         }
         let retry_after =
             head.headers.get(header::RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());

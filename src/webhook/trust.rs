@@ -65,7 +65,10 @@ impl Trust {
             if *state == "trusted" {
                 tracing::info!("API servers trust the certificate in use");
             } else {
-                tracing::warn!(error = reason, "whether API servers trust the certificate in use: {state}");
+                tracing::warn!(
+                    error = reason,
+                    "cannot confirm that API servers trust the certificate in use: {state}"
+                );
             }
             self.logged = Some(found);
         }

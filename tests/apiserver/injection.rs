@@ -293,7 +293,7 @@ fn a_cluster_or_namespace_without_injection_is_a_finding() {
     covenant
         .kubectl(&["patch", "mutatingwebhookconfiguration/covenant", "--type=json", "-p", &exclude])
         .success();
-    until_configured(covenant, namespace, "db", "leaves out");
+    until_configured(covenant, namespace, "db", "injection webhook excludes");
     component(covenant, "delete");
     until_configured(covenant, namespace, "db", "not installed in this cluster");
 }

@@ -67,7 +67,11 @@ fn refused_or_uninjected_pods_are_reported() {
             "containers: [app]",
             "has no container \"app\", which SecretContract \"payments\" lists",
         ),
-        ("metadata: {name: payments}", "metadata: {name: payments, namespace: kube-system}", "leaves out"),
+        (
+            "metadata: {name: payments}",
+            "metadata: {name: payments, namespace: kube-system}",
+            "injection webhook excludes",
+        ),
     ] {
         assert_both_report(&[&PAYMENTS.replace(from, to)], expected);
     }

@@ -51,7 +51,7 @@ ready_reasons! {
     pub enum ContractReason {
         /// Unknown: the check has not been evaluated for this generation yet, or the ExternalSecret has not reported
         /// whether it is ready.
-        Pending: Progressing => "wait a moment; if this stays, check that the controller is running",
+        Pending: Progressing => "wait a moment; if this persists, check that the controller is running",
         /// True: the contract does not configure this optional check, so it cannot fail.
         NotConfigured: Healthy,
         /// Ready False, the other conditions Unknown: the stored spec is invalid, and admission would refuse it today.

@@ -28,7 +28,7 @@ closed_words! {
         /// False: the rotation cannot start or continue. The login in the Tenant's Secret is not affected.
         RotationBlocked => "do what the message says; the controller tries again by itself",
         /// False: the new login is not in the Secret yet. The old login keeps working, even past `maxOverlap`.
-        DeliveryPending => "wait a moment; if this stays, the Tenant's Ready says why",
+        DeliveryPending => "wait a moment; if this persists, the Tenant's Ready says why",
         /// False: some Pods that use the Secret were created before it had the new login. The old login keeps working.
         PodsOutdated => "restart the Pods that the message names, or set spec.rotation.maxOverlap",
         /// False: the new login is in the Secret, and the old login keeps working at least until `minOverlap` has passed.
@@ -43,7 +43,7 @@ ready_reasons! {
     /// All reasons that an Instance's Ready condition can have.
     pub enum InstanceReason {
         /// False: the controller has not inspected the server yet.
-        ServerNotObserved: Progressing => "wait a moment; if this stays, check that the controller is running",
+        ServerNotObserved: Progressing => "wait a moment; if this persists, check that the controller is running",
         /// True: Covenant has reached and identified the server, and has the required privileges there.
         Ready: Healthy,
         /// False: the Secret with the administrator's credential does not exist, or lacks a key that the Instance names.
@@ -70,7 +70,7 @@ ready_reasons! {
         InstanceIdentityChanged: Degraded
             => "find out which server answers at the endpoint; if it is the right one, run the command in the message",
         /// False: the Instance is being deleted but is still in use; the message lists what uses it.
-        DeletionBlocked: Degraded => "delete what the message lists first",
+        DeletionBlocked: Degraded => "first delete what the message lists",
         /// False: the stored spec is invalid, and admission would refuse it today. The object is not reconciled until the
         /// spec is fixed.
         InvalidSpec: Degraded
@@ -82,7 +82,7 @@ ready_reasons! {
     /// All reasons that a Database's Ready condition can have.
     pub enum DatabaseReason {
         /// False: the controller has not verified the database on the server yet.
-        ServerNotObserved: Progressing => "wait a moment; if this stays, check its Instance",
+        ServerNotObserved: Progressing => "wait a moment; if this persists, check its Instance",
         /// True: the database was verified and is not bound to a Tenant, so a Tenant can request it.
         Available: Healthy,
         /// True: the database is bound to the tenant in `spec.tenantRef` and was verified.
@@ -133,7 +133,7 @@ ready_reasons! {
         DropBlockedBySessions: Degraded
             => "disconnect the sessions that the message names, or run its statement; the drop then continues automatically",
         /// False: the Database is being deleted but is still in use; the message says what uses it.
-        DeletionBlocked: Degraded => "delete what the message names first",
+        DeletionBlocked: Degraded => "first delete what the message names",
         /// False: the Instance that `spec.instanceRef` names does not exist.
         InstanceNotFound: Progressing => "create the Instance that spec.instanceRef names, or correct the name",
         /// False: the Instance was recreated, or points to a different server than before. Covenant does not use it
@@ -155,7 +155,7 @@ ready_reasons! {
         /// False: the Tenant and its Database are bound. The database is being created or verified, and the Secret is not
         /// delivered yet.
         BindingComplete: Progressing
-            => "wait a moment; if this stays, ask the platform team to check the Database",
+            => "wait a moment; if this persists, ask the platform team to check the Database",
         /// False: Covenant has begun to bind the Tenant to a Database, but the two objects do not both refer to each other
         /// yet.
         Binding: Progressing => "wait a moment; binding continues automatically",
@@ -168,7 +168,7 @@ ready_reasons! {
         /// possibly by a Database retained from a deleted Tenant; or the Tenant and the Database disagree about whether they
         /// are bound to each other.
         Conflict: Degraded
-            => "choose another database, or ask the platform team to settle it; the message says what is known",
+            => "choose another database, or ask the platform team to resolve the conflict; the message says what is known",
         /// False: the Database that the Tenant asks for cannot be bound now: it does not exist, has not been verified, or is
         /// not free.
         NotAvailable: Progressing => "choose another Database, or ask the platform team to make this one available",
@@ -191,7 +191,7 @@ ready_reasons! {
         /// because the certificate or the CA has expired.
         ConnectionNotSecure: Degraded => "ask the platform team to correct the certificate or the CA of the Instance",
         /// False: the Secret is delivered, but an extension in `spec.extensions` is not installed yet.
-        ExtensionPending: Progressing => "wait a moment; if this stays, ask the platform team to check the Database",
+        ExtensionPending: Progressing => "wait a moment; if this persists, ask the platform team to check the Database",
         /// False: an extension of `spec.extensions` is not installed on the server, or may not be used.
         ExtensionNotAvailable: Degraded
             => "take the extension out of spec.extensions, or ask the platform team to install it on the server",
@@ -199,7 +199,7 @@ ready_reasons! {
         /// modify it.
         SecretNameTaken: Degraded => "delete or rename the Secret that is in the way, if nobody needs it",
         /// False: the External Secrets Operator has not written the current credential into the Secret yet.
-        DeliveryPending: Progressing => "wait a moment; if this stays, ask the platform team whether the operator runs",
+        DeliveryPending: Progressing => "wait a moment; if this persists, ask the platform team whether the operator runs",
         /// False: the Secret cannot be written, by the controller or by the External Secrets Operator; the message says why.
         DeliveryFailed: Degraded
             => "correct what the message names, such as a quota; the controller retries automatically",
@@ -210,12 +210,12 @@ ready_reasons! {
         AdmissionDenied: Degraded => "change what the message names; the spec can be edited again",
         /// False: binding is delayed because an admission webhook did not respond. The controller retries.
         AdmissionUnavailable: Progressing
-            => "the controller retries automatically; if this stays, ask the platform team to check the webhook",
+            => "the controller retries automatically; if this persists, ask the platform team to check the webhook",
         /// False: the stored spec is invalid, and admission would refuse it today. The object is not reconciled until the
         /// spec is fixed.
         InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
         /// False: the Tenant is being deleted. Covenant first removes its Secret and releases its database.
-        Releasing: Progressing => "wait until its database is released; then it is gone",
+        Releasing: Progressing => "wait until its database is released; the Tenant is then deleted",
     }
 }

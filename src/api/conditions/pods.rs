@@ -38,13 +38,14 @@ closed_words! {
         ImmutableSecretReplaced => "give the new Secret a new name, in the workloads and in spec.secretRef",
         /// Unknown: the controller cannot list the Pods.
         PodsUnreadable
-            => "if this stays, check that the ClusterRole covenant-controller-secrets is up to date and bound in this namespace",
+            => "if this persists, check that the ClusterRole covenant-controller-secrets is up to date and bound in this \
+                namespace",
         /// Unknown: the controller cannot read or store the HMAC key that it uses to detect changes to Secrets.
         FingerprintKeyUnavailable
             => "an administrator can apply Covenant's manifests again, which have the Secret covenant-fingerprint",
         /// Unknown: some Pods started before the last write to the Secret, and Covenant does not know whether that write
         /// changed the content.
-        NoRecord => "the next rollout settles this; to be sure now, restart the workload",
+        NoRecord => "the next rollout resolves this; to be sure now, restart the workload",
         /// Unknown: the spec is invalid, or the Secret or a workload is missing or cannot be evaluated.
         NotEvaluated => "see the other conditions",
         /// True: no Pod runs with outdated Secret content.

@@ -140,7 +140,7 @@ impl fmt::Display for Error {
         match self {
             Self::NotInstalled => write!(out, "needs injection, which is not installed in this cluster"),
             Self::NamespaceExcluded => {
-                write!(out, "is in a namespace that the webhook for injection leaves out")
+                write!(out, "is in a namespace that the injection webhook excludes")
             }
             Self::NoLabel(name) => {
                 write!(

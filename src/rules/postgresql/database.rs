@@ -115,8 +115,9 @@ fn credential_location(
         && !is_permitted(&format!("{mount}/{path}"), &installation.credential_paths)
     {
         let permitted = installation.credential_paths.join("', '");
-        let detail =
-            format!("must lie, with its mount, below one of the installation's places: '{permitted}'");
+        let detail = format!(
+            "must, including its mount, be under one of the installation's allowed paths: '{permitted}'"
+        );
         refuse("spec.credentialRef.path", path, &detail);
     }
 }

@@ -189,8 +189,8 @@ fn credential_path_must_be_permitted() {
     assert_eq!(
         found("other", "teams/orders"),
         [
-            "spec.credentialRef.path: Invalid value: \"teams/orders\": must lie, with its mount, below one of the \
-         installation's places: 'secret/teams'"
+            "spec.credentialRef.path: Invalid value: \"teams/orders\": must, including its mount, be under one of the \
+         installation's allowed paths: 'secret/teams'"
         ]
     );
 }

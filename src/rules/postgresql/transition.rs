@@ -138,8 +138,7 @@ fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dy
             && raw::text(record, "namespace") == tenant.namespace
     };
     if stored::release(old).is_none() && !stored::recorded_uid(old, "tenantRef").is_empty() {
-        let text =
-            "may only be put back as status.tenantRef has it on record; the database is released from there";
+        let text = "may only be restored to the value recorded in status.tenantRef; the database is released from there";
         return (!is_in(stored::status(old))).then(|| refused_binding(text));
     }
     if stored::is_deleting(old) {
@@ -185,13 +184,13 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
         Message::new("cannot be removed while the database is being deleted", "")
     } else if !released && !bypassed_admission(old, uid, world) {
         Message::new(
-            "cannot be removed before the release of the database is on record",
+            "cannot be removed before the release of the database is recorded",
             "delete the tenant first and wait for phase Released",
         )
     } else if released && stored::tenant_of(uid, world).is_some() {
         Message::new("cannot be removed while the tenant still exists", "wait until it is gone")
     } else if !only_tenant_ref_differs(object, old) {
-        "must be removed alone: make the other changes in an edit of their own".into()
+        "must be removed alone: make the other changes in a separate edit".into()
     } else {
         return released.then(|| old_password_warning(old)).flatten();
     };

@@ -121,7 +121,7 @@ impl Estate {
         } else if let Some((overruled, winner)) = overruled.zip(row.makers.first()) {
             let (overruled, winner) = (&overruled.object, &winner.object);
             format!(
-                "{overruled} has it, but its keys do not add to those of {winner}; keep all keys in one of them"
+                "{overruled} has it, but its keys are not merged with those of {winner}; keep all keys in one of them"
             )
         } else if missing.contains("ca.crt") && row.makers.iter().any(|maker| self.has_acme_issuer(maker)) {
             "an ACME issuer does not provide ca.crt; use the public root CAs, or tls.crt for the chain"

@@ -66,7 +66,7 @@ fn not_portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
         let Some(name) = key.name else { continue };
         if secret_key(name).is_empty() && !env_name::is_portable(name) {
             let detail = Message::new(
-                "is no portable variable name",
+                "is not a portable variable name",
                 "give it an envName if a shell must read or pass it on",
             );
             let field = keys::path(key).child("name");

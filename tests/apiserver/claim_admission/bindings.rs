@@ -65,7 +65,7 @@ fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
     assert_eq!(
         reopen().failure(),
         expected(
-            "cannot be removed before the release of the database is on record; delete the tenant first and wait for phase \
+            "cannot be removed before the release of the database is recorded; delete the tenant first and wait for phase \
              Released"
         )
     );
@@ -109,7 +109,7 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     cluster.set_status(&second, &json!({"phase": "Pending", "databaseRef": null}));
     eventually("it is removed", || remove().is_success().then_some(()));
     let recorded_only =
-        "may only be put back as status.tenantRef has it on record; the database is released from there";
+        "may only be restored to the value recorded in status.tenantRef; the database is released from there";
     let printed = cluster.patch(&legacy, &bind(&second, &second_uid), &[]).failure();
     assert!(printed.contains(recorded_only), "{printed}");
     cluster.patch(&legacy, &bind(&first, &first_uid), &[]).success();

@@ -88,5 +88,5 @@ fn advice_for_a_missing_secret_names_its_producer() {
     let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "web"},
         "spec": {"dataFrom": [{"extract": {"key": "web"}}]}});
     let run = check(namespace, &["--affected", "-o", "json"], &external.to_string());
-    assert!(run.out.contains("is to make it") && !run.out.contains("create it"), "{}", run.out);
+    assert!(run.out.contains("is expected to make it") && !run.out.contains("create it"), "{}", run.out);
 }

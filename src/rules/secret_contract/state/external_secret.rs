@@ -86,7 +86,7 @@ fn other_target(name: &str, secret_name: &str, producer: &ExternalSecretFacts) -
              or Merge"
         )
     } else if producer.target_manifest {
-        format!("ExternalSecret \"{name}\" produces an object by its spec.target.manifest and no Secret")
+        format!("ExternalSecret \"{name}\" produces the object in its spec.target.manifest, not a Secret")
     } else {
         // `status.binding` names the Secret from the last successful sync. Only trust it if that sync is current.
         let is_current = reports(producer, "True") && freshness::is_synced(producer);
@@ -139,7 +139,7 @@ fn no_secret(
     let (summary, remedy) = match (reason, secret) {
         (Some("SecretDeleted" | "ResourceDeleted"), _) => (
             format!(
-                "ExternalSecret \"{name}\" has deleted Secret \"{secret_name}\", because what it was made from is gone \
+                "ExternalSecret \"{name}\" has deleted Secret \"{secret_name}\", because its source no longer exists \
                  (deletionPolicy Delete)"
             ),
             "restore the source",
@@ -158,7 +158,7 @@ fn no_secret(
                 "with creationPolicy Orphan a deleted Secret is made again only at the next refresh; if it was never \
                  made, check that its source holds data"
             } else {
-                "check that its source holds data, for nothing is made of none, and that the External Secrets Operator \
+                "check that its source holds data (an empty source creates no Secret), and that the External Secrets Operator \
                  is running"
             },
         ),
@@ -199,7 +199,7 @@ fn not_owned(
                 "Whether Secret \"{secret_name}\" belongs to ExternalSecret \"{name}\" is not known: the \
                  ExternalSecret in the input has no metadata.uid"
             );
-            let remedy = "give both as the cluster has them";
+            let remedy = "pass both objects as exported from the cluster";
             Some(Verdict::unknown(ContractReason::NotInInput, message).advising(remedy))
         }
         (false, _) => {

@@ -103,7 +103,7 @@ pub fn variable_error(variable: &str, value: &[u8]) -> Option<&'static str> {
     if value.contains(&0) {
         Some("holds a zero byte, so it cannot be an environment variable")
     } else if variable.len() + "=".len() + value.len() + "\0".len() > VARIABLE_BYTES {
-        Some("is too long for an environment variable, which has 128 KiB with its name")
+        Some("is too long for an environment variable, which is limited to 128 KiB including its name")
     } else {
         None
     }
@@ -309,8 +309,8 @@ impl Keys<'_> {
         if !self.exceeded.is_empty() {
             let keys = names(&self.exceeded);
             let message = format!(
-                "The rules of {keys} could not be evaluated within the limits: 1 MiB a value, and the steps that \
-                 patterns may cost"
+                "The rules of {keys} could not be evaluated within the limits: 1 MiB per value, and the step limit \
+                 for patterns"
             );
             return Verdict::unknown(ContractReason::EvaluationLimitExceeded, message);
         }

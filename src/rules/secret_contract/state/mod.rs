@@ -253,7 +253,7 @@ pub struct WorkloadFinding {
     pub key: Option<String>,
     /// The finding's machine-readable reason.
     pub reason: WorkloadFindingReason,
-    /// The problem as a sentence without its subject, such as `is in no file that it mounts`. The subject is the key or, if
+    /// The problem as a sentence without its subject, such as `is not in any file that it mounts`. The subject is the key or, if
     /// there is none, the workload.
     pub fault: String,
     /// Advice on how to fix the problem. Usually the default advice for `reason`.

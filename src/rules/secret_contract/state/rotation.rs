@@ -23,7 +23,8 @@ pub(super) fn evaluate(
     };
     let Ok(max_age) = duration::parse(text) else {
         // Not expected: spec validation has already rejected a `maxAge` that does not parse.
-        return Verdict::unknown(ContractReason::InvalidSpec, "spec.rotation.maxAge is no duration").into();
+        return Verdict::unknown(ContractReason::InvalidSpec, "spec.rotation.maxAge is not a duration")
+            .into();
     };
     let secret = match content(contract, facts) {
         Ok(secret) => secret,
@@ -39,14 +40,14 @@ pub(super) fn evaluate(
     let rotated = std::str::from_utf8(declared.expose()).ok().and_then(rfc3339::parse);
     let Some(rotated) = rotated else {
         let message =
-            format!("The rotation time declared in the annotation {annotation} is no RFC 3339 time");
+            format!("The rotation time declared in the annotation {annotation} is not an RFC 3339 time");
         return Verdict::no(ContractReason::RotationTimeInvalid, message).into();
     };
     let max_age = SignedDuration::from_nanos(max_age.nanoseconds());
     let age = now.duration_since(rotated);
     if age < -settings.clock_skew {
         let message = format!(
-            "The rotation time declared in the annotation {annotation} lies in the future, beyond the clock skew that \
+            "The rotation time declared in the annotation {annotation} is in the future, beyond the clock skew that \
              this installation allows"
         );
         let verdict = Verdict::no(ContractReason::RotationTimeInFuture, message);

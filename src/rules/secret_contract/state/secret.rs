@@ -31,9 +31,9 @@ fn advice_for_missing(contract: &EffectiveContract<'_>, facts: &ContractFacts) -
     if let Some(name) = &facts.generated_name {
         format!("kustomize has named it {}, and the contract must follow that name", quote_bounded(name))
     } else if let Some(maker) = &facts.made_by {
-        format!("{maker} is to make it: apply that, and check its status")
+        format!("{maker} is expected to make it: apply that, and check its status")
     } else if let Some(producer) = contract.external_secret.and_then(|reference| reference.name) {
-        format!("ExternalSecret \"{producer}\" is to make it: see the condition ExternalSecretReady")
+        format!("ExternalSecret \"{producer}\" is expected to make it: see the condition ExternalSecretReady")
     } else {
         ContractReason::SecretNotFound.next_step().to_owned()
     }

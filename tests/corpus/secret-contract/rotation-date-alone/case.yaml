@@ -17,5 +17,5 @@ facts:
 expect:
   conditions:
     KeysValid: True RulesSatisfied
-    RotationPolicySatisfied: {is: False RotationTimeInvalid, says: [declared, no RFC 3339 time]}
+    RotationPolicySatisfied: {is: False RotationTimeInvalid, says: [declared, not an RFC 3339 time]}
     Ready: False RotationTimeInvalid

@@ -17,5 +17,5 @@ facts:
 expect:
   conditions:
     KeysValid: True RulesSatisfied
-    RotationPolicySatisfied: {is: False RotationTimeInFuture, says: [lies in the future]}
+    RotationPolicySatisfied: {is: False RotationTimeInFuture, says: [is in the future]}
     Ready: False RotationTimeInFuture

@@ -20,7 +20,7 @@ pub(super) fn evaluate(
     now: Timestamp,
 ) -> Result<Option<Timestamp>, Verdict> {
     let stale = |summary: String| Verdict::unknown(ContractReason::ExternalSecretStale, summary);
-    let report = |problem: &str| stale(format!("The report of ExternalSecret \"{name}\" {problem}"));
+    let report = |problem: &str| stale(format!("The status of ExternalSecret \"{name}\" {problem}"));
     // Treat an unknown `refreshPolicy` as Periodic, which has the strictest checks.
     let is_periodic = !matches!(facts.refresh_policy.as_deref(), Some("CreatedOnce" | "OnChange"));
     let interval = interval(facts);
@@ -44,8 +44,8 @@ pub(super) fn evaluate(
     }
     let Some(interval) = interval else {
         let summary = format!(
-            "When the next refresh of ExternalSecret \"{name}\" is due is not known: its spec.refreshInterval is no \
-             Go duration such as 1h"
+            "When the next refresh of ExternalSecret \"{name}\" is due is not known: its spec.refreshInterval is not \
+             a Go duration such as 1h"
         );
         return Err(stale(summary).advising("correct it"));
     };
@@ -56,7 +56,7 @@ pub(super) fn evaluate(
     let grace = MIN_GRACE.max(interval / 10);
     match refreshed.checked_add(interval.saturating_add(grace)) {
         Ok(latest) if now > latest => Err(stale(format!(
-            "The last refresh of ExternalSecret \"{name}\" is longer ago than its refreshInterval allows"
+            "The last refresh of ExternalSecret \"{name}\" is older than its refreshInterval allows"
         ))),
         // The status is still fresh at the deadline, and becomes stale one nanosecond later.
         Ok(latest) => Ok(latest.checked_add(SignedDuration::from_nanos(1)).ok()),

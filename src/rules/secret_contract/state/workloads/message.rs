@@ -18,7 +18,7 @@ const SENTENCES: usize = 3;
 /// The message for a required key that does not reach the container.
 pub(super) fn missing(ways: &Ways<'_>) -> String {
     let problem = match (ways.consumption, ways.env_name.map(quote_bounded)) {
-        (Consumption::Volume, _) => "is in no file that it mounts".to_owned(),
+        (Consumption::Volume, _) => "is not in any file that it mounts".to_owned(),
         (Consumption::EnvVars, Some(name)) => format!("does not reach environment variable {name}"),
         (Consumption::EnvVars, None) => "reaches no environment variable".to_owned(),
         (_, Some(name)) => {
@@ -48,10 +48,10 @@ fn near(ways: &Ways<'_>) -> Option<String> {
     Some(match miss {
         Miss::NotMounted => format!("{volume} is not mounted"),
         Miss::NotListed => format!("the items of {volume} leave it out"),
-        Miss::OtherPart => format!("subPath shows another part of {volume}"),
+        Miss::OtherPart => format!("subPath mounts another part of {volume}"),
         Miss::NotLiteral => format!("the subPathExpr for {volume} has variables"),
         Miss::Replaced => format!("something else in {volume} has its path"),
-        Miss::Covered => format!("another mount lies over its file in {volume}"),
+        Miss::Covered => format!("another mount hides its file in {volume}"),
     })
 }
 

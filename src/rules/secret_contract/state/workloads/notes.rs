@@ -23,7 +23,7 @@ pub(super) fn not_utf_8(variables: &Variables<'_>, secret: &SecretFacts) -> Opti
     keys.dedup();
     (!keys.is_empty()).then(|| {
         format!(
-            "the value of {} is no UTF-8 text, and as a variable it keeps the container from starting on nodes with \
+            "the value of {} is not UTF-8 text, and as a variable it keeps the container from starting on nodes with \
              Kubernetes 1.34.0 to 1.34.8, 1.35.0 to 1.35.5 and 1.36.0 to 1.36.1 (kubernetes issue 139132)",
             listed(keys.into_iter(), NAMES)
         )

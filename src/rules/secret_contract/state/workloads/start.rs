@@ -186,7 +186,7 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
         };
         fails.then(|| {
             let (path, volume) = (quote_bounded(&inner.mount_path), quote_bounded(&outer.name));
-            format!("the mount at {path} lies inside volume {volume}, which is read-only")
+            format!("the mount at {path} is inside volume {volume}, which is read-only")
         })
     })
 }

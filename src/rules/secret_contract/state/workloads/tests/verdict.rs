@@ -201,14 +201,14 @@ fn near_misses_are_named() {
             near(volume(json!([{"key": "L", "path": "l"}])), mount("readOnly", "")),
             "the items of volume \"v\" leave it out",
         ),
-        (near(volume(json!([])), mount("subPath", "L")), "subPath shows another part of volume \"v\""),
+        (near(volume(json!([])), mount("subPath", "L")), "subPath mounts another part of volume \"v\""),
         (
             near(volume(json!([])), mount("subPathExpr", "$(A_PORT)")),
             "the subPathExpr for volume \"v\" has variables",
         ),
         (near(volume(twice), mount("readOnly", "")), "something else in volume \"v\" has its path"),
     ] {
-        assert!(message.contains(&format!("is in no file that it mounts ({expected}); ")), "{message}");
+        assert!(message.contains(&format!("is not in any file that it mounts ({expected}); ")), "{message}");
     }
 }
 
