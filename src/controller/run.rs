@@ -109,7 +109,7 @@ impl Controller {
     /// Runs the controllers until `stop` is cancelled, then waits for the running reconciles to finish.
     async fn work(&self, stop: &CancellationToken) {
         self.metrics.leads(true);
-        tracing::info!("this process leads");
+        tracing::info!("this process is the leader");
         let tasks = self.start(stop);
         stop.cancelled().await;
         // Limit the wait: a watch that never started does not notice the shutdown.

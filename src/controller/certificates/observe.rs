@@ -56,7 +56,7 @@ pub(super) async fn configuration(
         *memory = Memory::default();
     }
     let what = format!("ValidatingWebhookConfiguration {:?}", names::WEBHOOK_CONFIGURATION);
-    let absent = "so that the webhook is not asked; apply the manifests of this installation again";
+    let absent = "so that the webhook is not called; apply the manifests of this installation again";
     let configuration = serde_json::from_value(found(read, &what, absent, problems)?);
     configuration.inspect_err(|error| problems.push(format!("{what} cannot be read: {error}"))).ok()
 }

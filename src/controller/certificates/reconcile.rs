@@ -127,13 +127,13 @@ impl Reconciler {
                 Duration::ZERO
             }
             Outcome::Conflict => {
-                tracing::debug!("certificates: {name} met a conflict");
+                tracing::debug!("certificates: {name} hit a conflict");
                 self.pause()
             }
             Outcome::CanaryFailed(reason) => {
                 // Warn only on the third failure in a row, because the test request normally fails while the webhook is
                 // starting.
-                tracing::debug!(error = reason, "certificates: the canary did not come back");
+                tracing::debug!(error = reason, "certificates: the canary request failed");
                 if self.failures == 3 {
                     tracing::warn!(
                         error = reason,

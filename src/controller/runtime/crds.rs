@@ -38,7 +38,7 @@ pub(crate) async fn are_served(
                 Some(problem) => problem,
             },
             Err(error) if error.class() == FailureClass::AccessDenied => {
-                tracing::warn!(error = %error, "the definitions of {} cannot be checked, going on", kind.group());
+                tracing::warn!(error = %error, "the definitions of {} cannot be checked, continuing", kind.group());
                 return true;
             }
             Err(error) => format!("the definitions of {} cannot be read: {error}", kind.group()),
@@ -47,7 +47,7 @@ pub(crate) async fn are_served(
         if last != problem {
             (last, is_logged) = (problem.clone(), false);
         } else if !is_logged {
-            tracing::error!(error = problem, "{} are not worked on", kind.plural());
+            tracing::error!(error = problem, "{} are not reconciled", kind.plural());
             is_logged = true;
         }
         for check in checks {
@@ -105,7 +105,7 @@ fn problem(document: &Value, kind: Kind) -> Option<String> {
     properties(kind.schema(), served, "", &mut missing);
     (!missing.is_empty()).then(|| {
         let listed = text::listed(missing.iter().map(String::as_str), MAX_LISTED).replace('"', "");
-        format!("the definition of {} is of another version: it lacks {listed}", kind.plural())
+        format!("the definition of {} is from another version: it lacks {listed}", kind.plural())
     })
 }
 
@@ -193,7 +193,7 @@ mod tests {
             message(&|document| of(document, &format!("{database}/properties/status/properties"), "release"));
         assert!(
             text.starts_with(
-                "the definition of postgresqldatabases is of another version: it lacks status.release; install"
+                "the definition of postgresqldatabases is from another version: it lacks status.release; install"
             ),
             "{text}"
         );
@@ -202,7 +202,7 @@ mod tests {
         let status = "/apis/database.ayatori.ddupan.top/v1alpha1/postgresqlinstances/{name}/status";
         let text = message(&|document| of(document, "/paths", status));
         assert!(
-            text.contains("postgresqlinstances is of another version: it lacks the subresource status"),
+            text.contains("postgresqlinstances is from another version: it lacks the subresource status"),
             "{text}"
         );
         let text = message(&|document| of(document, &format!("{database}/properties"), "status"));

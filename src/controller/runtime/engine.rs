@@ -131,7 +131,7 @@ fn failed(
     let (kind, ObjectName { namespace, name }) = (kind.as_str(), object);
     if error.class() == FailureClass::NotFound {
         failures.remove(object);
-        tracing::debug!(kind, namespace, name, error = %error, "gone in between");
+        tracing::debug!(kind, namespace, name, error = %error, "deleted meanwhile");
         return None;
     }
     let count = failures.entry(object.clone()).or_default();
@@ -147,7 +147,7 @@ fn failed(
 
 /// The error of a reconcile that panicked. It omits the panic message, which could hold a Secret value.
 pub(crate) fn panicked() -> RequestError {
-    let text = "an internal error; the log line before this one has its place in the code";
+    let text = "an internal error; the previous log line gives its location in the code";
     RequestError::new(ReadFailure::Internal, text)
 }
 

@@ -231,7 +231,7 @@ fn delete_shop_and_reopen(lab: &Lab) {
     lab.check();
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
     assert_eq!(database["status"]["tenantRef"], identity(lab, &shop));
-    assert!(message(&database).contains("also if it is gone"), "{}", message(&database));
+    assert!(message(&database).contains("even if it is gone"), "{}", message(&database));
     let reported = lab.get(TENANT, "thief");
     assert_eq!(ready(&reported).unwrap().1, "Conflict");
     assert!(reported["status"]["databaseRef"].is_null(), "nor once the other is gone");

@@ -39,7 +39,7 @@ fn open_transactions_hold_up_only_their_own_rotation_and_no_drop() {
 fn the_instance_names_what_keeps_template1_from_being_copied() {
     let world = World::inspected_often("template", *majors().last().unwrap());
     let session = world.session(&world.tenant("first", &new_database()), "template1", "SELECT 1");
-    world.until_says(INSTANCE, "main", "template1 has sessions, now of \"first\"");
+    world.until_says(INSTANCE, "main", "template1 has sessions, now from \"first\"");
     world.lab.create(TENANT, "shop", &new_database());
     world.until_says(TENANT, "shop", "There is 1 other session using the database");
     drop(session);

@@ -43,7 +43,7 @@ fn a_wrong_instance_names_the_cause() {
             "password",
             json!({"/adminCredentialRef/name": "wrong-password"}),
             "CredentialRefused",
-            "correct name and password",
+            "correct the name and password",
         ),
         (
             "authority",
@@ -72,7 +72,7 @@ fn a_server_that_cannot_be_used_says_why() {
             "ALTER ROLE administrator SET default_transaction_read_only = on;",
             "ALTER ROLE administrator RESET default_transaction_read_only;",
             "ServerReadOnly",
-            "no changes",
+            "is read-only",
         ),
         (
             "ALTER ROLE administrator CONNECTION LIMIT 0;",

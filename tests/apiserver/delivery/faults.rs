@@ -84,7 +84,7 @@ fn missing_permissions_name_the_role_to_bind() {
     // must report that it cannot tell whether the policy is active.
     let error = team.runtime.block_on(check_guard(&client)).unwrap_err();
     assert!(
-        matches!(&error, DeliveryError::Refused(why) if why.contains("cannot be found out")),
+        matches!(&error, DeliveryError::Refused(why) if why.contains("cannot determine whether")),
         "{error:?}"
     );
 

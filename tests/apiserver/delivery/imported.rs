@@ -40,7 +40,7 @@ fn an_import_names_a_secret_with_a_login_that_nobody_else_uses() {
     refused("secret", "legacy", "set mount to kubernetes");
     refused("kubernetes", "teams/legacy", "must name a Secret in namespace covenant-credentials");
     let legacy = format!("legacy-{}", team.namespace);
-    refused("kubernetes", &legacy, "there is none of the name");
+    refused("kubernetes", &legacy, "there is none named");
     let secret = |data: serde_json::Value| {
         let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": legacy, "namespace": NAMESPACE}, "stringData": data});
         kubectl_with_input(&["apply", "-f", "-"], &secret.to_string()).success();

@@ -25,8 +25,8 @@ pub struct Decision {
 pub enum Problem {
     /// Webhook entries were removed, and cannot be recreated because no remaining entry points to the webhook's Service.
     #[error(
-        "ValidatingWebhookConfiguration \"covenant\" lacks entries that cannot be made again, so that the webhook is not \
-         asked about all; apply the manifests of this installation again"
+        "ValidatingWebhookConfiguration \"covenant\" lacks entries that cannot be recreated, so some requests bypass the \
+         webhook; apply the manifests of this installation again"
     )]
     NoEntries,
     /// An external issuer is in use, and has not written the `caBundle` yet.

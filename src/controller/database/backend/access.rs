@@ -67,7 +67,7 @@ impl Access {
         }
         let is_pinned = endpoint.address_policy.as_deref() != Some(AddressPolicy::Resolve.as_str());
         let address = is_pinned.then(|| endpoint.hostaddr.parse()).transpose().map_err(|_| {
-            not_found(format!("spec.endpoint.hostaddr {:?} is no IP address", endpoint.hostaddr))
+            not_found(format!("spec.endpoint.hostaddr {:?} is not an IP address", endpoint.hostaddr))
         })?;
         // Fall back to `verify-full`, the strictest mode, if `sslMode` has an unknown value.
         let mut weaker = [SslMode::Disable, SslMode::Require, SslMode::VerifyCa].into_iter();

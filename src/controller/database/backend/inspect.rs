@@ -99,7 +99,7 @@ fn refused(error: PgError) -> Unusable {
         ),
         PgErrorKind::PasswordRefused => (
             InstanceReason::CredentialRefused,
-            "correct name and password in the Secret that spec.adminCredentialRef names; look for a line break at their end",
+            "correct the name and password in the Secret that spec.adminCredentialRef names; look for a trailing line break",
         ),
         PgErrorKind::LoginNotAllowed => (
             InstanceReason::CredentialRefused,
@@ -111,7 +111,7 @@ fn refused(error: PgError) -> Unusable {
             InstanceReason::RightsMissing,
             "let the administrator connect to spec.endpoint.database and read the catalogues",
         ),
-        PgErrorKind::Starting => (InstanceReason::ServerUnreachable, "it is tried again by itself"),
+        PgErrorKind::Starting => (InstanceReason::ServerUnreachable, "it is retried automatically"),
         PgErrorKind::Full | PgErrorKind::ConnectionLimit => (
             InstanceReason::ServerUnreachable,
             "raise max_connections or the role's limit, or end sessions; two are needed",

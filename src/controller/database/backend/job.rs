@@ -102,7 +102,7 @@ impl<'a> Worker<'a> {
         if self.backend.fence.is_open() {
             return Ok(());
         }
-        Err(Stop::Unreachable("this controller does not lead any more".to_owned()))
+        Err(Stop::Unreachable("this controller is no longer the leader".to_owned()))
     }
 
     /// Records a change on the server. `what` is the start of the message; the Instance's name is appended to it.

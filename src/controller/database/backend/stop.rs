@@ -53,7 +53,7 @@ impl Stop {
             Blocker::Lost(text) => Self::Failed(DatabaseReason::DatabaseLost, text),
             Blocker::CredentialLost => {
                 let last_seen = database.status.credential_url.as_ref().map(|url| {
-                    format!(" It was at {url}: undelete it there, or give the controller the --openbao flags that lead there.")
+                    format!(" It was at {url}: undelete it there, or give the controller the --openbao flags that point there.")
                 });
                 let (last_seen, remedy) =
                     (last_seen.unwrap_or_default(), set_a_new_one(&database.metadata.name));
@@ -72,11 +72,11 @@ impl Stop {
                 let remedy = match &database.credential {
                     // For an imported database, tell the user to correct the stored password: Covenant never changes it.
                     Some(location) if location.mount != CLUSTER_MOUNT => format!(
-                        "Put the right one into {}/{} in OpenBao; it is tried again by itself",
+                        "Put the right one into {}/{} in OpenBao; it is retried automatically",
                         location.mount, location.path
                     ),
                     Some(location) => format!(
-                        "Put the right one into Secret {}/{}; it is tried again by itself",
+                        "Put the right one into Secret {}/{}; it is retried automatically",
                         names::CREDENTIALS_NAMESPACE,
                         location.path
                     ),
@@ -88,8 +88,8 @@ impl Stop {
             PgErrorKind::LoginNotAllowed => Self::Failed(
                 DatabaseReason::CredentialRefused,
                 format!(
-                    "{text}. A new password does not help. Unless this is meant, an administrator of the server gives the role \
-                     LOGIN (ALTER ROLE … LOGIN), or admits it in pg_hba.conf"
+                    "{text}. A new password does not help. Unless this is intended, an administrator of the server gives the \
+                     role LOGIN (ALTER ROLE … LOGIN), or admits it in pg_hba.conf"
                 ),
             ),
             PgErrorKind::NotPermitted | PgErrorKind::DatabaseClosed => {

@@ -105,7 +105,7 @@ pub(super) fn not_bindable(name: &str) -> String {
         "{0} cannot be bound now: it does not exist, is not verified, or is not free. Target: {0}. Step: checking whether it \
          can be bound. Sure: this tenant has no right to it and nothing was written to it. Not sure: which of these it is, \
          beyond what the reason says. To check: the name in spec.databaseRef, which can still be changed; else ask the platform's \
-         administrators, who can see the PostgreSQLDatabase. The tenant is bound by itself once that is possible.",
+         administrators, who can see the PostgreSQLDatabase. The tenant is bound automatically once possible.",
         database(name)
     )
 }
@@ -140,7 +140,7 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
         target: &claimed(claim),
         step: &format!("claiming the name of the {what} before anything is made on the server"),
         sure: "this name is claimed already, and this tenant has no right to it",
-        unsure: "whether the claim is still needed; a database that was kept when its tenant went holds its name too",
+        unsure: "whether the claim is still needed; a database kept after its tenant's deletion holds its name too",
         check: &format!(
             "{choose}ask the platform's administrators which PostgreSQLDatabase has it; the claim is Lease \"{}\" in the \
              controller's namespace",
@@ -158,7 +158,7 @@ pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> Strin
         target: &claimed(claim),
         step: &format!("checking that the claim on the name of the {what} is still held"),
         sure: "another PostgreSQLDatabase holds the claim now; the tenant stays bound and keeps what was delivered",
-        unsure: "which of the two stands for what is on the server",
+        unsure: "which of the two represents what is on the server",
         check: &format!(
             "ask the platform's administrators: the message of {} says who holds the claim and what can be done",
             database(&lost.metadata.name)
@@ -194,7 +194,7 @@ pub(super) fn differs(name: &str, fields: &[&str]) -> String {
     Conflict {
         target: &database(name),
         step: "comparing it with what this tenant asks for",
-        sure: &format!("it stands for this tenant, but differs in {}; it was left as it is", fields.join(", ")),
+        sure: &format!("it is meant for this tenant, but differs in {}; it was left as it is", fields.join(", ")),
         unsure: "whether the spec of the tenant was changed after binding had begun, or the PostgreSQLDatabase was created by hand",
         check: "put spec back to what the tenant was made with, or make a new tenant. If it never had this database, ask the \
                 platform's administrators to check the PostgreSQLDatabase",
@@ -213,7 +213,8 @@ pub(super) fn lost(name: &str) -> String {
 
 pub(super) fn database_deleting(name: &str) -> String {
     format!(
-        "{} is being deleted, and this tenant gets no other one. Delete it and make a new one, or ask the platform's administrators.",
+        "{} is being deleted, and this tenant will not get another. Delete it and make a new one, or ask the platform's \
+         administrators.",
         database(name)
     )
 }
@@ -230,14 +231,15 @@ pub(super) fn refused(what: &str, message: &str) -> String {
     format!("{what} was refused: {}. It is tried again.", foreign(message))
 }
 
-pub(super) const UNAVAILABLE: &str = "Admission is unavailable: whether the binding is admitted could not be found out. It is tried again by itself.";
+pub(super) const UNAVAILABLE: &str = "Admission is unavailable: could not determine whether the binding is allowed. It is \
+    retried automatically.";
 
 pub(super) fn binding(name: &str) -> String {
     format!("The binding to {} has begun; the target is fixed from now on.", database(name))
 }
 
 pub(super) fn binding_complete(name: &str) -> String {
-    format!("Bound to {}. The database is being made or checked; the Secret follows.", database(name))
+    format!("Bound to {}. The database is being created or checked; the Secret follows.", database(name))
 }
 
 /// The message for a bound Tenant whose server cannot be used yet. `message` gives the cause.

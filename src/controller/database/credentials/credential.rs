@@ -32,7 +32,7 @@ impl Password {
         let mut bytes = Zeroizing::new([0; 64]);
         while password.len() < LENGTH {
             rand::fill(bytes.as_mut_slice()).map_err(|_| {
-                StoreError::Unavailable("the system gives no random numbers for a password".to_owned())
+                StoreError::Unavailable("the system provides no random numbers for a password".to_owned())
             })?;
             // Discard bytes from 248 (4 * 62) up, so that all characters are equally likely.
             let letters = bytes.iter().filter(|byte| **byte < 248);

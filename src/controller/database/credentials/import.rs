@@ -21,7 +21,7 @@ impl CredentialStore {
             let Some(secret) = secrets::get(&self.client, path).await? else {
                 return Err(StoreError::Refused(format!(
                     "spec.credentialRef.path must name a Secret in namespace {namespace} with the keys username and password; \
-                     there is none of the name {path}"
+                     there is none named {path}"
                 )));
             };
             let place = format!("Secret {namespace}/{path}");
@@ -74,7 +74,7 @@ pub(super) async fn user_of(client: &Client, stored: &Stored) -> Result<Option<S
         }
         Lookup::Absent => Ok(None),
         _ => Err(StoreError::Unavailable(format!(
-            "whether the PostgreSQLDatabase {name} still exists cannot be found out"
+            "cannot determine whether the PostgreSQLDatabase {name} still exists"
         ))),
     }
 }

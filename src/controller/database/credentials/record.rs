@@ -81,7 +81,7 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
     let text = |key: &str| match secret.value(key).map(std::str::from_utf8) {
         None => Ok(None),
         Some(Ok(text)) if !text.is_empty() => Ok(Some(text.to_owned())),
-        Some(_) => Err(format!("has a key {key} that is empty or no text")),
+        Some(_) => Err(format!("has a key {key} that is empty or not text")),
     };
     let needed = |key: &str| text(key)?.ok_or_else(|| format!("has no key {key}"));
     let [request, state] = [names::ROTATION_REQUEST_ANNOTATION, names::ROTATION_STATE_ANNOTATION]
@@ -93,8 +93,9 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
         rotation: Rotation::of_record(request, state.as_deref())
             .ok_or_else(|| format!("has a malformed annotation {}", names::ROTATION_STATE_ANNOTATION))?,
         evidence,
-        changed_at: changed_at
-            .ok_or_else(|| format!("has an annotation {} that is no time", names::ROTATED_AT_ANNOTATION))?,
+        changed_at: changed_at.ok_or_else(|| {
+            format!("has an annotation {} that is not a time", names::ROTATED_AT_ANNOTATION)
+        })?,
     })
 }
 
@@ -154,13 +155,13 @@ mod tests {
         assert!(oid.starts_with("must have all or none of the annotations"), "{oid}");
         assert_eq!(
             to_error(|secret| secret["data"][PASSWORD] = json!("")),
-            "has a key password that is empty or no text"
+            "has a key password that is empty or not text"
         );
         let missing = to_error(|secret| drop(secret["data"].as_object_mut().unwrap().remove(USERNAME)));
         assert_eq!(missing, "has no key username");
         let time =
             to_error(|secret| secret["metadata"]["annotations"][names::ROTATED_AT_ANNOTATION] = json!("now"));
-        assert!(time.ends_with("that is no time"), "{time}");
+        assert!(time.ends_with("that is not a time"), "{time}");
     }
 
     #[test]

@@ -85,7 +85,7 @@ impl ExternalSecret<'_> {
             ))
         } else {
             DeliveryError::Pending(format!(
-                "Waiting for the External Secrets Operator to sync {self}. If this stays, ask the platform team whether the \
+                "Waiting for the External Secrets Operator to sync {self}. If this persists, ask the platform team whether the \
                  operator runs."
             ))
         })

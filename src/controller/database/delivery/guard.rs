@@ -36,7 +36,7 @@ pub(super) async fn check_policy(
 ) -> Result<(), DeliveryError> {
     let Err(refusal) = objects::create(client, path, forbidden, true).await else {
         return Err(DeliveryError::Refused(format!(
-            "The admission policy {policy} is not in force: an administrator applies {manifest}. Nothing is delivered before."
+            "The admission policy {policy} is not in force: an administrator applies {manifest}. Nothing is delivered until then."
         )));
     };
     if refusal.code() == Some(403) && refusal.message.contains(policy) {
@@ -50,6 +50,6 @@ pub(super) async fn check_policy(
         return Ok(());
     }
     let text =
-        format!("whether the admission policy {policy} is in force cannot be found out: {}", refusal.message);
+        format!("cannot determine whether the admission policy {policy} is in force: {}", refusal.message);
     Err(if is_transient(&refusal) { DeliveryError::Unavailable(text) } else { DeliveryError::Refused(text) })
 }

@@ -199,8 +199,8 @@ impl Delivery<'_> {
         let Self { namespace, secret, .. } = self;
         if is_for_another {
             return format!(
-                "Secret {namespace}/{secret} was delivered to another PostgreSQLTenant and goes with it; if that one is gone \
-                 already, delete the Secret: kubectl delete secret {secret} --namespace {namespace}"
+                "Secret {namespace}/{secret} was delivered to another PostgreSQLTenant and is deleted with it; if that one is \
+                 gone, delete the Secret: kubectl delete secret {secret} --namespace {namespace}"
             );
         }
         format!(

@@ -41,7 +41,7 @@ pub(crate) async fn sync(client: &Client, delivery: &Delivery<'_>) -> Result<boo
         (SecretStep::Keep, _) => return Ok(false),
         (SecretStep::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
         (SecretStep::Wait, _) => {
-            let text = format!("{place} is being deleted, and a finalizer on it holds that up");
+            let text = format!("{place} is being deleted, and a finalizer on it is blocking that");
             return Err(DeliveryError::Unavailable(text));
         }
         (SecretStep::Change, Some(found)) => change(client, delivery, &data, found).await,

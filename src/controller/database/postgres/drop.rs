@@ -242,6 +242,6 @@ impl Expected {
 fn taken() -> PgError {
     PgError::new(
         PgErrorKind::Exists,
-        "the name now belongs to another database or role than the recorded one",
+        "the name now belongs to a database or role other than the recorded one",
     )
 }

@@ -127,7 +127,7 @@ impl Stream {
         };
         Err(io::Error::other(PgError::new(
             PgErrorKind::ClearPassword,
-            &format!("the server {asks}; let pg_hba.conf ask this role for scram-sha-256"),
+            &format!("the server {asks}; require scram-sha-256 for this role in pg_hba.conf"),
         )))
     }
 }

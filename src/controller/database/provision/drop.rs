@@ -113,7 +113,7 @@ pub fn lost_marker(
     let is_unmarked = role.comment.as_deref().and_then(marked_uid).is_none();
     (is_unmarked && role.oid == recorded.role_oid).then(|| {
         format!(
-            "The role {name:?} has lost Covenant's comment, so neither it nor its database is closed or dropped. To go on, an \
+            "The role {name:?} has lost Covenant's comment, so neither it nor its database is closed or dropped. To proceed, an \
              administrator of the server runs: {};",
             adoption(name, uid)
         )

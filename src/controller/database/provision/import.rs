@@ -14,7 +14,7 @@ pub fn import_faults(database: &str, role: &str, administrator: &str, found: &Fo
                     "a DROP DATABASE of {database:?} was interrupted, and the database is no longer usable"
                 ));
             } else if !found.allows_connections {
-                errors.push(format!("the database {database:?} takes no connections"));
+                errors.push(format!("the database {database:?} refuses connections"));
             }
             if found.is_template {
                 errors.push(format!("the database {database:?} is a template"));

@@ -33,8 +33,8 @@ pub fn setup_notes(server: &ServerInfo, endpoint: &Endpoint, now: Timestamp) -> 
     }
     if !server.template_users.is_empty() {
         notes.push(format!(
-            "no database can be created while template1 has sessions, now of {}: end them, and keep teams out with REVOKE CONNECT \
-             ON DATABASE template1 FROM PUBLIC",
+            "no database can be created while template1 has sessions, now from {}: end them, and keep teams out with REVOKE \
+             CONNECT ON DATABASE template1 FROM PUBLIC",
             listed(server.template_users.iter().map(String::as_str), 5)
         ));
     }
@@ -47,7 +47,7 @@ pub fn setup_notes(server: &ServerInfo, endpoint: &Endpoint, now: Timestamp) -> 
     }
     if server.is_superuser {
         notes.push(
-            "the administrator is a superuser, so any team can have any extension installed, also file_fdw or dblink: use a \
+            "the administrator is a superuser, so any team can have any extension installed, even file_fdw or dblink: use a \
              role with only LOGIN, CREATEDB and CREATEROLE"
                 .to_owned(),
         );

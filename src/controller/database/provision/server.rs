@@ -22,7 +22,7 @@ pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
         let text = "the server is a standby: spec.endpoint must name the primary".to_owned();
         errors.push((InstanceReason::ServerReadOnly, text));
     } else if server.is_read_only {
-        let text = "the server takes no changes (default_transaction_read_only is on)".to_owned();
+        let text = "the server is read-only (default_transaction_read_only is on)".to_owned();
         errors.push((InstanceReason::ServerReadOnly, text));
     }
     let attributes = [

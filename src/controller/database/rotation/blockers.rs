@@ -41,7 +41,7 @@ pub(super) fn username_blocker(pods: &[Consumer]) -> Option<String> {
     (!lacking.is_empty()).then(|| {
         format!(
             "The user name changes with each rotation, and Pods take the password without it: {}. Give them the key username \
-             or uri too, or ${{username}} in spec.delivery.keys. Then replace them, also those that have finished.",
+             or uri too, or ${{username}} in spec.delivery.keys. Then replace them, even those that have finished.",
             listed(lacking.into_iter(), MAX_LISTED)
         )
     })

@@ -23,7 +23,7 @@ impl Waiting {
     /// The message of the reason DeliveryPending.
     pub const UNDELIVERED: &str = "The new login is not in the Secret yet. The old one stays open.";
 
-    const BLOCKED: &str = "The rotation waits, and the delivered login goes on working.";
+    const BLOCKED: &str = "The rotation waits, and the delivered login keeps working.";
 
     /// How many bytes remain for one more cause in a [`Self::blocked`] message that already has `causes`.
     pub(super) fn room_after(causes: &[String]) -> usize {

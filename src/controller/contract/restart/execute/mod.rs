@@ -238,7 +238,7 @@ impl Pods {
             }
             RestartState::Done => (Importance::Normal, "RestartFinished", "has finished"),
             RestartState::Stuck => {
-                (Importance::Warning, PodsReason::RolloutStuck.as_str(), "makes no progress")
+                (Importance::Warning, PodsReason::RolloutStuck.as_str(), "is not progressing")
             }
             RestartState::Reverted => {
                 (Importance::Warning, PodsReason::RestartReverted.as_str(), "was undone")

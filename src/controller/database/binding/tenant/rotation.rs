@@ -93,7 +93,7 @@ pub(super) fn note(
             Observation::Unreachable { message } | Observation::Failed { message, .. } => {
                 format!("{NOT_REVOKED}: {}", texts::foreign(message))
             }
-            _ => format!("{NOT_REVOKED}. If this stays, the status of the PostgreSQLDatabase says why."),
+            _ => format!("{NOT_REVOKED}. If this persists, the status of the PostgreSQLDatabase says why."),
         });
     }
     (tenant.rotation.is_none() && tenant.requests.wants_rotation(&answered)).then(|| {

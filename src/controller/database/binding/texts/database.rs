@@ -21,7 +21,7 @@ pub(crate) fn instance_missing(name: &str) -> String {
 
 pub(crate) fn another_server(instance: &str) -> String {
     format!(
-        "Another server than the recorded one answers at the endpoint of PostgreSQLInstance \"{instance}\". Nothing on it is \
+        "A server other than the recorded one answers at the endpoint of PostgreSQLInstance \"{instance}\". Nothing on it is \
          trusted or changed until an administrator has decided; the message of the Instance says how."
     )
 }
@@ -30,7 +30,7 @@ pub(crate) fn another_server(instance: &str) -> String {
 pub(crate) fn instance_recreated(name: &str, instance: &str, uid: &str) -> String {
     format!(
         "PostgreSQLInstance \"{instance}\" is not the one that the database was on: it was deleted and created again. Nothing on it \
-         is trusted or changed. If it stands for the same server: kubectl annotate --overwrite \
+         is trusted or changed. If it points to the same server: kubectl annotate --overwrite \
          postgresqldatabases.database.ayatori.ddupan.top {name} {}={uid}",
         names::CONFIRMED_INSTANCE_ANNOTATION
     )
@@ -40,10 +40,10 @@ pub(crate) fn instance_recreated(name: &str, instance: &str, uid: &str) -> Strin
 /// database and role names on the current Instance.
 pub(crate) fn unexpected_claims(name: &str, instance: &str, uid: &str, leases: Vec<&str>) -> String {
     format!(
-        "Claims that name this database as their holder are not on its names on PostgreSQLInstance \"{instance}\": Lease {} in the \
-         controller's namespace. Either they are left from names that were corrected in its spec, or the Instance was deleted and created \
-         again, or they were written by hand. Nothing is trusted or changed. If the names were corrected, or the claims were \
-         written by hand, delete these Leases; if the Instance stands for the same server: kubectl annotate \
+        "Claims that name this database as their holder do not match its names on PostgreSQLInstance \"{instance}\": Lease {} \
+         in the controller's namespace. Either they are left from names that were corrected in its spec, or the Instance was \
+         deleted and created again, or they were written by hand. Nothing is trusted or changed. If the names were corrected, \
+         or the claims were written by hand, delete these Leases; if the Instance points to the same server: kubectl annotate \
          --overwrite postgresqldatabases.database.ayatori.ddupan.top {name} {}={uid}",
         text::listed(leases.into_iter(), NAMES),
         names::CONFIRMED_INSTANCE_ANNOTATION
@@ -74,7 +74,7 @@ pub(crate) fn password_is_inherited(name: &str) -> String {
     )
 }
 
-pub(crate) const PROVISIONING: &str = "The database, its role and its credential are being made.";
+pub(crate) const PROVISIONING: &str = "The database, its role and its credential are being created.";
 pub(crate) const DROP_BEGINS: &str = "The server has not been inspected yet.";
 
 /// Sanitizes a message that quotes a server.
@@ -146,25 +146,24 @@ pub(crate) fn claim_lost(claim: &Claim<'_>, holder: &Holder) -> String {
     let (what, lease) = (claim.kind.as_str(), &claim.lease);
     let (holder, check) = match holder {
         Holder::Rival(holder) => {
-            let check = "which of the two stands for what is on the server; delete the PostgreSQLDatabase that is wrong, and its \
-                         tenant before it";
+            let check = "which of the two represents what is on the server; delete the PostgreSQLDatabase that is wrong, but its \
+                         tenant first";
             (database(holder), check)
         }
-        Holder::Stranger(holder) => (
-            format!("{}, which has another {what}", database(holder)),
-            "who has written it; delete that Lease",
-        ),
-        Holder::Nameless => ("not named there".to_owned(), "who has written it; delete that Lease"),
+        Holder::Stranger(holder) => {
+            (format!("{}, which has another {what}", database(holder)), "who wrote it; delete that Lease")
+        }
+        Holder::Nameless => ("not named there".to_owned(), "who wrote it; delete that Lease"),
     };
     Conflict {
         target: &claimed(claim),
         step: &format!("claiming the name of the {what}"),
         sure: &format!(
-            "the claim is Lease \"{lease}\" in the controller's namespace, and its holder is {holder}; this one may neither make \
-             nor drop anything on the server"
+            "the claim is Lease \"{lease}\" in the controller's namespace, and its holder is {holder}; this one may neither \
+             create nor drop anything on the server"
         ),
         unsure: "whether the Lease is right",
-        check: &format!("{check}. The claim is taken by itself once it is free"),
+        check: &format!("{check}. The claim is taken automatically once free"),
     }
     .text()
 }
@@ -205,12 +204,12 @@ pub(crate) fn records_of_database(contested: &Database, graph: &Graph) -> String
     }
     Conflict {
         target: &database(&contested.metadata.name),
-        step: "comparing the records of whose it is",
+        step: "comparing the records of its tenant",
         sure: &format!("{}; it is given to nobody, and nothing is dropped", records.join("; ")),
         unsure: "which record is right",
         check: "which tenant uses the database. Delete the tenants that are wrong. If spec.tenantRef is wrong, remove it (needs the \
-                verb reopen), then put the right tenant's namespace, name and UID there, also if it is gone (needs the verb bind): \
-                its end releases the database",
+                verb reopen), then put the right tenant's namespace, name and UID there, even if it is gone (needs the verb \
+                bind): its deletion releases the database",
     }
     .text()
 }
@@ -220,7 +219,7 @@ pub(crate) fn claim_refused(name: &str, message: &str) -> String {
         target: &database(name),
         step: "claiming its names on the server, each by a Lease in the controller's namespace",
         sure: &format!("the API server refuses the Lease: {}", foreign(message)),
-        unsure: "whether that ends by itself; it is tried again",
+        unsure: "whether that is temporary; it is tried again",
         check: "the quotas and admission policies of that namespace",
     }
     .text()
@@ -236,7 +235,7 @@ pub(crate) fn deletion_refused(bound: &TenantRef, message: &str) -> String {
 }
 
 pub(crate) fn releasing(bound: &TenantRef) -> String {
-    format!("{} is going; the release is recorded and ends when the tenant is gone.", tenant(bound))
+    format!("{} is being deleted; the release is recorded and ends once it is gone.", tenant(bound))
 }
 
 /// The message for a Released Database. `is_awaited` is true if a new Tenant with the former Tenant's name asks for it.
@@ -316,7 +315,7 @@ pub(crate) fn hand_back_ignored(database: &Database) -> String {
 pub(crate) fn deletion_blocked(tenants: &[TenantRef]) -> String {
     let tenants: Vec<String> = tenants.iter().take(NAMES).map(tenant).collect();
     format!(
-        "The database is to be deleted, but {} has it or may have it. Delete the tenant first; nothing is cut off before.",
+        "The database is to be deleted, but {} has it or may have it. Delete the tenant first; access remains until then.",
         tenants.join(" and ")
     )
 }
@@ -326,8 +325,8 @@ pub(crate) fn cannot_drop(name: &str) -> String {
         target: &database(name),
         step: "dropping what was made on the server",
         sure: "work outside Kubernetes was begun, and the policy is Delete; nothing was dropped",
-        unsure: "what exists on the server and in the credential store: nothing has looked",
-        check: "the server; with reclaim policy Retain from the start the object goes without a drop. To keep the data and \
+        unsure: "what exists on the server and in the credential store: neither was checked",
+        check: "the server; with reclaim policy Retain from the start the object is deleted without a drop. To keep the data and \
                 let the object go, remove its finalizer by hand once you have noted what is kept",
     }
     .text()

@@ -48,7 +48,7 @@ pub struct OpenBaoFlags {
 /// Parses `--openbao-address`. It must use TLS unless it is a loopback address, because passwords are sent to it. It must
 /// not contain user info or a query, because it is shown in statuses.
 fn address(text: &str) -> Result<String, &'static str> {
-    const RULE: &str = "must be https://HOST[:PORT] and nothing more; http:// is for loopback alone";
+    const RULE: &str = "must be https://HOST[:PORT] and nothing more; http:// is for loopback only";
     let uri: Uri = text.parse().map_err(|_| RULE)?;
     let (scheme, authority) = uri.scheme_str().zip(uri.authority()).ok_or(RULE)?;
     let host = authority.host().trim_matches(['[', ']']);

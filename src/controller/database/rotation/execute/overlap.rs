@@ -94,7 +94,7 @@ impl Worker<'_> {
             }
             found = self.find(connection).await?;
         }
-        blocked("The stored login changes all the time; it is tried again.".to_owned())
+        blocked("The stored login keeps changing; it is tried again.".to_owned())
     }
 
     fn other_login(&self, credential: &Credential) -> String {

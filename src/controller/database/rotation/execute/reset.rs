@@ -87,7 +87,7 @@ impl Worker<'_> {
             error.message = half_done(&error.message);
         } else if error.kind == PgErrorKind::Locked {
             error.message = format!(
-                "{}. The old password still works. An open transaction has changed the role: wait for its end, or end all \
+                "{}. The old password still works. An open transaction has changed the role: wait for it to end, or end all \
                  sessions: {}",
                 error.message,
                 Request::Revoke.on_database(&self.database.metadata.name)
