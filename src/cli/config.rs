@@ -23,12 +23,12 @@ const KEYS: [(&str, &[&str]); 2] = [
     ("check", &["exclude", "namespace", "strict"]),
 ];
 
-/// The settings in `.covenant.yaml` for one command. The default value is used if there is no such file.
+/// The settings in `.covenant.yaml` for one command. Without that file, `Config::default()` applies.
 #[derive(Default)]
 pub struct Config {
     /// The absolute path of the folder that contains `.covenant.yaml`.
     pub folder: PathBuf,
-    /// Whether the command reads all of `folder`. Only then is a pattern that matches nothing reported as unused.
+    /// Whether the command reads all of `folder`. If not, patterns that match nothing are not reported.
     pub is_whole: bool,
     /// Patterns of files to skip, as for `--exclude`.
     pub exclude: Vec<Listed<String>>,
@@ -85,8 +85,8 @@ impl Config {
     }
 }
 
-/// Finds the nearest `.covenant.yaml` in or above the folder of `path`. The search stops at the top of the Git repository,
-/// or at the working directory outside Git. The returned path is relative to `Location::top`.
+/// Finds the nearest `.covenant.yaml` in or above the folder of `path`. The search stops at the top of the Git repository.
+/// Outside a repository, it stops at the working directory. The returned path is relative to `Location::top`.
 fn find(path: &Path) -> Option<(String, Location)> {
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let location = Location::of(if path.is_dir() && path.as_os_str() != "-" { path } else { parent }).ok()?;

@@ -28,7 +28,7 @@ pub enum Effect {
     Broken,
     /// The build succeeds, but skips a step such as a remote base or a plugin.
     NotFollowed,
-    /// A file or folder that no build includes is skipped.
+    /// A file or folder outside any build is skipped.
     Skipped,
 }
 
@@ -107,7 +107,7 @@ impl Gaps {
     }
 }
 
-/// Builds a note that lists `problems`. If the list must be cut short, it prefers problems of different kinds.
+/// Builds a note that lists `problems`. If not all fit, it lists as many different kinds of problem as possible.
 fn note(reason: ScanReason, headline: &str, problems: Vec<&Problem>, names_all: bool) -> Finding {
     let mut seen: BTreeMap<ProblemKind, usize> = BTreeMap::new();
     let rank = |problem: &Problem| *seen.entry(problem.kind).and_modify(|count| *count += 1).or_default();

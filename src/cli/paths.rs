@@ -91,8 +91,8 @@ impl Folder {
     }
 }
 
-/// Fails if two of the named build roots define the same object, as the `dev` and `prod` overlays of an application do.
-/// `flag` is the flag that needs a single environment, for the error message.
+/// Fails if two of `roots` define the same object, as the `dev` and `prod` overlays of an application do. The error names
+/// `flag` as the flag that needs a single environment.
 pub fn require_one_environment(flag: &str, roots: &[(&str, &Holdings)]) -> Result<(), Failure> {
     let have_alternatives = Holdings::have_alternatives(roots.iter().map(|(_, holdings)| *holdings));
     let names =

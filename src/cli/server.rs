@@ -24,7 +24,7 @@ use crate::rules::injection::{Contract, Coverage};
 use crate::rules::scan::SecretName;
 use crate::rules::scan::references::Schema;
 
-/// How many times a list is retried after status 429.
+/// How many times a list request is retried after HTTP status 429.
 const BUSY: u32 = 5;
 
 /// The maximum number of Secrets to read concurrently.
@@ -246,8 +246,8 @@ impl Server {
     }
 }
 
-/// Parses a JSON object of any depth. The API server allows 10,000 levels of nesting, but serde_json only 128. Deeper
-/// objects are parsed level by level, and overly deep values become null.
+/// Parses a JSON object of any depth. The API server allows 10,000 levels of nesting, but serde_json only 128. If an object
+/// is too deep for serde_json, each field is parsed separately. Values that are still too deep at `MAX_DEPTH` become null.
 fn parse(json: &RawValue, depth: usize) -> Value {
     const MAX_DEPTH: usize = 64;
     let text = json.get();

@@ -35,7 +35,7 @@ pub struct Word {
 }
 
 closed_words! {
-    /// The reasons that only the CLI reports. It also reports the reasons of admission and of conditions.
+    /// The reasons that only the CLI reports. Its output also has the reasons of admission errors and of conditions.
     pub enum CheckReason {
         /// A file or document cannot be read, so its objects are not checked. The message says where and why.
         InputUnreadable,

@@ -28,7 +28,7 @@ const IN_CLUSTER: &str = "an ExternalSecret makes it in the cluster, where --ser
 const FORBIDDEN: &str =
     "ask for the right to read it, or apply the contract: covenant status tells what the controller finds";
 
-/// What to do about an ExternalSecret in a version that the installation does not read.
+/// The remedy when an ExternalSecret has an API version that Covenant is not configured to read.
 const OTHER_VERSION: &str = "name its version with --external-secret-api-version, or change it";
 
 /// The remedy when kustomize has added a hash to the Secret's name, but not to the contract's reference.
@@ -202,8 +202,7 @@ impl<'a> ContractSource<'a> {
         other.place_of(path).relative_to(&self.object.place.file)
     }
 
-    /// Finds the contract's Secret under the hash-suffixed name that kustomize gave it. Returns `None` if the input has the
-    /// Secret under the name in the contract.
+    /// If the input has the contract's Secret only under a name with a kustomize hash suffix, returns that Secret.
     fn generated(self) -> Option<&'a Object> {
         self.facts.generated(self.namespace, self.contract.secret_name?).filter(|_| self.secret().is_none())
     }

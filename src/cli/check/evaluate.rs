@@ -135,8 +135,8 @@ impl Evaluator {
         findings
     }
 
-    /// Computes a contract's conditions as a controller with default settings would. Every spec error in `shape` affects
-    /// Ready, including those that admission tolerates because the old version had them too.
+    /// Computes a contract's conditions as a controller with default settings would. `shape` holds the errors in the spec.
+    /// All of them affect Ready, even if admission tolerates some because the previous version had them too.
     fn contract(&self, entry: &mut Entry, object: &Object, shape: &Findings) {
         let contract = &EffectiveContract::of_object(&object.value);
         let namespace = self.inventory.namespace_of(object);
@@ -169,7 +169,8 @@ impl Evaluator {
             lookup::complete(&mut facts, stored);
         }
         self.injecting.complete(&mut facts, contract, namespace, &self.inventory, self.server.as_ref());
-        // If kustomize added a hash to the Secret's name, the name in the contract will never exist. Treat it as absent.
+        // The contract names the Secret without the hash suffix that kustomize added. No Secret will ever have that name, so
+        // treat it as absent.
         let is_unseen =
             matches!(facts.secret, Lookup::NotInInput | Lookup::Absent) && facts.sealed_keys.is_none();
         if is_unseen
@@ -181,8 +182,8 @@ impl Evaluator {
         facts
     }
 
-    /// Validates a PostgreSQL Instance, Database or Tenant against the others, for example for a database name that is
-    /// taken.
+    /// Checks a PostgreSQL Instance, Database or Tenant for conflicts with the other PostgreSQL objects, such as a database
+    /// name that is already taken.
     fn postgresql_object(&self, entry: &mut Entry, kind: Kind, object: &Object, previous: Option<&Value>) {
         let namespace = self.inventory.namespace_of(object);
         let new = as_stored(kind, &object.value, previous, namespace);
@@ -230,8 +231,8 @@ fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
     )
 }
 
-/// Returns the manifest as the API server would store it: with its namespace, and with the UID and status of `previous`, its
-/// previous version.
+/// Returns `manifest` as the API server would store it. Adds the namespace, and the UID and status of the `previous`
+/// version.
 fn as_stored(kind: Kind, manifest: &Value, previous: Option<&Value>, namespace: &str) -> Value {
     let mut object = manifest.as_object().cloned().unwrap_or_default();
     let recorded = raw::field(Some(manifest), "status").filter(|status| **status != crd::default_status());

@@ -20,10 +20,10 @@ pub fn key(kind: &str, namespace: &str, name: &str) -> Key {
     (kind.to_owned(), name.to_owned(), namespace.to_owned())
 }
 
-/// The lookup keys of the Secret, its producers and the workloads that a contract refers to.
+/// The lookup keys of the objects that a contract refers to: its Secret, SealedSecret, ExternalSecret and workloads.
 pub fn referred(contract: &EffectiveContract<'_>, namespace: &str) -> Vec<Key> {
     let secret = ["Secret", "SealedSecret"].map(|kind| (kind, contract.secret_name));
-    // Without externalSecretRef, assume that an ExternalSecret has the Secret's name.
+    // If the contract has no `externalSecretRef`, look for an ExternalSecret with the same name as the Secret.
     let external = contract.external_secret.and_then(|reference| reference.name).or(contract.secret_name);
     let workloads = contract.workloads.iter();
     let workloads = workloads.filter_map(|workload| Some((workload.kind?.as_str(), workload.name)));
@@ -133,7 +133,7 @@ impl InputFacts {
             .collect()
     }
 
-    /// Looks up an object by kind, namespace and name. The result may be unreadable.
+    /// Looks up an object by kind, namespace and name. Also returns malformed objects; see `Fact::is_readable`.
     pub fn get(&self, kind: &str, namespace: &str, name: &str) -> Option<&Fact> {
         self.facts.get(&key(kind, namespace, name))
     }
@@ -161,7 +161,7 @@ impl InputFacts {
         self.get(kind, namespace, nearest).map(|fact| &fact.object)
     }
 
-    /// The Secret that kustomize generated from this name by appending a content hash.
+    /// Finds the Secret whose name is `name` plus the hash suffix that kustomize appends to generated Secrets.
     pub fn generated(&self, namespace: &str, name: &str) -> Option<&Object> {
         let named = self.facts.range(key("Secret", "", name)..);
         let mut named = named.take_while(|((kind, other, _), _)| kind == "Secret" && other.starts_with(name));

@@ -34,7 +34,7 @@ pub struct Inventory {
     previous: HashMap<Key, Value>,
     /// The Secrets, workloads and other objects that contracts can refer to.
     pub facts: InputFacts,
-    /// The number of skipped objects, such as Services, which `check` does not need.
+    /// The number of objects that `check` skips because it does not need them, such as Services.
     pub skipped: usize,
     /// Messages for standard error about files or cluster objects that could not be read.
     pub diagnostics: Vec<String>,

@@ -82,7 +82,7 @@ pub struct Flags {
     #[arg(short, long, value_name = "NAME", value_parser = namespace)]
     pub namespace: Option<String>,
 
-    /// The validation settings that the webhook and the controller also have.
+    /// The flags that configure validation. The webhook and the controller have the same flags.
     #[command(flatten)]
     pub rules: RuleFlags,
 

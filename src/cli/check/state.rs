@@ -60,8 +60,9 @@ fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
     report.notes.iter().filter_map(note).collect()
 }
 
-/// Reports what could not be evaluated. That is an error if `strict` is set and Ready is Unknown; otherwise it goes to
-/// `entry.unknowns`. An invalid or unsupported spec adds nothing to `unknowns`, because its findings already explain it.
+/// Reports the parts of a contract that could not be evaluated. If `strict` is set and Ready is Unknown, they become an
+/// error; otherwise they go to `entry.unknowns`. `unknowns` stays empty for an invalid or unsupported spec, which already
+/// has findings.
 fn unknown(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
     let Some(ready) = report.verdict(ContractCondition::Ready) else { return };
     let is_evaluated = !matches!(ready.reason, ContractReason::NotSupported | ContractReason::InvalidSpec);

@@ -15,12 +15,12 @@ use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
 use crate::rules::scan::{ObjectRef, User, Way};
 
-/// Returns an entry for each workload that needs a missing Secret key and is not in the contract's `workloadRefs`. The
-/// contracts come from the input and from `affected`.
+/// Returns a warning for each workload that needs a key missing from a contract's Secret, but is not in that contract's
+/// `workloadRefs`. Checks the contracts in the input and in `affected`.
 pub fn warnings(inventory: &Inventory, affected: &[Object]) -> Vec<Entry> {
     let given = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
     let mut secrets: HashSet<(&str, &str)> = HashSet::new();
-    // Pairs of a workload in some contract's `workloadRefs` and the name of that contract's Secret.
+    // The (workload, Secret name) pairs that some contract already covers through `workloadRefs`.
     let mut declared: HashSet<(Key, &str)> = HashSet::new();
     for object in given.map(|(_, object)| object).chain(affected) {
         let (contract, namespace) =

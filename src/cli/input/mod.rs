@@ -81,7 +81,7 @@ impl Input {
         let file: Arc<str> = path.to_string_lossy().into();
         let patched = self.kustomizations.patch_note(path);
         let chart = builds::template_note(path);
-        // Ignore parse errors in Helm templates, and in a folder's files that do not look like manifests.
+        // Ignore parse errors in Helm templates, and in files that were found in a folder and do not look like manifests.
         let are_others = chart.is_some() || !may_hold_objects && in_folder;
         let is_ours = Kind::ALL.iter().any(|kind| text.contains(kind.group()));
         let mut count = 0;

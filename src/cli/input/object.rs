@@ -110,8 +110,8 @@ impl Object {
     }
 }
 
-/// Finds the entries in a Secret's `data` and `stringData` whose key is invalid or has no colon. Yields (map name, key,
-/// value).
+/// Finds the entries in a Secret's `data` and `stringData` whose key is invalid or is not followed by a colon. Yields (map
+/// name, key, value).
 pub(crate) fn malformed_keys(object: &Node) -> impl Iterator<Item = (&'static str, &str, &Node)> {
     let is_secret = object.text_at(&["kind"]) == "Secret" && object.text_at(&["apiVersion"]) == "v1";
     let maps = ["data", "stringData"].into_iter().filter(move |_| is_secret);
@@ -165,7 +165,7 @@ pub fn items(document: Document, file: &Arc<str>, mut visit: impl FnMut(Item)) {
     split(Tree { node: lines, repeated }, &mut |part| visit(part.into_item(place)));
 }
 
-/// An [`Item`] in an earlier stage: its object is still a YAML tree, and its position is only a line.
+/// A precursor of [`Item`]. The object is still a YAML tree, and positions are line numbers without a file.
 pub(crate) enum Part {
     Object(Tree),
     Other,

@@ -104,8 +104,8 @@ fn walk(path: PathBuf, seen: &mut HashSet<PathBuf>) -> Vec<PathBuf> {
     if fs::canonicalize(&path).is_ok_and(|real| !seen.insert(real)) {
         return Vec::new();
     }
-    // Return anything that cannot be listed as if it were a file. If it is a broken link or folder, reading it reports the
-    // error.
+    // Treat any path that cannot be listed as a file. For a broken link or an unreadable folder, the error is reported
+    // later, when the path is read.
     let Ok(children) = sorted(&path) else { return vec![path] };
     let is_input = |child: &PathBuf| child.is_dir() || has_manifest_ending(child);
     children.into_iter().filter(is_input).flat_map(|child| walk(child, seen)).collect()

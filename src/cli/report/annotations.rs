@@ -8,7 +8,7 @@ use super::files::FileNames;
 use crate::cli::exit::printable;
 use crate::rules::finding::Severity;
 
-/// GitHub shows at most this many annotations per level and step.
+/// GitHub shows at most this many annotations of each severity for one workflow step.
 const SHOWN: usize = 10;
 
 /// Renders each finding as a GitHub workflow command.

@@ -17,7 +17,7 @@ use crate::rules::text::first_of;
 /// The maximum number of overlays or other build roots that a hint lists by name.
 const ROOTS: usize = 3;
 
-/// Identifies the object of an entry by file, line, and kind, namespace and name.
+/// Identifies the object of an entry: (file, line, [kind, namespace, name]).
 pub(crate) type Identity = (String, u32, [Option<String>; 3]);
 
 /// The result for one object, or for one document or file that could not be read.

@@ -113,8 +113,8 @@ fn result(
     result
 }
 
-/// The physical location of a finding. GitHub rejects the whole upload if a result lacks one. So an object from the cluster
-/// gets the position of the manifest that causes the finding, or else a made-up path with its name.
+/// The physical location of a finding. GitHub rejects the whole upload if a result has no location, so objects from the
+/// cluster need one too. They get the position of the manifest that causes the finding, or else a made-up path.
 fn locate(entry: &Entry, finding: &Finding, files: &FileNames) -> Value {
     if entry.has_position() {
         return physical(entry.file_of(finding), entry.line_of(finding), files);

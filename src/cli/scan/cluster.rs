@@ -41,8 +41,8 @@ pub fn scan(server: &Server, namespace: Option<&str>, indexer: &mut Indexer) -> 
     reader.read_secrets(&[namespace])
 }
 
-/// Adds the cluster's objects that relate to the input: the Secrets and contracts that the input uses, and the objects that
-/// use the Secrets that it creates.
+/// Adds the related objects from the cluster: the Secrets and contracts that the input uses, and the objects that use the
+/// input's Secrets.
 pub fn complete(server: &Server, indexer: &mut Indexer) -> Result<(), Failure> {
     let mut reader = ClusterReader::new(server, indexer);
     let estate = &reader.indexer.estate;
@@ -52,8 +52,8 @@ pub fn complete(server: &Server, indexer: &mut Indexer) -> Result<(), Failure> {
     }
     reader.indexer.estate.finish_contracts(are_listed);
     reader.read_coverage();
-    // Also read the namespaces where the input uses Secrets. Their workloads determine which existing Secrets can be
-    // suggested for a missing one.
+    // Also read the namespaces where the input uses Secrets. The workloads there affect which existing Secret is suggested
+    // in place of a missing one.
     namespaces.extend(reader.indexer.estate.namespaces_in_use());
     let add = |estate: &mut Estate, object: &Value, reference: &ObjectRef| {
         if reference.namespace.is_empty() || namespaces.contains(&reference.namespace) {
@@ -133,8 +133,8 @@ impl<'a> ClusterReader<'a> {
         })
     }
 
-    /// Handles the result of listing a resource. A failure is recorded for a note. It aborts the scan only if a built-in
-    /// resource fails with an error other than 403 or 404.
+    /// Records a failure to list `resource`, so that the report can mention it. Aborts the scan only if a built-in resource
+    /// fails with an error other than 403 or 404.
     fn record(&mut self, resource: &Resource, listed: Result<(), ReadFailure>) -> Result<(), Failure> {
         let plural = &resource.plural;
         let name =
@@ -145,8 +145,8 @@ impl<'a> ClusterReader<'a> {
             Err(_) if is_custom(resource) => self.unread.unavailable.insert(name),
             Err(failure) => return Err(Failure::new(format!("cannot list {name}: {failure}"), "try again")),
         };
-        // Only namespaced kinds make the scan incomplete. Cluster-scoped kinds are often forbidden, and rarely use a team's
-        // Secrets.
+        // Mark the scan as incomplete only for namespaced kinds. Users often may not list cluster-scoped kinds, and those
+        // rarely use a team's Secrets.
         if resource.is_namespaced {
             self.indexer.estate.set_unread_users();
         }

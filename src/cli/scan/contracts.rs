@@ -30,8 +30,10 @@ struct Metadata<'a> {
     namespace: Option<&'a str>,
 }
 
-/// Prints the generated contracts. `implied` is the default namespace, or `None` if the user chose one. A contract in the
-/// implied namespace omits `metadata.namespace` if its workload does, so that both are applied to the same namespace.
+/// Prints the generated contracts.
+///
+/// `implied` is the default namespace, or `None` if the user chose one. If a workload omits `metadata.namespace` and falls
+/// back to `implied`, its contract omits the field too. Both are then applied to the same namespace.
 pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
     let kind = Kind::SecretContract;
     let api_version = kind.api_version();

@@ -69,7 +69,8 @@ impl Indexer {
         ObjectRef::new(object, &self.namespace, self.last_id)
     }
 
-    /// Returns the Secrets that `object` would create. For objects in files that no kustomization includes.
+    /// Returns the Secrets that `object` would create if it were applied. `object` is in a file that no kustomization
+    /// includes.
     pub fn unlisted_makers(&mut self, object: &Object) -> Vec<Maker> {
         // Ignore an unencrypted Secret here. It is usually an example that someone fills in and applies by hand.
         if object.kind() == "Secret" && secret::encrypted_keys(object).is_none() {
@@ -91,7 +92,7 @@ impl Indexer {
         }
         let pod_templates = self.estate.pod_templates();
         let is_relevant = self.estate.add(&object.value, &reference);
-        // Record the position of every object, because the rules may later guess that it creates a Secret.
+        // Record the position of every object. Even one that seems irrelevant may later be presumed to create a Secret.
         self.sources
             .insert(reference.id, Source::new(&object, self.estate.uses_of(&object.value, &reference)));
         if let Some(finding) =
@@ -159,8 +160,8 @@ impl Source {
         Self { place: object.place.clone(), has_namespace: object.namespace().is_some(), places }
     }
 
-    /// The position to report for a Secret key: the field that refers to the key, or else to the Secret, or else the
-    /// object's first line. It may be in a kustomize patch.
+    /// The position to report for a Secret key, possibly in a kustomize patch. Tries the reference to the key, then the
+    /// reference to the Secret, then the key's definition, and falls back to the object's first line.
     pub fn place_of(&self, secret: Option<&SecretName>, key: Option<&str>) -> &Place {
         let (name, key) = (secret.map_or("", |secret| &secret.name), key.unwrap_or_default());
         let place = |(name, key): (&str, &str)| self.places.get(&(name.to_owned(), key.to_owned()));

@@ -24,7 +24,8 @@ pub struct ScanReport {
     pub gaps: Vec<Gap>,
     /// Totals over the whole scan.
     pub summary: ScanSummary,
-    /// The findings grouped by object, for the non-JSON formats. Objects that use Secrets and passed have an empty entry.
+    /// The findings grouped by object, for the non-JSON formats. An object that uses Secrets and has no findings gets an
+    /// empty entry.
     #[serde(skip)]
     pub entries: Vec<Entry>,
 }

@@ -39,9 +39,9 @@ pub struct Built {
     pub id: String,
     /// The name to show in messages.
     pub name: String,
-    /// False if `kustomize build` is known to fail for it.
+    /// False if `kustomize build` is known to fail for this overlay.
     pub builds: bool,
-    /// If build steps were skipped, a hash of the build's inputs and objects. It shows whether they differ from `--base`.
+    /// A hash of the build's inputs and objects, to detect changes since `--base`. Set only if build steps were skipped.
     pub digest: Option<u64>,
     /// The build's errors and skipped steps.
     pub problems: Vec<(Effect, Problem)>,
@@ -206,11 +206,11 @@ impl<'a> SideReader<'a> {
         }
     }
 
-    /// Moves everything indexed since `open` into `root`, and stores it.
+    /// Moves everything indexed since `open` into `root`, and adds `root` to `self.roots`.
     fn close(&mut self, mut root: Root) {
         if root.skipped != Skipped::Nothing && !self.settings.is_complete {
-            // A build step was skipped, and it might replace a Secret's invalid values. Downgrade errors about them to
-            // warnings.
+            // The skipped build step might replace a Secret's invalid values, so report those values as warnings, not
+            // errors.
             let findings = self.indexer.entries.iter_mut().flat_map(|entry| &mut entry.findings);
             findings.filter(|it| it.key.is_some()).for_each(|it| it.severity = Severity::Warning);
         }

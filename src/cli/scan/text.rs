@@ -129,7 +129,7 @@ fn name(name: &str) -> String {
     if dns_subdomain(name).is_empty() { name.to_owned() } else { quote_bounded(name) }
 }
 
-/// The line below the table that counts the Secrets without errors or warnings, which only `--all` shows.
+/// The line below the table that counts the Secrets without errors or warnings. The table lists them only with `--all`.
 pub fn rest(report: &ScanReport, all: bool) -> Option<String> {
     let parts = [
         (Outcome::Ok, "fine"),

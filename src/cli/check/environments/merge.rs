@@ -46,7 +46,7 @@ impl Merged {
         self.common = report;
     }
 
-    /// Adds the report of the overlay named `root`. Results that the shared objects already give without it are dropped.
+    /// Adds the report of the overlay named `root`. Skips results that are already in the report of the shared objects.
     pub fn add_root(&mut self, report: Report, root: &str) {
         let key = |entry: &Entry| (entry.identity(), outcome(entry));
         let common = self.common_results.get_or_insert_with(|| self.common.results.iter().map(key).collect());
@@ -58,8 +58,8 @@ impl Merged {
 
     /// Returns the merged report, with the entries of `more` appended.
     pub fn finish(self, more: impl Iterator<Item = Entry>) -> Report {
-        // If an overlay has its own result for a shared object, drop the shared result. For example, a shared contract is
-        // Unknown when evaluated alone if only the overlays define its Secret.
+        // An overlay's result for a shared object replaces the shared result. Example: only the overlays define the Secret
+        // of a shared contract, so the shared result is just Unknown.
         let replaced: HashSet<_> = self.results.iter().map(Entry::identity).collect();
         let common = self.common.results.into_iter().filter(|entry| !replaced.contains(&entry.identity()));
         let common = common.map(|entry| Entry {

@@ -37,13 +37,13 @@ pub struct Environments {
     installation: Installation,
     namespace: String,
     input: Input,
-    /// The previous object versions from `--old`, keyed by their kustomization's folder relative to that path. Objects from
-    /// plain files have an empty key.
+    /// The previous object versions from `--old`, by kustomization folder. Folders are relative to the `--old` path. Objects
+    /// outside any kustomization have an empty key.
     previous: BTreeMap<String, Vec<Object>>,
     /// The built kustomizations, each with its folder relative to the path on the command line.
     roots: Vec<(String, Root)>,
-    /// The contents of files outside any kustomization. If the input has no kustomizations, they are added to `common`
-    /// instead.
+    /// The contents of files outside any kustomization. Unused if the input has no kustomizations: all files then go
+    /// straight into `common`.
     plain: Vec<Item>,
     gaps: Gaps,
     /// Notes about the input as a whole.

@@ -17,10 +17,10 @@ use crate::rules::text::counted;
 
 /// The indentation of a finding.
 const FINDING: usize = 2;
-/// The extra indentation of a finding's parts and of remedies.
+/// The extra indentation of the problems and remedies below a finding.
 const STEP: usize = 2;
 
-/// The maximum number of objects shown that have neither errors nor warnings. More would distract from the real problems.
+/// The maximum number of objects to show that have no errors or warnings, so that they do not bury the real problems.
 const SHOWN: usize = 5;
 
 /// Renders the report, except for the final summary line.
@@ -66,7 +66,7 @@ pub fn render(report: &Report, style: Style) -> String {
     if text.is_empty() { text } else { text + "\n" }
 }
 
-/// Suggests `covenant scan` if the input has no contract, because `check` then does not evaluate its Secrets.
+/// Suggests `covenant scan` if the input has no contract. Without a contract, `check` does not evaluate Secrets.
 pub fn pointer_to_scan(report: &Report) -> &'static str {
     let is_contract = |entry: &Entry| entry.kind.as_deref() == Some(Kind::SecretContract.as_str());
     if report.summary.unreadable > 0 || report.results.iter().any(is_contract) {

@@ -150,7 +150,7 @@ impl<'a> Composer<'_, 'a> {
     }
 
     fn intern(&mut self, text: &str) -> Arc<str> {
-        // Bound the cache. `scan` frees each object after reading it, and the cache must not keep all their strings alive.
+        // Limit the cache's size. Otherwise it would keep the strings of objects that `scan` has already freed.
         if self.texts.len() >= MAX_INTERNED {
             self.texts.clear();
         }

@@ -90,8 +90,10 @@ fn hidden_separator(text: &str) -> Option<Unreadable> {
     Some(Unreadable { line: 1 + line_breaks(text.get(..=start)?), problem: problem::CARRIAGE_RETURN })
 }
 
-/// Splits JSON text into its top-level values, each with its line. Returns `None` if the text should be parsed as YAML. JSON
-/// with a typical mistake is an error even if it is valid YAML, because YAML would read a `//` comment as part of a key.
+/// Splits JSON text into its top-level values, each with its line. Returns `None` if the text should be parsed as YAML.
+///
+/// Typical JSON mistakes are errors, even if the text is valid YAML. For example, YAML would read a `//` comment as part of
+/// a key.
 fn json_values(text: &str) -> Option<Result<Vec<(u32, &str)>, Unreadable>> {
     if !text.trim_start().starts_with(['{', '[']) {
         return None;
@@ -129,8 +131,8 @@ fn json_mistake(text: &str, error: &serde_json::Error, complete: usize) -> Optio
     Some(Unreadable { line: 1 + line_breaks(before), problem })
 }
 
-/// Parses one JSON value with the YAML parser, to get line numbers. If that rejects it, for example for a very long key,
-/// falls back to the JSON parser; all fields then get the value's first line.
+/// Parses one JSON value with the YAML parser, to get line numbers. Falls back to the JSON parser if the YAML parser fails,
+/// for example on a very long key. All fields then get the value's first line.
 fn json(line: u32, text: &str, origin: Option<Arc<Origin>>) -> Result<Tree, Unreadable> {
     let read = compose::trees(text, line, || origin.clone()).next();
     read.unwrap_or(Err(Unreadable { line, problem: problem::SYNTAX })).or_else(|error| {

@@ -118,7 +118,7 @@ impl Node {
 
 /// Accessors.
 impl Node {
-    /// The approximate size in bytes that this node would have as a [`Value`], where no subtree is shared.
+    /// The approximate size of this node in bytes after conversion to a [`Value`], which copies every shared subtree.
     pub(crate) fn weight(&self) -> usize {
         NODE_WEIGHT.saturating_add(self.weight as usize)
     }

@@ -84,7 +84,7 @@ pub struct RepeatedKey {
     pub first: u32,
     /// The line of the duplicate.
     pub line: u32,
-    /// Whether it is the top-level `apiVersion` or `kind`, which makes the document's type ambiguous.
+    /// Whether the duplicate key is the top-level `apiVersion` or `kind`, which makes the document's type ambiguous.
     pub is_type_field: bool,
 }
 
@@ -181,7 +181,7 @@ pub fn lacks_space(text: &str) -> bool {
     is_key && !value.is_empty() && !value.starts_with([' ', '/', ':'])
 }
 
-/// Counts the lines from the 1-based `line` to the next line that is indented with a tab. Returns 0 if `line` itself is.
+/// Counts the lines from the 1-based `line` to the next tab-indented line. Returns 0 if `line` itself is tab-indented.
 fn lines_to_tab(text: &str, line: usize) -> usize {
     let is_indented = |line: &str| line.trim_start_matches(' ').starts_with('\t');
     text.lines().skip(line.saturating_sub(1)).position(is_indented).unwrap_or_default()

@@ -60,7 +60,7 @@ fn guess(text: &str) -> Result<Value, Message> {
 
 fn number(text: &str) -> Option<Number> {
     match text.bytes().next()? {
-        // Like kubectl, ignore underscores in a number that starts with a digit or sign, but not in one that starts with
+        // Like kubectl, ignore underscores if the number starts with a digit or a sign. They are not ignored after a leading
         // `.`.
         b'0'..=b'9' | b'+' | b'-' => {
             let digits = text.replace('_', "");

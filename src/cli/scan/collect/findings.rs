@@ -73,7 +73,8 @@ impl<'a> MergedFindings<'a> {
         }
     }
 
-    /// The two deduplication keys of a finding. `None` for an object from the cluster, which has no file position.
+    /// A finding's two deduplication keys, one for each `Similarity`. `None` for an object from the cluster, which has no
+    /// file position.
     fn keys(&self, finding: &scan::Finding) -> Option<[Key<'a>; 2]> {
         let place =
             self.sources.get(&finding.object.id)?.place_of(finding.secret.as_ref(), finding.key.as_deref());

@@ -79,8 +79,8 @@ impl Scan {
             |chart: &&String| self.base.as_ref().is_none_or(|base| !base.side.charts.contains(*chart));
         notes.extend(notes::charts(self.side.charts.iter().filter(is_new).collect()));
         notes.extend(notes::unchecked(&secrets));
-        // Do not report missing Pod templates if some input is unreadable. It may contain them, and already has its own
-        // error.
+        // Skip the "no Pod template" finding if some input is unreadable. The Pod templates may be in that input, which
+        // already has an error.
         if pod_templates == 0
             && (self.is_complete || self.base.is_none())
             && !entries.iter().any(Entry::is_unreadable)
@@ -129,8 +129,8 @@ impl Scan {
             self.side.roots.iter().flat_map(|root| root.problems.iter().map(move |it| (it, Some(root))));
         let (mut new, mut old) = (Gaps::default(), Gaps::default());
         for ((effect, problem), root) in of_roots.chain(self.side.problems.iter().map(|it| (it, None))) {
-            // A file encrypted with git-crypt does not count as breaking the build, which works wherever the key is
-            // available.
+            // A file encrypted with git-crypt does not count as breaking the build: the build still works for anyone who has
+            // the key.
             let is_newly_broken = root.is_some_and(|root| !root.builds && built.contains(&root.id))
                 && problem.kind != ProblemKind::Encrypted
                 && (*effect != Effect::NotFollowed || problem.kind == ProblemKind::Patch);

@@ -1,4 +1,4 @@
-//! Merges the Secrets that all build roots, such as kustomize overlays, use into one list without duplicates.
+//! Builds one list of the Secrets in use, without duplicates, from all build roots such as kustomize overlays.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -21,8 +21,8 @@ impl<'a> MergedSecrets<'a> {
         Self { sources, in_use: BTreeSet::new(), listed: BTreeMap::new() }
     }
 
-    /// Adds the Secrets that one overlay uses. If several overlays use a Secret, it gets their worst result, and only the
-    /// keys that it has in all of them.
+    /// Adds the Secrets that one overlay uses. A Secret that several overlays use is listed once, with the worst result and
+    /// with the keys that it has in every overlay.
     pub fn add(&mut self, root: &Root, evaluated: &Evaluated<'a>) {
         let mut worst = HashMap::new();
         for finding in &evaluated.findings {
@@ -38,8 +38,8 @@ impl<'a> MergedSecrets<'a> {
                 continue;
             };
             if secret.result < known.result {
-                // Put the overlay with the worst result first, because the table shows only the first few objects that use a
-                // Secret.
+                // List the objects of the overlay with the worst result first, because a table cell shows only the first
+                // few.
                 std::mem::swap(known, &mut secret);
             }
             let keys = known.keys.take().zip(secret.keys);
