@@ -39,7 +39,7 @@ impl Failure {
 
     /// A failure caused by a bug in Covenant rather than by the input. Exit code 2.
     pub fn internal(what: impl Display) -> Self {
-        Self::new(what, "this is a fault of the program; please report it")
+        Self::new(what, "this is a bug; please report it")
     }
 
     /// A failure with exit code 2, for a message that already includes its remedy.

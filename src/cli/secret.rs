@@ -55,7 +55,7 @@ pub fn parse(object: &Object) -> Result<SecretFacts, Vec<Finding>> {
             Some(value) => {
                 data.insert(key.clone(), value);
             }
-            None => errors.push(invalid_value(object, &["data"], key, "no base64")),
+            None => errors.push(invalid_value(object, &["data"], key, "not base64")),
         }
     }
     let plain = strings(object, &["stringData"], &mut errors);
@@ -182,7 +182,7 @@ fn invalid_value(object: &Object, path: &[&str], key: &str, is: &str) -> Finding
     let (map_name, path) = (path.join("."), [path, &[key]].concat());
     let remedy = match object.at(&path) {
         _ if map_name == "data" => "encode it as base64, or put the text itself under stringData",
-        Some(Value::Array(_) | Value::Object(_)) => "write all of it as one text, as after |",
+        Some(Value::Array(_) | Value::Object(_)) => "write it as a single string, for example after |",
         _ => "quote it",
     };
     let problem = format!("the value of {} in {map_name} is {is}", quote_bounded(key));
@@ -199,7 +199,7 @@ fn strings<'a>(object: &'a Object, path: &[&str], errors: &mut Vec<Finding>) -> 
         Some(_) => {
             // If the field is a list instead of a map, report the position of its first item.
             let place = object.place_of(path.iter().chain(&["0"]));
-            let problem = format!("{} is no map", path.join("."));
+            let problem = format!("{} is not a map", path.join("."));
             let remedy = "write it as lines of KEY: VALUE, with a space after the colon";
             errors.push(Finding::unreadable_at(&place, &problem, remedy));
             return Vec::new();
@@ -210,7 +210,7 @@ fn strings<'a>(object: &'a Object, path: &[&str], errors: &mut Vec<Finding>) -> 
         match value {
             Value::Null => strings.push((key, "")),
             Value::String(text) => strings.push((key, text.as_str())),
-            _ => errors.push(invalid_value(object, path, key, "no text")),
+            _ => errors.push(invalid_value(object, path, key, "not a string")),
         }
     }
     strings
@@ -279,16 +279,16 @@ stringData:
         assert_eq!(
             reported,
             [
-                (2, None, "the value of \"true\" in metadata.annotations is no text"),
-                (4, Some("url"), "the value of \"url\" in data is no base64"),
-                (6, Some("short"), "the value of \"short\" in data is no base64"),
-                (7, Some("port"), "the value of \"port\" in data is no text"),
-                (9, Some("nested"), "the value of \"nested\" in stringData is no text"),
+                (2, None, "the value of \"true\" in metadata.annotations is not a string"),
+                (4, Some("url"), "the value of \"url\" in data is not base64"),
+                (6, Some("short"), "the value of \"short\" in data is not base64"),
+                (7, Some("port"), "the value of \"port\" in data is not a string"),
+                (9, Some("nested"), "the value of \"nested\" in stringData is not a string"),
             ]
         );
         for map_name in ["data", "stringData"] {
             let Err(errors) = read(&format!("{map_name}: canary")) else { panic!("it is a Secret") };
-            assert_eq!(errors[0].parts[0].message, format!("{map_name} is no map"));
+            assert_eq!(errors[0].parts[0].message, format!("{map_name} is not a map"));
         }
     }
 }

@@ -50,7 +50,7 @@ impl ClusterFlags {
     /// Connects to the cluster if `--server` is given.
     pub fn connect_if(&self, server: bool) -> Result<Option<Server>, Failure> {
         if !server && (self.context.is_some() || self.kubeconfig.is_some()) {
-            let what = "--context and --kubeconfig say which cluster --server asks, and it is not given";
+            let what = "--context and --kubeconfig select the cluster for --server, which is not given";
             return Err(Failure::new(what, "add --server, or leave them out"));
         }
         server.then(|| Server::connect(self)).transpose()
@@ -63,7 +63,7 @@ impl Server {
         let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime =
-            runtime.map_err(|error| Failure::new(format!("no threads to run on: {error}"), "try again"))?;
+            runtime.map_err(|error| Failure::new(format!("cannot start threads: {error}"), "try again"))?;
         let connected = runtime.block_on(async {
             let (kubeconfig, context) = (cluster.kubeconfig.as_deref(), cluster.context.as_deref());
             let client = client::of_person(kubeconfig, context, "covenant").await;
@@ -71,7 +71,7 @@ impl Server {
             request::get(&client, "/version").await.map_err(|error| {
                 Failure::new(
                     format!("the cluster does not answer: {error}"),
-                    "check which context is meant; kubectl version asks the same",
+                    "check the context; kubectl version makes the same request",
                 )
             })?;
             Ok(client)

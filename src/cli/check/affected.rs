@@ -82,7 +82,7 @@ pub fn changed_values(server: &Server, inventory: &Inventory) -> Vec<Entry> {
                 }
                 let keys = listed(changed.into_iter(), KEYS);
                 let remedy =
-                    "if that is not meant, check for a chart that generates a new value at each upgrade";
+                    "if that is not intended, check for a chart that generates a new value at each upgrade";
                 (format!("the value of {keys} would change in {title}"), remedy)
             }
             Lookup::Forbidden => (format!("you may not read {title}, so its values are not compared"), ""),

@@ -26,7 +26,7 @@ const IN_CLUSTER: &str = "an ExternalSecret makes it in the cluster, where --ser
 
 /// The remedy when the user may not read an object.
 const FORBIDDEN: &str =
-    "ask for the right to read it, or apply the contract: covenant status tells what the controller finds";
+    "ask for permission to read it, or apply the contract: covenant status shows what the controller finds";
 
 /// The remedy when an ExternalSecret has an API version that Covenant is not configured to read.
 const OTHER_VERSION: &str = "name its version with --external-secret-api-version, or change it";
@@ -122,7 +122,9 @@ impl<'a> ContractSource<'a> {
         match self.facts.elsewhere(kind, self.namespace, name) {
             Some((namespace, other)) => {
                 let place = self.place(other, &[]);
-                format!("one of this name is in namespace {namespace}, {place}; give both the same namespace")
+                format!(
+                    "one with this name is in namespace {namespace}, {place}; give both the same namespace"
+                )
             }
             None if kind == "Secret" && self.contract.external_secret.is_some() => IN_CLUSTER.to_owned(),
             None if self.facts.has_any(kind) => format!("correct the name, or {NOT_IN_INPUT}"),
@@ -180,13 +182,13 @@ impl<'a> ContractSource<'a> {
         if !is_readable {
             // An ExternalSecret is only ever unreadable because its API version is not supported.
             let (problem, remedy) = if condition == ContractCondition::ExternalSecretReady {
-                ("is in another version than those that are read", OTHER_VERSION)
+                ("has an API version that Covenant does not read", OTHER_VERSION)
             } else {
-                ("cannot be read", "mend it")
+                ("cannot be read", "fix it")
             };
             Part::at(&at, &format!("{kind} \"{name}\" {problem}"), &format!("{remedy} {place}"))
         } else if verdict.status == ConditionStatus::False {
-            Part::at(&at, summary, &join_texts(remedy, &format!("the {kind} stands {place}")))
+            Part::at(&at, summary, &join_texts(remedy, &format!("the {kind} is {place}")))
         } else {
             Part::at(&at, summary, remedy)
         }
@@ -242,7 +244,7 @@ impl<'a> ContractSource<'a> {
             let similar = suggestion::nearest(key, undeclared).filter(|_| key.len() >= SHORTEST);
             let remedy = match similar.map(quote_bounded).zip(similar.and_then(place_of)) {
                 Some((key, place)) => {
-                    format!("is {key} meant, {place}? Give it the same name here and there")
+                    format!("is {key} meant, {place}? Give it the same name in both places")
                 }
                 None => format!("add what is missing to the {target}"),
             };
@@ -251,7 +253,7 @@ impl<'a> ContractSource<'a> {
         for found in &report.violations {
             let Message { summary, remedy } = &found.text;
             let remedy = if remedy.is_empty() { "correct the value, or this rule" } else { remedy };
-            let place = place_of(&found.key).map(|place| format!("the value stands {place}"));
+            let place = place_of(&found.key).map(|place| format!("the value is {place}"));
             add(&found.key, found.rule.as_str(), summary, &join_texts(remedy, &place.unwrap_or_default()));
         }
         parts.sort_by_key(|(order, _)| *order);
@@ -273,7 +275,7 @@ impl<'a> ContractSource<'a> {
                 return format!("the container stands {place}");
             }
         }
-        format!("the workload stands {}", self.place(workload, &[]))
+        format!("the workload is {}", self.place(workload, &[]))
     }
 
     /// Lists the problems of the contract's workloads, in the order of `workloadRefs`.
@@ -288,7 +290,7 @@ impl<'a> ContractSource<'a> {
                 _ => None,
             };
             parts.extend(gone.map(|gone| {
-                let remedy = "make it again, or take this reference out";
+                let remedy = "restore it, or remove this reference";
                 Part::at(&at, &format!("{kind} \"{name}\" {gone}"), remedy)
             }));
             let own = findings.iter().filter(|found| found.kind == kind && found.name == name);

@@ -120,7 +120,7 @@ impl Evaluator {
     /// Reads the object's current version from the cluster. Returns `None` without `--server`, or if the read fails.
     fn stored(&mut self, kind: Kind, Entry { namespace, name, .. }: &Entry) -> Option<Value> {
         self.server.as_ref()?.get(kind, namespace.as_deref(), name.as_deref()?).unwrap_or_else(|failure| {
-            let warning = format!("{}; each is judged as a new one", lookup::not_read(kind, failure));
+            let warning = format!("{}; each is validated as a new object", lookup::not_read(kind, failure));
             if !self.inventory.diagnostics.contains(&warning) {
                 self.inventory.diagnostics.push(warning);
             }

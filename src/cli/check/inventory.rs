@@ -188,7 +188,7 @@ impl Inventory {
 /// The warning for an object that was already defined at `before`.
 fn duplicate_warning(before: &Place) -> Finding {
     let Place { file, document, line } = before;
-    let problem = format!("is given twice, before at {file}:{line} (document {document})");
+    let problem = format!("is given twice, previously at {file}:{line} (document {document})");
     let reason = CheckReason::DuplicateObject.as_str();
-    Finding::new(Severity::Warning, reason, &problem, "this one, the last, counts; remove the other")
+    Finding::new(Severity::Warning, reason, &problem, "this last definition wins; remove the other")
 }

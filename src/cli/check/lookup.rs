@@ -32,14 +32,14 @@ pub fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
             Ok(found) => objects.replace(kind, found),
             Err(ReadFailure::Status(403)) => forbidden.push(format!("{kind}s")),
             Err(failure) => {
-                diagnostics.push(format!("{}; claims are not judged beside them", not_read(kind, failure)));
+                diagnostics.push(format!("{}; conflicts with them are not checked", not_read(kind, failure)));
             }
         }
     }
     if !forbidden.is_empty() {
         diagnostics.push(format!(
-            "you may not list {} everywhere, so whether a name is taken already is not known; kubectl apply \
-             --dry-run=server tells",
+            "you may not list {} everywhere, so it is not known whether a name is already taken; kubectl apply \
+             --dry-run=server checks that",
             forbidden.join(", ")
         ));
     }

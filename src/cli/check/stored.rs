@@ -15,14 +15,14 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     let unknown = CheckReason::ReadyNotJudged.as_str();
     let new_note = |reason, text: &str, remedy| Finding::new(Severity::Note, reason, text, remedy);
     let Some(stored) = stored else {
-        let text = "Ready cannot be told beforehand: it is the outcome of what the controller does";
-        return new_note(unknown, text, "once it is applied, covenant status tells it");
+        let text = "Ready cannot be known in advance: it depends on what the controller does";
+        return new_note(unknown, text, "once it is applied, covenant status shows it");
     };
     let Some(ready) = conditions(stored).into_iter().find(|condition| condition.type_ == READY) else {
         return new_note(
             unknown,
-            "the controller has not looked at the stored object yet",
-            "covenant status tells what it says",
+            "the controller has not evaluated the stored object yet",
+            "covenant status shows what it reports",
         );
     };
     let text = format!(
@@ -31,9 +31,9 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     );
     let generation = stored.pointer("/metadata/generation").and_then(Value::as_i64);
     let limit = if !contains_fields(stored.get("spec"), object.get("spec")) {
-        "that is about the stored spec, which is another one than this"
+        "that is about the stored spec, which differs from this one"
     } else if ready.observed_generation < generation {
-        "that is about an older spec; the controller has not looked at this one yet"
+        "that is about an older spec; the controller has not evaluated this one yet"
     } else {
         ""
     };
@@ -76,11 +76,11 @@ mod tests {
             message(&given, Some(&stored)).0.starts_with(&format!("{quoted}; that is about an older spec"))
         );
         stored["spec"]["a"]["b"] = json!(2);
-        assert!(message(&given, Some(&stored)).0.ends_with("which is another one than this"));
+        assert!(message(&given, Some(&stored)).0.ends_with("which differs from this one"));
         stored["status"]["conditions"][0]["reason"] = json!("OfALaterVersion");
         assert_eq!(message(&given, Some(&stored)).1, "ReadyNotJudged");
         stored["status"] = json!({});
-        assert!(message(&given, Some(&stored)).0.contains("has not looked at"));
-        assert!(message(&given, None).0.contains("cannot be told beforehand"));
+        assert!(message(&given, Some(&stored)).0.contains("has not evaluated"));
+        assert!(message(&given, None).0.contains("cannot be known in advance"));
     }
 }

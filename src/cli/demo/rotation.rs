@@ -24,6 +24,6 @@ pub(super) const SCENES: &[Scene] = &[
         "kubectl delete pod/billing && kubectl wait --for=condition=RotationComplete pgt/billing --timeout=60s",
         &["condition met"],
     )
-    .under("The last such Pod goes, and Covenant closes the old login"),
+    .under("The last such Pod is deleted, and Covenant closes the old login"),
     refuses(OLD_LOGIN, &["password authentication failed"]),
 ];

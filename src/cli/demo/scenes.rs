@@ -62,7 +62,7 @@ const SCENES: &[Scene] = &[
         "kubectl create rolebinding authors --clusterrole=covenant-contract-editor --user=dev",
         &["created"],
     )
-    .under("Only who may read a Secret may declare a contract about it"),
+    .under("Only a user who may read a Secret may declare a contract about it"),
     refuses(
         "kubectl apply --as=dev -f samples/accepted/contract-of-existence.yaml",
         &["user \"dev\" must be allowed to get each of: secrets \"registry-login\""],

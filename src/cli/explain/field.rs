@@ -90,7 +90,7 @@ fn type_of(schema: &JSONSchemaProps) -> String {
 fn description(schema: &JSONSchemaProps, name: Option<&String>) -> String {
     match (&schema.description, name.map(String::as_str)) {
         (Some(text), _) => text.clone(),
-        (None, Some("metadata")) => "Name, namespace, labels and annotations, as of every object.".to_owned(),
+        (None, Some("metadata")) => "Name, namespace, labels and annotations, as on every object.".to_owned(),
         (None, Some("name")) => "Name of the object.".to_owned(),
         (None, _) => String::new(),
     }

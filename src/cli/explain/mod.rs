@@ -44,9 +44,9 @@ fn unknown(topic: &str, known: &[Word]) -> Failure {
         .or_else(|| nearest(topic, Kind::ALL.iter().map(|kind| kind.as_str())));
     let remedy = match near {
         Some(near) => format!("do you mean {near}?"),
-        None => "give a word of an answer or KIND.field; covenant explain lists them".to_owned(),
+        None => "give a term from the output, or KIND.field; covenant explain lists them".to_owned(),
     };
-    Failure::new(format!("{topic:?} is no word or kind of Covenant's"), remedy)
+    Failure::new(format!("{topic:?} is not a Covenant term or kind"), remedy)
 }
 
 /// Lists every term, grouped by heading and category.

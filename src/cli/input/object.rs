@@ -144,15 +144,14 @@ pub enum Item {
 const MAX_LISTS: usize = 8;
 
 const NOT_AN_OBJECT: Message =
-    Message::new("is no Kubernetes object", "those begin with apiVersion and kind");
+    Message::new("is not a Kubernetes object", "objects begin with apiVersion and kind");
 const NO_KIND: Message =
-    Message::new("objects stand in a list without a kind", "write each after a line of ---");
-const LISTS_TOO_DEEP: Message =
-    Message::new("lists stand in lists too many times", "take the inner ones out");
+    Message::new("objects are in a list without a kind", "write each after a line of ---");
+const LISTS_TOO_DEEP: Message = Message::new("lists are nested too deeply", "take the inner ones out");
 const NO_ITEMS: Message =
     Message::new("a List must have items: a list of objects, each after a dash (-)", "");
 const ITEM_IS_NO_OBJECT: Message =
-    Message::new("an item of this list is no object", "remove it, or fix its indentation");
+    Message::new("an item of this list is not an object", "remove it, or fix its indentation");
 
 /// Calls `visit` for each object or error in one YAML document of `file`.
 #[doc(hidden)]

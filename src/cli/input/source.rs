@@ -20,7 +20,7 @@ pub(crate) const KUSTOMIZATION_NAMES: [&str; 3] =
 
 /// The error for a pipe, socket or device that is named like a manifest.
 pub(crate) const NO_FILE: Message =
-    Message::new("is no file but a pipe, a socket or a device", "name it itself if it is meant");
+    Message::new("is a pipe, a socket or a device, not a file", "to read it, pass its path directly");
 
 /// Whether the file's extension is `.yaml`, `.yml` or `.json`.
 pub(crate) fn has_manifest_ending(file: &Path) -> bool {
@@ -53,7 +53,7 @@ pub(crate) fn text(read: io::Result<Vec<u8>>) -> Result<String, Unreadable> {
         return Err(after("", Message { summary, remedy: "split it".into() }));
     }
     let text =
-        decoded(bytes).map_err(|valid| after(&valid, Message::new("is not text in UTF-8", "convert it")))?;
+        decoded(bytes).map_err(|valid| after(&valid, Message::new("is not UTF-8 text", "convert it")))?;
     match text.split_once('\0') {
         Some((before, _)) => Err(after(before, Message::new("is not text: it holds a zero byte", ""))),
         None => Ok(text),

@@ -67,7 +67,7 @@ pub struct Exclude {
 impl Exclude {
     pub(super) fn new(written: &str, base: &str, path_prefix: &str) -> Result<Self, Message> {
         let invalid = || Message {
-            summary: format!("{written:?} is no pattern for files or folders").into(),
+            summary: format!("{written:?} is not a valid file or folder pattern").into(),
             remedy: "write it as in .gitignore, such as hack/ or apps/*/test, without ! and ..".into(),
         };
         let glob = written.trim_end_matches('/');

@@ -34,7 +34,7 @@ use crate::api::Message;
 const MAX_DEPLOYMENTS: usize = 1_000;
 const TOO_MANY_DEPLOYMENTS: Message = Message::new(
     "the folder is deployed in more than 1,000 different ways",
-    "check whether Kustomizations or Applications create each other without end",
+    "check whether Kustomizations or Applications create each other in a loop",
 );
 const OTHER_REPOSITORY: Message = Message::new("this path is not in the repository, or is not known yet", "");
 

@@ -51,7 +51,7 @@ pub(super) fn check_controller() -> Remedy {
 pub(super) fn recovery_step(message: &str) -> Option<&'static str> {
     let sets = |annotation| message.contains(&format!("{annotation}="));
     if sets(names::HAND_BACK_ANNOTATION) {
-        Some("have an administrator hand the kept database back with the command in the message")
+        Some("have an administrator hand the retained database back with the command in the message")
     } else if sets(names::CONFIRMED_DATABASE_ANNOTATION) {
         Some(
             "if this is the restored database, have an administrator confirm it with the command in the message",

@@ -57,7 +57,7 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
 fn of_external_secret(reason: &str, maker: &Value) -> Option<Remedy> {
     let step = match ContractReason::from_word(reason)? {
         ContractReason::SecretNotFound => {
-            "an ExternalSecret is to make it, and its status says why it has not"
+            "an ExternalSecret should create it, and its status says why it has not"
         }
         ContractReason::KeysInvalid => {
             "an ExternalSecret makes this Secret; correct that, its source, or the rules"

@@ -126,7 +126,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     let is_namespaced = targets.is_empty() || targets.iter().any(|target| target.kind.namespaced());
     if let Some(name) = namespace.filter(|name| is_namespaced && server.lacks_namespace(name)) {
         let what = format!("there is no namespace {name}");
-        return Err(Failure::new(what, "kubectl get namespaces lists what there is"));
+        return Err(Failure::new(what, "kubectl get namespaces lists the existing ones"));
     }
     let read = || {
         if targets.is_empty() {
@@ -192,7 +192,7 @@ fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Res
         let title = in_kind.map_or_else(|| name.clone(), |namespace| format!("{namespace}/{name}"));
         let get =
             in_kind.map_or_else(String::new, |namespace| format!(" --namespace {}", shell::quote(namespace)));
-        let remedy = format!("kubectl get {}{get} lists what there is", kind.resource());
+        let remedy = format!("kubectl get {}{get} lists the existing ones", kind.resource());
         return Err(Failure::new(format!("there is no {kind} {title}"), remedy));
     };
     Ok(vec![Subject { is_named: true, ..Subject::new(kind, object) }])

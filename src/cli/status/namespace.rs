@@ -51,7 +51,7 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
     failures.iter().for_each(tell);
     if has_tenants && !hidden.is_empty() {
         tell(format!(
-            "{} are not shown: they are the platform's, and you may not list them",
+            "{} are not shown: they belong to the platform, and you may not list them",
             hidden.join(" and ")
         ));
     }

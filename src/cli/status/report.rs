@@ -104,7 +104,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
         let has_external_secret = EffectiveContract::of_object(object).external_secret.is_some();
         let is_missing = condition.reason == ContractReason::SecretNotFound.as_str();
         let step = if has_external_secret && is_missing {
-            "check the ExternalSecret that is to make it"
+            "check the ExternalSecret that should create it"
         } else {
             step
         };
@@ -129,7 +129,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
 /// Looks up the remedy that is defined for `reason`.
 fn next_step(kind: Kind, reason: &str) -> &'static str {
     let step = words::reason(kind, reason).map(|(_, step)| step);
-    step.unwrap_or("this reason is of a later version; use the covenant of that version")
+    step.unwrap_or("this reason is from a later version; use that version of covenant")
 }
 
 /// Whether a contract's condition message for `reason` already includes the remedy. False for messages that list several
@@ -273,7 +273,7 @@ mod tests {
             report.problems[0].remedy.as_ref().unwrap().step
         };
         for reason in ["Conflict", "NotAvailable", "DatabaseLost"] {
-            assert!(step(reason, names::HAND_BACK_ANNOTATION).contains("hand the kept database back"));
+            assert!(step(reason, names::HAND_BACK_ANNOTATION).contains("hand the retained database back"));
             assert_eq!(step(reason, "other"), next_step(Kind::PostgreSQLTenant, reason));
         }
         assert!(step("DatabaseLost", names::CONFIRMED_DATABASE_ANNOTATION).contains("confirm it"));

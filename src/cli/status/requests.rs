@@ -148,8 +148,8 @@ impl Tracker {
             }
             if awaited.missed >= GRACE {
                 return Break(format!(
-                    "{} has vanished unanswered, so the old password may still work; ask again with a new value, and with \
-                     --field-manager if a GitOps tool manages the object",
+                    "{} disappeared before it was handled, so the old password may still work; ask again with a new value, \
+                     and with --field-manager if a GitOps tool manages the object",
                     awaited.describe()
                 ));
             }

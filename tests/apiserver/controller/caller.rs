@@ -126,18 +126,18 @@ fn check_uses_stored_objects_and_existing_claims() {
     assert_eq!((second.code, &report["results"][0]["verdict"]), (1, &json!("Invalid")), "{}", second.err);
     let findings = report["results"][0]["findings"].to_string();
     assert!(findings.contains("is taken on this Instance by another claim"), "{findings}");
-    assert!(findings.contains("Ready cannot be told beforehand"), "{findings}");
+    assert!(findings.contains("Ready cannot be known in advance"), "{findings}");
     // Checking a Tenant that is already stored must not report a name conflict with itself.
     let again =
         covenant(admin, &["check", "--server", "-o", "json", "-"], &tenant("first", "orders").to_string());
     let findings = again.json()["results"][0]["findings"].to_string();
     assert!(!findings.contains("is taken on this Instance"), "{findings}");
-    assert!(findings.contains("the controller has not looked at the stored object yet"), "{findings}");
-    // Both Tenants get the note "Ready cannot be told beforehand". The text output must print it only once.
+    assert!(findings.contains("the controller has not evaluated the stored object yet"), "{findings}");
+    // Both Tenants get the note "Ready cannot be known in advance". The text output must print it only once.
     let both =
         [tenant("third", "third"), tenant("fourth", "fourth")].map(|tenant| tenant.to_string()).concat();
     let output = covenant(admin, &["check", "--server", "-"], &both);
-    assert_eq!(output.out.matches("Ready cannot be told beforehand").count(), 1, "{}", output.out);
+    assert_eq!(output.out.matches("Ready cannot be known in advance").count(), 1, "{}", output.out);
     // If the stored object already has the same validation error, the check only warns, as the webhook does.
     let mut old = contract(namespace);
     old["spec"]["requiredKeys"] = json!([{"name": "a", "envName": "9A"}]);
@@ -214,7 +214,7 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
     let blind = covenant(nobody, &["check", "--server", "-o", "json", "-"], &input);
     assert_eq!(
         blind.err,
-        "covenant: the stored secretcontracts are not known: you may not read them; each is judged as a new one\n"
+        "covenant: the stored secretcontracts are not known: you may not read them; each is validated as a new object\n"
     );
 
     let version = |arguments: &[&str]| get(arguments)["metadata"]["resourceVersion"].clone();

@@ -128,7 +128,7 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
         world.take_back(TENANT, "shop", "revoke");
         waiting.join().unwrap()
     });
-    assert!(output.code == 1 && output.err.contains("has vanished unanswered"), "{}", output.err);
+    assert!(output.code == 1 && output.err.contains("disappeared before it was handled"), "{}", output.err);
     assert!(world.logs_in(&secret));
 }
 

@@ -13,13 +13,13 @@ const BROKEN: &[(&str, u32, &str)] = &[
     ("a: 1\n\tb: 2\n", 2, "tab"),
     ("a:\n\t- 1\n", 2, "tab"),
     ("a: 1\n b: 2\n", 2, ""),
-    ("kind: SecretContract\nb: 2\nb: 3\n", 3, "a key stands twice in one map, first on line 2"),
+    ("kind: SecretContract\nb: 2\nb: 3\n", 3, "a key appears twice in one map, first on line 2"),
     (
         "kind: SecretContract\na: {b: 1, b: 2}\na: 1\n",
         2,
-        "2 keys stand twice in one map: on lines 2 and 2, on lines 2 and 3",
+        "2 keys appear twice in one map: on lines 2 and 2, on lines 2 and 3",
     ),
-    ("kind: SecretContract\nkind: Other\n", 2, "a key stands twice in one map, first on line 1"),
+    ("kind: SecretContract\nkind: Other\n", 2, "a key appears twice in one map, first on line 1"),
     ("a: *nowhere\n", 1, "alias"),
     ("a: &a [*a]\n", 1, "alias"),
     ("a: \"open\n", 0, "quoted"),
@@ -29,7 +29,7 @@ const BROKEN: &[(&str, u32, &str)] = &[
     ("a: .inf\n", 1, "finite"),
     ("a: !!int x\n", 1, "tag"),
     ("? {a: b}\n: c\n", 1, "key"),
-    ("only words\n", 1, "no Kubernetes object"),
+    ("only words\n", 1, "not a Kubernetes object"),
     ("- apiVersion: v1\n  kind: Secret\n", 1, "list without a kind"),
     ("{\"kind\": \"SecretContract\", \"a\": 1, \"a\": 2}", 1, "twice"),
     ("{\"a\": ", 1, ""),
@@ -47,7 +47,7 @@ const BROKEN: &[(&str, u32, &str)] = &[
     ("a: 1\n---\n\u{feff}a: 2\n", 3, "byte-order mark"),
     ("kind: List\napiVersion: v1\nitems: {a: b}\n", 3, "must have items"),
     ("kind: List\napiVersion: v1\nitem: []\n", 1, "must have items"),
-    ("kind: List\napiVersion: v1\nitems:\n- kind: Pod\n-\n", 5, "no object"),
+    ("kind: List\napiVersion: v1\nitems:\n- kind: Pod\n-\n", 5, "not an object"),
 ];
 
 #[test]
@@ -130,7 +130,7 @@ fn billion_laughs_is_refused() {
         assert_eq!(run.code, 2, "{}", run.out);
         let report = run.json();
         let message = report["results"][0]["findings"][0]["message"].as_str().unwrap();
-        assert!(message.contains("aliases unfold") || message.contains("nests deeper"), "{message}");
+        assert!(message.contains("aliases expand") || message.contains("nests deeper"), "{message}");
         assert_eq!(report["summary"]["objects"], 1, "the next document is judged");
     }
 }
@@ -215,7 +215,7 @@ fn binary_input_is_reported_with_its_line() {
     assert_eq!(run.code, 2);
     let lines: Vec<_> = run.err.lines().collect();
     assert_eq!(lines.len(), 3, "{}", run.err);
-    assert_eq!(lines[0], "covenant: ./latin.yaml:5: is not text in UTF-8; convert it");
+    assert_eq!(lines[0], "covenant: ./latin.yaml:5: is not UTF-8 text; convert it");
     assert!(
         lines[1].starts_with("covenant: ./program.yaml") && lines[1].contains(": is not text"),
         "{}",

@@ -137,11 +137,11 @@ fn secret_errors_are_reported_with_key_and_line() {
     assert_eq!((run.code, json!(keys)), (2, json!(["token", "url", "port"])));
     let people = check_input(&[], &[GOOD, secret].join("---\n"));
     for line in [
-        "-:10: error: the value of \"token\" in data is no base64\n",
-        "-:12: error: the value of \"url\" in data is no base64\n",
-        "-:14: error: the value of \"port\" in stringData is no text\n",
+        "-:10: error: the value of \"token\" in data is not base64\n",
+        "-:12: error: the value of \"url\" in data is not base64\n",
+        "-:14: error: the value of \"port\" in stringData is not a string\n",
         "Secret \"web\" cannot be read\n",
-        "→ mend it on line 6\n",
+        "→ fix it on line 6\n",
     ] {
         assert!(people.out.contains(line), "{line:?} is not in {}", people.out);
     }

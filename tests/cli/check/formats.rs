@@ -163,7 +163,7 @@ fn annotations_point_at_the_line_of_the_field() {
     let lines: Vec<_> = run.out.lines().collect();
     assert!(
         lines.contains(
-            &"::warning file=deploy/state.yaml,line=32,title=SecretContract default/good%3A DuplicateObject::is given twice, before at ./deploy/state.yaml:27 (document 4); this one, the last, counts; remove the other"
+            &"::warning file=deploy/state.yaml,line=32,title=SecretContract default/good%3A DuplicateObject::is given twice, previously at ./deploy/state.yaml:27 (document 4); this last definition wins; remove the other"
         ),
         "{}",
         run.out

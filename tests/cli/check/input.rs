@@ -66,7 +66,7 @@ fn broken_input_does_not_hide_the_rest() {
     assert_eq!(report["summary"]["skipped"], 1, "d.yaml is no manifest");
     assert_eq!(report["summary"]["objects"], 2);
     assert_eq!(fields(&report["results"][2]), ["spec.secretRef.name"]);
-    assert_eq!(run.err, "covenant: ./b.yaml: is not text in UTF-8; convert it\n");
+    assert_eq!(run.err, "covenant: ./b.yaml: is not UTF-8 text; convert it\n");
 }
 
 #[test]

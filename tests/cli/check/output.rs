@@ -154,7 +154,7 @@ fn each_contract_error_says_where_to_fix_it() {
     ./web.yaml:7: \"token\" is missing
       → add what is missing to the Secret \"web\" at ./secret.yaml:4
     ./web.yaml:9: \"url\" has fewer than 40 bytes
-      → correct the value, or this rule; the value stands at ./secret.yaml:5
+      → correct the value, or this rule; the value is at ./secret.yaml:5
     ./web.yaml:10: \"cert\" is missing
       → add what is missing to the Secret \"web\" at ./secret.yaml:4
 ";
@@ -163,7 +163,7 @@ fn each_contract_error_says_where_to_fix_it() {
         "  ./web.yaml:12: warning: ReferenceMissing: Deployment \"app\", container \"main\": ",
         "the container stands at ./web.yaml:22",
         "  ./web.yaml:13: warning: RotationTimeMissing: ",
-        "the Secret stands at ./secret.yaml:3",
+        "the Secret is at ./secret.yaml:3",
     ] {
         assert!(run.out.contains(part), "{part:?} is not in {}", run.out);
     }

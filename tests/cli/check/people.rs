@@ -103,14 +103,14 @@ fn malformed_sealed_secret_is_reported() {
         )
     };
     for (keys, error) in [
-        ("  - token: AgB\n", "-:11: error: spec.encryptedData is no map"),
-        ("    token: 5\n", "-:11: error: the value of \"token\" in spec.encryptedData is no text"),
+        ("  - token: AgB\n", "-:11: error: spec.encryptedData is not a map"),
+        ("    token: 5\n", "-:11: error: the value of \"token\" in spec.encryptedData is not a string"),
     ] {
         let run = check_input(&["-"], &[GOOD, &sealed(keys)].join("---\n"));
         assert_eq!(run.code, 2, "{}", run.out);
         assert!(run.out.contains(error) && !run.out.contains("is missing"), "{}", run.out);
         assert!(
-            run.out.contains("SealedSecret \"web\" cannot be read\n    → mend it on line 6"),
+            run.out.contains("SealedSecret \"web\" cannot be read\n    → fix it on line 6"),
             "{}",
             run.out
         );
@@ -147,7 +147,7 @@ fn a_mistyped_key_and_a_wrong_namespace_are_recognised() {
     assert!(run.out.contains(message) && !run.out.contains("CANARY"), "{}", run.out);
     let elsewhere = SECRET.replace("{name: web}", "{name: web, namespace: shop}");
     let run = check_input(&["-"], &[GOOD, &elsewhere].join("---\n"));
-    let message = "→ one of this name is in namespace shop, on line 6; give both the same namespace";
+    let message = "→ one with this name is in namespace shop, on line 6; give both the same namespace";
     assert!(words(&run.out).contains(message), "{}", run.out);
 }
 
@@ -157,7 +157,7 @@ fn external_secret_in_another_version_is_not_called_broken() {
     let web = contract("web", &format!("{{secretRef: {{name: web}}, {reference}}}"));
     let external = "apiVersion: external-secrets.io/v1alpha1\nkind: ExternalSecret\nmetadata: {name: web}\n";
     let run = check_input(&["-"], &[web.as_str(), SECRET, external].join("---\n"));
-    let message = "ExternalSecret \"web\" is in another version than those that are read → name its version with \
+    let message = "ExternalSecret \"web\" has an API version that Covenant does not read → name its version with \
                 --external-secret-api-version, or change it on line 11";
     assert!(words(&run.out).contains(message), "{}", run.out);
 }

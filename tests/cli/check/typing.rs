@@ -23,7 +23,7 @@ fn mistyped_secret_field_or_kind_gets_a_suggestion() {
         (
             "kind: Secret",
             "kind: “Secret”",
-            "-:7: error: kind \"“Secret”\" does not exist: a curly quote stands ",
+            "-:7: error: kind \"“Secret”\" does not exist: a curly quote is used ",
         ),
         (": v1", ": V1", "-:6: error: apiVersion \"V1\" does not exist: is \"v1\" meant?"),
     ] {
@@ -55,8 +55,8 @@ fn missing_document_separator_is_reported() {
 #[test]
 fn lookalike_characters_are_reported() {
     for (name, expected) in [
-        ("“web”", "a curly quote stands where a straight one is meant; type it again"),
-        ("web\u{a0}", "a no-break space stands where a plain one is meant; type it again"),
+        ("“web”", "a curly quote is used instead of a straight one; type it again"),
+        ("web\u{a0}", "a no-break space is used instead of a plain one; type it again"),
     ] {
         let (code, output) = output(&[&contract("web", &format!("{{secretRef: {{name: {name}}}}}"))]);
         assert!(code == 1 && output.contains(expected), "{output}");

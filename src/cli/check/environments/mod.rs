@@ -89,8 +89,9 @@ impl Environments {
             }
         }
         self.previous.entry(String::new()).or_default().extend(plain);
-        let failure =
-            |broken| Failure::new(format!("--old: {broken}"), "without it no former version is known");
+        let failure = |broken| {
+            Failure::new(format!("--old: {broken}"), "without it, the previous versions are unknown")
+        };
         broken.first().map(failure).map_or(Ok(()), Err)
     }
 

@@ -16,12 +16,11 @@ pub struct Unreadable {
 }
 
 pub const SYNTAX: Message = Message::new("is not valid YAML or JSON here", "");
-pub const TAB: Message = Message::new("a tab stands where YAML wants spaces", "indent with spaces");
-pub const INDENTATION: Message = Message::new("the indentation fits no level of the lines above", "");
-pub const QUOTES: Message =
-    Message::new("a quoted text does not end, or holds an escape that does not exist", "");
+pub const TAB: Message = Message::new("a tab is used where YAML requires spaces", "indent with spaces");
+pub const INDENTATION: Message = Message::new("the indentation does not match any line above", "");
+pub const QUOTES: Message = Message::new("a quoted string is not closed, or contains an invalid escape", "");
 pub const BRACKETS: Message = Message::new("a bracket, brace or comma is missing or misplaced", "");
-pub const COLON: Message = Message::new("a colon is missing or misplaced", "quote a text that holds one");
+pub const COLON: Message = Message::new("a colon is missing or misplaced", "quote strings that contain one");
 /// The error for a missing space after a colon, as in `kind:Secret`.
 pub const MISSING_SPACE: Message = Message::new("a space is missing after a colon", "write KEY: VALUE");
 pub const COMMENT: Message =
@@ -39,9 +38,8 @@ pub const CARRIAGE_RETURN: Message = Message::new(
     "lines end in CR alone, so kubectl does not see the --- here and drops the documents after it",
     "convert the line ends to LF",
 );
-pub const CHARACTER: Message =
-    Message::new("a character stands here that text may not hold, or that must be quoted", "");
-pub const BYTE_ORDER_MARK: Message = Message::new("a byte-order mark stands inside the text", "remove it");
+pub const CHARACTER: Message = Message::new("a character here is not allowed, or must be quoted", "");
+pub const BYTE_ORDER_MARK: Message = Message::new("a byte-order mark appears inside the text", "remove it");
 pub const TEMPLATE: Message = Message::new(
     "a template ({{…}}, {%…%} or ${…}) is not filled in",
     "render it first, as with helm template or envsubst",
@@ -51,10 +49,10 @@ pub const MERGE_CONFLICT: Message =
 pub const CODE_FENCE: Message = Message::new("a line of ``` belongs to Markdown", "remove it");
 pub const TAG: Message = Message::new("a tag (!…) is not declared or does not fit its value", "");
 pub const NOT_FINITE: Message = Message::new("a number must be finite", "");
-pub const KEY: Message = Message::new("a key must be a text, a number or a boolean", "");
+pub const KEY: Message = Message::new("a key must be a string, a number or a boolean", "");
 pub const MERGE: Message = Message::new("the merge key << needs a map", "");
 pub const ALIAS: Message = Message::new("an alias (*…) has no anchor before it", "");
-pub const ALIASES: Message = Message::new("aliases unfold to more than 16 MiB", "write the parts out");
+pub const ALIASES: Message = Message::new("aliases expand to more than 16 MiB", "write the parts out");
 pub const DEPTH: Message = Message::new("nests deeper than 200 levels", "");
 
 /// Returns an error if `character` is a no-break space or a curly quote. Word processors and web pages substitute these for
@@ -62,10 +60,10 @@ pub const DEPTH: Message = Message::new("nests deeper than 200 levels", "");
 pub const fn lookalike(character: char) -> Option<Message> {
     match character {
         '\u{a0}' | '\u{2007}' | '\u{202f}' | '\u{3000}' => {
-            Some(Message::new("a no-break space stands where a plain one is meant", "type it again"))
+            Some(Message::new("a no-break space is used instead of a plain one", "type it again"))
         }
         '“' | '”' | '„' | '‘' | '’' => {
-            Some(Message::new("a curly quote stands where a straight one is meant", "type it again"))
+            Some(Message::new("a curly quote is used instead of a straight one", "type it again"))
         }
         _ => None,
     }
@@ -93,7 +91,7 @@ pub fn repeated_keys(keys: &[RepeatedKey]) -> Message {
     /// The maximum number of duplicates that the message lists.
     const LISTED: usize = 5;
     if let [only] = keys {
-        let summary = format!("a key stands twice in one map, first on line {}", only.first);
+        let summary = format!("a key appears twice in one map, first on line {}", only.first);
         return Message { summary: summary.into(), remedy: "keep one of them".into() };
     }
     let pairs = keys.iter().take(LISTED).map(|key| format!("on lines {} and {}", key.first, key.line));
@@ -102,7 +100,7 @@ pub fn repeated_keys(keys: &[RepeatedKey]) -> Message {
         0 => String::new(),
         more => format!(" and {more} more"),
     };
-    let summary = format!("{} stand twice in one map: {pairs}{more}", counted(keys.len(), "key"));
+    let summary = format!("{} appear twice in one map: {pairs}{more}", counted(keys.len(), "key"));
     let remedy = match keys.iter().find(|key| key.is_type_field) {
         Some(key) => format!("if another object begins on line {}, put --- before it", key.line).into(),
         None => "keep one of each".into(),

@@ -145,13 +145,13 @@ fn duplicate_keys_are_reported_and_the_last_wins() {
         (root.value, repeated_keys(&root.repeated))
     };
     let (value, told) = repeated("{\"a\":1,\n\"a\":2}");
-    let once = "a key stands twice in one map, first on line 1; keep one of them";
+    let once = "a key appears twice in one map, first on line 1; keep one of them";
     assert_eq!((value, told.to_string().as_str()), (json!({"a": 2}), once));
     let mut text = (0..500).map(|number| format!("key-{number}: {number}\n")).collect::<Vec<_>>().concat();
     text.push_str("key-499: again\nkey-7: again\n");
     let (value, told) = repeated(&text);
     assert_eq!((value.as_object().unwrap().len(), &value["key-7"]), (500, &json!("again")));
-    let twice = "2 keys stand twice in one map: on lines 500 and 501, on lines 8 and 502; keep one of each";
+    let twice = "2 keys appear twice in one map: on lines 500 and 501, on lines 8 and 502; keep one of each";
     assert_eq!(told.to_string(), twice);
 }
 
