@@ -272,7 +272,7 @@ impl<'a> ContractSource<'a> {
             if let Some(index) = containers.position(|container| container["name"] == name) {
                 let index = index.to_string();
                 let place = self.place(workload, &[&path[..], &[&index]].concat());
-                return format!("the container stands {place}");
+                return format!("the container is {place}");
             }
         }
         format!("the workload is {}", self.place(workload, &[]))

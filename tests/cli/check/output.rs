@@ -161,7 +161,7 @@ fn each_contract_error_says_where_to_fix_it() {
     assert!(run.code == 1 && run.out.starts_with(expected), "{}", run.out);
     for part in [
         "  ./web.yaml:12: warning: ReferenceMissing: Deployment \"app\", container \"main\": ",
-        "the container stands at ./web.yaml:22",
+        "the container is at ./web.yaml:22",
         "  ./web.yaml:13: warning: RotationTimeMissing: ",
         "the Secret is at ./secret.yaml:3",
     ] {
