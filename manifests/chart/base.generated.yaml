@@ -199,7 +199,9 @@ crds/postgresqldatabases.yaml: |
             creates one to import an existing database.
           properties:
             spec:
-              description: The database on the server, its source, its Tenant and its reclaim policy.
+              description: >-
+                The desired database: its name and server, whether it is created or imported,
+                its Tenant, and its reclaim policy.
               properties:
                 connectionLimit:
                   description: >-
@@ -213,14 +215,15 @@ crds/postgresqldatabases.yaml: |
                 credentialRef:
                   description: >-
                     Where the credential of an imported database is stored. Required with source
-                    Import, forbidden with Provision. Immutable once the database was observed or bound.
+                    Import, forbidden with Provision. Immutable once Covenant has observed the database
+                    on its server or bound it to a Tenant.
                   properties:
                     mount:
                       description: >-
-                        The store: `kubernetes` for Secrets in the namespace covenant-credentials, else
-                        the mount of a KV version 2 engine in OpenBao. No leading or trailing slash.
-                        Required; at most 128 characters. The installation may allow only some mounts and
-                        paths.
+                        The credential store: `kubernetes` for Secrets in the namespace
+                        covenant-credentials, or the mount of a KV version 2 engine in OpenBao. No leading or trailing
+                        slash. Required; at most 128 characters. Covenant may be configured to allow only
+                        some mounts and paths.
                       maxLength: 128
                       minLength: 1
                       type: string
@@ -233,8 +236,9 @@ crds/postgresqldatabases.yaml: |
                         rule: "!self.matches('[%?#\\\\\\\\\\\\x00-\\\\x1f\\\\x7f]')"
                     path:
                       description: >-
-                        The path in the store: with mount `kubernetes`, the name of the Secret. No
-                        leading or trailing slash, and no `data/` prefix. Required; at most 512 characters.
+                        The credential's path in the store, or the name of the Secret if mount is
+                        `kubernetes`. No leading or trailing slash, and no `data/` prefix. Required; at most
+                        512 characters.
                       maxLength: 512
                       minLength: 1
                       type: string
@@ -257,7 +261,8 @@ crds/postgresqldatabases.yaml: |
                   description: >-
                     Name of the database on the server. Required; a lower-case letter, then up to
                     62 lower-case letters, digits and `_`; not postgres, template0 or template1.
-                    Immutable once the database was observed or bound.
+                    Immutable once Covenant has observed the database on its server or bound it to a
+                    Tenant.
                   maxLength: 63
                   minLength: 1
                   type: string
@@ -279,8 +284,8 @@ crds/postgresqldatabases.yaml: |
                 encoding:
                   description: >-
                     Encoding of the database, such as UTF8; it must match the locale. Omitted: the
-                    server's default. Forbidden with source Import. Immutable once the database was
-                    observed or bound.
+                    server's default. Forbidden with source Import. Immutable once Covenant has
+                    observed the database on its server or bound it to a Tenant.
                   enum:
                   - UTF8
                   - SQL_ASCII
@@ -323,8 +328,8 @@ crds/postgresqldatabases.yaml: |
                     name:
                       description: >-
                         Name of the PostgreSQLInstance. Required; a DNS subdomain of at most 253
-                        characters. An Instance that does not exist yet is accepted with a warning; until it
-                        exists Ready is False with reason InstanceNotFound.
+                        characters. You can name an Instance that does not exist yet: you get a warning, and
+                        Ready is False with reason InstanceNotFound until the Instance is created.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -343,9 +348,10 @@ crds/postgresqldatabases.yaml: |
                 locale:
                   description: >-
                     Locale of the database (LC_COLLATE and LC_CTYPE), such as C or en_US.UTF-8; the
-                    server must have it. With locale or encoding, the database is copied from
-                    template0 instead of template1. Omitted: the server's default. Forbidden with source
-                    Import. Immutable once the database was observed or bound.
+                    server must have it. If locale or encoding is set, the database is copied from
+                    template0 instead of template1. Omitted: the server's default. Forbidden with
+                    source Import. Immutable once Covenant has observed the database on its server or
+                    bound it to a Tenant.
                   maxLength: 63
                   minLength: 1
                   type: string
@@ -356,9 +362,10 @@ crds/postgresqldatabases.yaml: |
                     rule: self.matches('^[-._@a-zA-Z0-9]+$')
                 loginRole:
                   description: >-
-                    Name on the server of the one role that owns the database and logs in to it.
-                    Required; a lower-case letter, then up to 62 lower-case letters, digits and `_`;
-                    not reserved by PostgreSQL. Immutable once the database was observed or bound.
+                    Name of the PostgreSQL role that owns the database and logs in to it. Required;
+                    a lower-case letter, then up to 62 lower-case letters, digits and `_`; not
+                    reserved by PostgreSQL. Immutable once Covenant has observed the database on its
+                    server or bound it to a Tenant.
                   maxLength: 63
                   minLength: 1
                   type: string
@@ -381,18 +388,20 @@ crds/postgresqldatabases.yaml: |
                   default: Retain
                   description: >-
                     What happens to the database when its Tenant is deleted. Retain: the database
-                    stays and becomes Released. Delete: Covenant drops the database and its data.
-                    Default: Retain. Can be changed until the release begins.
+                    is kept, and its phase becomes Released. Delete: Covenant drops the database and
+                    its data. Default: Retain. Can be changed until Covenant begins to release the
+                    database from its Tenant.
                   enum:
                   - Retain
                   - Delete
                   type: string
                 source:
                   description: >-
-                    Provision: Covenant creates the database, the role and the credential. Import:
-                    all three exist, and Covenant only verifies them. Required: an existing database
-                    of the same name is never adopted implicitly. Immutable once the database was
-                    observed or bound.
+                    Where the database comes from. Provision: Covenant creates the database, the
+                    role and the credential. Import: all three already exist, and Covenant only
+                    verifies them. Required, so that an existing database of the same name is never adopted
+                    by accident. Immutable once Covenant has observed the database on its server or
+                    bound it to a Tenant.
                   enum:
                   - Provision
                   - Import
@@ -400,8 +409,9 @@ crds/postgresqldatabases.yaml: |
                 tenantRef:
                   description: >-
                     The Tenant that the database is bound to, written by Covenant. It can be set or
-                    removed, but not modified. Removing it re-opens a Released database and requires
-                    the verb `reopen`. Omitted: not bound.
+                    removed, but not modified. Removing it from a Released database makes the
+                    database available to other Tenants, and requires the RBAC verb `reopen`. Omitted: not
+                    bound.
                   properties:
                     name:
                       description: >-
@@ -429,8 +439,8 @@ crds/postgresqldatabases.yaml: |
                         rule: "!format.dns1123Label().validate(self).hasValue()"
                     uid:
                       description: >-
-                        UID of the PostgreSQLTenant. Required, at most 128 characters: a new Tenant of
-                        the same name never inherits a binding.
+                        UID of the PostgreSQLTenant. Required; at most 128 characters. The UID keeps a
+                        new Tenant of the same name from inheriting the database.
                       maxLength: 128
                       minLength: 1
                       type: string
@@ -507,8 +517,9 @@ crds/postgresqldatabases.yaml: |
               properties:
                 attempt:
                   description: >-
-                    Set before Covenant first writes to the server or the credential store. Without
-                    it, Covenant removes nothing there.
+                    Marks that provisioning has started. Covenant sets it before its first write to
+                    the server or the credential store. With source Provision, Covenant deletes
+                    nothing from the server or the store unless this field is set.
                   properties:
                     startedAt:
                       description: When provisioning started.
@@ -516,12 +527,16 @@ crds/postgresqldatabases.yaml: |
                       type: string
                   type: object
                 conditions:
-                  description: Ready says whether the database was verified, and is free or bound.
+                  description: >-
+                    The Ready condition says whether the database was verified, and is either
+                    available or bound to a Tenant.
                   items:
-                    description: One observation about the object, in the form that all Kubernetes tools read.
+                    description: "A standard Kubernetes status condition: one observation about the object."
                     properties:
                       lastTransitionTime:
-                        description: When the status last changed. A new reason or message does not move it.
+                        description: >-
+                          When the condition's status last changed. A change of only the reason or
+                          message does not update this time.
                         format: date-time
                         type: string
                       message:
@@ -535,14 +550,16 @@ crds/postgresqldatabases.yaml: |
                         minimum: 0
                         type: integer
                       reason:
-                        description: Machine-readable reason, from a closed list. `covenant explain` describes each.
+                        description: >-
+                          Machine-readable reason, from a fixed list. `covenant explain` describes each
+                          reason.
                         maxLength: 64
                         minLength: 1
                         type: string
                       status:
                         description: >-
-                          True, False, or Unknown when it could not be decided. Only a condition of the
-                          current generation counts.
+                          True, False, or Unknown if it could not be determined. Rely on it only if
+                          observedGeneration equals the object's metadata.generation.
                         enum:
                         - "True"
                         - "False"
@@ -573,19 +590,21 @@ crds/postgresqldatabases.yaml: |
                   type: integer
                 credentialURL:
                   description: >-
-                    The entry in OpenBao that holds the credential; absent if it is stored in the
-                    cluster. It contains no password and no token.
+                    The URL of the credential in OpenBao; absent if the credential is stored in the
+                    cluster. The URL contains no password and no token.
                   maxLength: 2048
                   type: string
                 handBackPending:
                   description: >-
-                    True from an accepted hand-back annotation until the database is verified for
-                    its new Tenant.
+                    True while a Released database is being returned to a recreated Tenant.
+                    Covenant sets it when it accepts the `hand-back` annotation, and clears it after
+                    verifying the database for that Tenant.
                   type: boolean
                 identity:
                   description: >-
-                    The identity of the database on its server, recorded when it was first
-                    verified. A database with the same name and another identity is not trusted.
+                    The system identifier and OIDs that identify the database on its server,
+                    recorded when it was first verified. Covenant does not trust a database that has the
+                    same name but different identifiers.
                   properties:
                     databaseOID:
                       description: The OID of the database.
@@ -598,7 +617,7 @@ crds/postgresqldatabases.yaml: |
                       minimum: 0
                       type: integer
                     systemIdentifier:
-                      description: The system identifier of the server; empty where the server does not report it.
+                      description: The system identifier of the server; empty if the server does not report it.
                       maxLength: 64
                       type: string
                   type: object
@@ -609,16 +628,19 @@ crds/postgresqldatabases.yaml: |
                   maxLength: 128
                   type: string
                 lastRelease:
-                  description: The previous release, saved when the database was re-opened.
+                  description: >-
+                    The previous value of `status.release`, saved when an administrator re-opened
+                    the database.
                   properties:
                     completed:
                       description: >-
-                        Whether both the Tenant and the Database had recorded the binding. An
-                        incomplete binding leaves nothing behind.
+                        Whether the Tenant and the Database both referred to each other when the
+                        release began. Absent if that is not known. If false, and the Database was created for
+                        the Tenant but never provisioned, Covenant removes the Database.
                       type: boolean
                     policy:
                       description: >-
-                        The reclaim policy in force when the release began. A later change of the spec
+                        The reclaim policy at the time the release began. A later change of the spec
                         has no effect on the release.
                       maxLength: 63
                       type: string
@@ -627,7 +649,7 @@ crds/postgresqldatabases.yaml: |
                       format: date-time
                       type: string
                     tenantRef:
-                      description: The Tenant that had the database.
+                      description: The Tenant that the database was bound to.
                       properties:
                         name:
                           description: Name of the PostgreSQLTenant.
@@ -645,9 +667,10 @@ crds/postgresqldatabases.yaml: |
                   type: object
                 loginWasOpen:
                   description: >-
-                    True if a revocation disabled a working login while the credential store was
-                    failing, until the new password is verified. Covenant re-enables the owner's login
-                    only if this is set.
+                    True if Covenant disabled a working login for a revocation, because the
+                    credential store was failing. Cleared when the new password is verified. Covenant
+                    re-enables the owner's login only if this is true, so it never overrides an
+                    administrator who disabled the login.
                   type: boolean
                 observedGeneration:
                   description: >-
@@ -662,11 +685,13 @@ crds/postgresqldatabases.yaml: |
                     even if the annotation is changed or removed.
                   properties:
                     revoke:
-                      description: Asks for a new password and ends all sessions.
+                      description: >-
+                        The value of the `revoke` annotation, which requests a new password and ends
+                        all sessions.
                       maxLength: 256
                       type: string
                     rotate:
-                      description: Asks for a new password.
+                      description: The value of the `rotate` annotation, which requests a new password.
                       maxLength: 256
                       type: string
                   type: object
@@ -678,17 +703,18 @@ crds/postgresqldatabases.yaml: |
                   type: string
                 release:
                   description: >-
-                    The release that is in progress or complete. Present until the database is
-                    re-opened.
+                    Set when Covenant begins to release the database from its Tenant. It stays
+                    until an administrator re-opens the database for other Tenants.
                   properties:
                     completed:
                       description: >-
-                        Whether both the Tenant and the Database had recorded the binding. An
-                        incomplete binding leaves nothing behind.
+                        Whether the Tenant and the Database both referred to each other when the
+                        release began. Absent if that is not known. If false, and the Database was created for
+                        the Tenant but never provisioned, Covenant removes the Database.
                       type: boolean
                     policy:
                       description: >-
-                        The reclaim policy in force when the release began. A later change of the spec
+                        The reclaim policy at the time the release began. A later change of the spec
                         has no effect on the release.
                       maxLength: 63
                       type: string
@@ -697,7 +723,7 @@ crds/postgresqldatabases.yaml: |
                       format: date-time
                       type: string
                     tenantRef:
-                      description: The Tenant that had the database.
+                      description: The Tenant that the database was bound to.
                       properties:
                         name:
                           description: Name of the PostgreSQLTenant.
@@ -721,8 +747,8 @@ crds/postgresqldatabases.yaml: |
                   type: string
                 rotation:
                   description: >-
-                    The value of the annotation `database.ayatori.ddupan.top/rotate` for which the
-                    current password was set.
+                    The last value of the annotation `database.ayatori.ddupan.top/rotate` for which
+                    Covenant has set a new password.
                   maxLength: 256
                   type: string
                 tenant:
@@ -746,7 +772,9 @@ crds/postgresqldatabases.yaml: |
                       type: string
                   type: object
                 twinRole:
-                  description: The second login role, once a rotation with overlap has created it.
+                  description: >-
+                    Name of the second login role, which alternates with the owner when the Tenant
+                    has `spec.rotation`. Absent until a rotation has created it.
                   maxLength: 63
                   type: string
               type: object
@@ -869,13 +897,15 @@ crds/postgresqlinstances.yaml: |
             PostgreSQLTenant refers to it.
           properties:
             spec:
-              description: How to reach the server and with which credential to manage it.
+              description: >-
+                How to reach the PostgreSQL server, and which credential Covenant uses to
+                manage it.
               properties:
                 adminCredentialRef:
                   description: >-
                     The Secret with the administrator's credential, in the namespace of the
-                    Covenant controller. Required. The controller reconnects when it changes; without it
-                    Ready is False.
+                    Covenant controller. Required. The controller reconnects when the Secret changes. While
+                    the Secret is missing, Ready is False.
                   properties:
                     caKey:
                       description: >-
@@ -934,7 +964,7 @@ crds/postgresqlinstances.yaml: |
                 defaults:
                   description: >-
                     Values that are copied into each PostgreSQLDatabase that Covenant creates for a
-                    Tenant. A change does not affect Databases that exist.
+                    Tenant. A change does not affect existing Databases.
                   properties:
                     connectionLimit:
                       description: "Maximum number of connections of each login role, at least 1. Omitted: no limit."
@@ -944,8 +974,8 @@ crds/postgresqlinstances.yaml: |
                       type: integer
                     reclaimPolicy:
                       description: >-
-                        Retain, or Delete: Covenant drops the database and its data when the Tenant is
-                        deleted. Omitted: Retain.
+                        What happens to a database when its Tenant is deleted. Retain: the database is
+                        kept. Delete: Covenant drops the database and its data. Omitted: Retain.
                       enum:
                       - Retain
                       - Delete
@@ -954,13 +984,13 @@ crds/postgresqlinstances.yaml: |
                 endpoint:
                   description: >-
                     Where the server listens and how its identity is verified. Required. After a
-                    change the server is inspected again; no data is moved.
+                    change, Covenant inspects the server again, but does not move any data.
                   properties:
                     addressPolicy:
                       description: >-
-                        Pinned: connect to hostaddr, and never resolve host. Resolve: resolve host at
-                        each connection, as libpq does; use it for a server whose address can change.
-                        Omitted: Pinned.
+                        How Covenant finds the server's address. Pinned: connect to hostaddr, and never
+                        resolve host. Resolve: resolve host at each connection, as libpq does; use it
+                        for a server whose address can change. Omitted: Pinned.
                       enum:
                       - Pinned
                       - Resolve
@@ -968,8 +998,8 @@ crds/postgresqlinstances.yaml: |
                     database:
                       default: postgres
                       description: >-
-                        The database to connect to for management. Default: postgres. At most 63 bytes.
-                        No Tenant may ask for it.
+                        The database that Covenant connects to in order to manage the server. Default:
+                        postgres. At most 63 bytes. Tenants cannot request this database.
                       maxLength: 63
                       minLength: 1
                       type: string
@@ -978,9 +1008,9 @@ crds/postgresqlinstances.yaml: |
                         rule: size(bytes(self)) <= 63 && !self.contains('\u0000')
                     host:
                       description: >-
-                        DNS name of the server, in lower case and without a trailing dot; with
-                        addressPolicy Resolve also an IP address. Required; at most 253 characters. With
-                        verify-full the server's certificate must cover it.
+                        DNS name of the server, in lower case and without a trailing dot. With
+                        addressPolicy Resolve, it may also be an IP address. Required; at most 253 characters.
+                        With sslMode verify-full, the server's certificate must be valid for this name.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -993,8 +1023,8 @@ crds/postgresqlinstances.yaml: |
                     hostaddr:
                       description: >-
                         The IPv4 or IPv6 address to connect to. Required with addressPolicy Pinned,
-                        forbidden with Resolve. With verify-full the server's certificate must cover it as
-                        an IP address.
+                        forbidden with Resolve. With sslMode verify-full, the server's certificate must list
+                        this IP address.
                       maxLength: 64
                       minLength: 1
                       type: string
@@ -1015,8 +1045,8 @@ crds/postgresqlinstances.yaml: |
                       description: >-
                         How the connection is protected: disable (no TLS), require (TLS, but any
                         certificate is accepted), verify-ca (the certificate must be signed by a trusted CA),
-                        or verify-full (it must also cover both host and hostaddr). A warning is given for
-                        disable and require. Default: verify-full.
+                        or verify-full (it must also be valid for both host and hostaddr). Using disable
+                        or require causes a warning. Default: verify-full.
                       enum:
                       - disable
                       - require
@@ -1077,13 +1107,15 @@ crds/postgresqlinstances.yaml: |
                   x-kubernetes-list-type: atomic
                 conditions:
                   description: >-
-                    Ready says whether the server was reached, identified, and grants the required
-                    privileges.
+                    The Ready condition says whether Covenant has reached and identified the
+                    server, and has the required privileges there.
                   items:
-                    description: One observation about the object, in the form that all Kubernetes tools read.
+                    description: "A standard Kubernetes status condition: one observation about the object."
                     properties:
                       lastTransitionTime:
-                        description: When the status last changed. A new reason or message does not move it.
+                        description: >-
+                          When the condition's status last changed. A change of only the reason or
+                          message does not update this time.
                         format: date-time
                         type: string
                       message:
@@ -1097,14 +1129,16 @@ crds/postgresqlinstances.yaml: |
                         minimum: 0
                         type: integer
                       reason:
-                        description: Machine-readable reason, from a closed list. `covenant explain` describes each.
+                        description: >-
+                          Machine-readable reason, from a fixed list. `covenant explain` describes each
+                          reason.
                         maxLength: 64
                         minLength: 1
                         type: string
                       status:
                         description: >-
-                          True, False, or Unknown when it could not be decided. Only a condition of the
-                          current generation counts.
+                          True, False, or Unknown if it could not be determined. Rely on it only if
+                          observedGeneration equals the object's metadata.generation.
                         enum:
                         - "True"
                         - "False"
@@ -1146,8 +1180,8 @@ crds/postgresqlinstances.yaml: |
                   type: string
                 systemIdentifier:
                   description: >-
-                    The system identifier of the server, compared at each connection: another
-                    server at the same address is not trusted.
+                    The system identifier of the PostgreSQL server. Covenant checks it at each
+                    connection, and does not trust a different server at the same address.
                   maxLength: 64
                   type: string
               type: object
@@ -1217,19 +1251,22 @@ crds/postgresqltenants.yaml: |
                   type: string
               type: object
             spec:
-              description: Which database the team asks for and how it is delivered.
+              description: >-
+                The database that the team requests, and the Secret in which it receives the
+                login.
               properties:
                 databaseRef:
                   description: >-
-                    Asks for an existing PostgreSQLDatabase that is Available; the Instance is that
-                    of the Database. Exactly one of provision and databaseRef must be set; immutable
-                    once binding has begun.
+                    Requests an existing PostgreSQLDatabase, which must be Available. That Database
+                    determines the Instance. Exactly one of provision and databaseRef must be set.
+                    Immutable once Covenant has begun to bind the Tenant to the Database.
                   properties:
                     name:
                       description: >-
                         Name of the PostgreSQLDatabase. Required; a DNS subdomain of at most 253
-                        characters. While that Database cannot be bound Ready is False with reason
-                        NotAvailable, and with reason Conflict when it is bound to another Tenant.
+                        characters. If that Database is bound to another Tenant, Ready is False with reason
+                        Conflict. If it cannot be bound for another reason, Ready is False with reason
+                        NotAvailable.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -1243,17 +1280,17 @@ crds/postgresqltenants.yaml: |
                   type: object
                 delivery:
                   description: >-
-                    Adapts the delivered Secret to the application. Can be changed at any time; the
-                    standard keys stay.
+                    Customises the Tenant's Secret, for example with additional keys or labels. Can
+                    be changed at any time. The Secret always keeps its standard keys.
                   properties:
                     annotations:
                       additionalProperties:
                         maxLength: 4096
                         type: string
                       description: >-
-                        Annotations for the Secret, at most 32, each of at most 4096 characters.
-                        Setting them needs the permissions get and patch on the Secret. The prefixes of
-                        Kubernetes and Covenant are reserved.
+                        Annotations for the Secret, at most 32, each of at most 4096 characters. To set
+                        them, you need the permissions get and patch on the Secret. Keys with a
+                        Kubernetes or Covenant prefix are reserved.
                       maxProperties: 32
                       type: object
                     caPath:
@@ -1269,10 +1306,11 @@ crds/postgresqltenants.yaml: |
                         maxLength: 4096
                         type: string
                       description: >-
-                        Additional keys, at most 32. In a value, `${uri}`, `${password}` and so on are
-                        replaced by the standard key of that name, `${username-encoded}` and
-                        `${password-encoded}` by the percent-encoded forms, and `${owner}` by the role that owns the
-                        database. All other text is copied. A value has at most 4096 characters.
+                        Additional keys for the Secret, at most 32. Values can contain placeholders:
+                        `${uri}`, `${password}` and so on become the value of that standard key,
+                        `${username-encoded}` and `${password-encoded}` become the percent-encoded user name and
+                        password, and `${owner}` becomes the role that owns the database. All other text is
+                        copied. A value has at most 4096 characters.
                       maxProperties: 32
                       type: object
                     labels:
@@ -1280,16 +1318,16 @@ crds/postgresqltenants.yaml: |
                         maxLength: 63
                         type: string
                       description: >-
-                        Labels for the Secret, at most 32. Setting them needs the permissions get and
-                        patch on the Secret. The prefixes of Kubernetes and Covenant are reserved.
+                        Labels for the Secret, at most 32. To set them, you need the permissions get
+                        and patch on the Secret. Keys with a Kubernetes or Covenant prefix are reserved.
                       maxProperties: 32
                       type: object
                   type: object
                 extensions:
                   description: >-
-                    The extensions to install in the database, as PostgreSQL names them; at most
-                    64, each once. Omitted: none. More may be added at any time; one that was installed
-                    cannot be removed.
+                    The PostgreSQL extensions to install in the database; at most 64, without
+                    duplicates. Omitted: none. You can add extensions at any time, but cannot remove an
+                    installed extension.
                   items:
                     maxLength: 63
                     minLength: 1
@@ -1304,8 +1342,8 @@ crds/postgresqltenants.yaml: |
                   x-kubernetes-list-type: set
                 provision:
                   description: >-
-                    Asks for a new database. Exactly one of provision and databaseRef must be set;
-                    immutable once binding has begun.
+                    Requests a new database. Exactly one of provision and databaseRef must be set.
+                    Immutable once Covenant has begun to bind the Tenant to a Database.
                   properties:
                     database:
                       description: >-
@@ -1372,14 +1410,14 @@ crds/postgresqltenants.yaml: |
                       type: string
                     instanceRef:
                       description: >-
-                        The Instance to create the database on. Required. Its name and the Tenant's may
-                        have 241 characters together.
+                        The Instance to create the database on. Required. The names of the Instance and
+                        the Tenant may have at most 241 characters together.
                       properties:
                         name:
                           description: >-
                             Name of the PostgreSQLInstance. Required; a DNS subdomain of at most 253
-                            characters. An Instance that does not exist yet is accepted with a warning; until it
-                            exists Ready is False with reason InstanceNotFound.
+                            characters. You can name an Instance that does not exist yet: you get a warning, and
+                            Ready is False with reason InstanceNotFound until the Instance is created.
                           maxLength: 253
                           minLength: 1
                           type: string
@@ -1406,10 +1444,9 @@ crds/postgresqltenants.yaml: |
                         rule: self.matches('^[-._@a-zA-Z0-9]+$')
                     loginRole:
                       description: >-
-                        Name on the server of the role that owns the database and logs in to it; a
+                        Name of the PostgreSQL role that owns the database and logs in to it; a
                         lower-case letter, then up to 62 lower-case letters, digits and `_`; not reserved by
-                        PostgreSQL. Omitted: the Tenant's name, unchanged, which must then meet these
-                        rules.
+                        PostgreSQL. Omitted: the Tenant's name, unchanged, which must then meet these rules.
                       maxLength: 63
                       minLength: 1
                       type: string
@@ -1433,39 +1470,42 @@ crds/postgresqltenants.yaml: |
                   type: object
                 rotation:
                   description: >-
-                    Rotates the password without failed logins: two logins take turns, so the user
-                    name in the Secret changes too. `{}` is valid. Can be added, changed and removed
-                    at any time. Omitted: there is one login.
+                    Enables password rotation without failed logins. Covenant alternates between
+                    two login roles, so the user name in the Secret changes too. `{}` enables it with
+                    the defaults. Can be added, changed and removed at any time. Omitted: there is
+                    only one login role.
                   properties:
                     every:
                       description: >-
                         How long a password is used before the next rotation begins: a Go duration such
-                        as `720h`, from 1h to 87600h. Omitted: it is rotated only on request, by the
-                        annotation `database.ayatori.ddupan.top/rotate` on the Tenant.
+                        as `720h`, from 1h to 87600h. Omitted: the password is rotated only when you set
+                        the annotation `database.ayatori.ddupan.top/rotate` on the Tenant.
                       maxLength: 64
                       minLength: 1
                       type: string
                     maxOverlap:
                       description: >-
-                        Maximum time that the old login keeps working after the new one is delivered.
-                        After that it is disabled and its sessions are ended, even if it is in use. A Go
-                        duration, at least minOverlap. Omitted: no limit.
+                        Maximum time that the old login keeps working after the new one is written to
+                        the Secret. Covenant then disables the old login and ends its sessions, even if it
+                        is in use. A Go duration, at least minOverlap. Omitted: no limit.
                       maxLength: 64
                       minLength: 1
                       type: string
                     minOverlap:
                       description: >-
-                        Minimum time that the old login keeps working after the new one is delivered,
-                        for clients that Covenant cannot see: a Go duration from 0s to 87600h. Omitted: 1h.
+                        Minimum time that the old login keeps working after the new one is written to
+                        the Secret. This protects clients that Covenant cannot detect. A Go duration from
+                        0s to 87600h. Omitted: 1h.
                       maxLength: 64
                       minLength: 1
                       type: string
                   type: object
                 secretName:
                   description: >-
-                    Name of the Secret to deliver in the Tenant's namespace; a DNS subdomain of at
-                    most 253 characters, unique among the Tenants of the namespace. Omitted:
-                    `<instance>-<tenant>-postgresql`. Immutable once binding has begun.
+                    Name of the Secret that Covenant creates in the Tenant's namespace; a DNS
+                    subdomain of at most 253 characters, unique among the Tenants of the namespace.
+                    Omitted: `<instance>-<tenant>-postgresql`. Immutable once Covenant has begun to bind
+                    the Tenant to a Database.
                   maxLength: 253
                   minLength: 1
                   type: string
@@ -1498,8 +1538,8 @@ crds/postgresqltenants.yaml: |
               properties:
                 binding:
                   description: >-
-                    The delivered Secret in the form of the Service Binding specification, so that
-                    a ServiceBinding can name the Tenant.
+                    Names the Tenant's Secret as the Service Binding specification requires, so
+                    that a ServiceBinding can refer to the Tenant.
                   properties:
                     name:
                       description: Name of the Secret in the Tenant's namespace.
@@ -1507,12 +1547,16 @@ crds/postgresqltenants.yaml: |
                       type: string
                   type: object
                 conditions:
-                  description: Ready says whether the credential was verified and delivered.
+                  description: >-
+                    The Ready condition says whether the credential was verified and written to the
+                    Tenant's Secret.
                   items:
-                    description: One observation about the object, in the form that all Kubernetes tools read.
+                    description: "A standard Kubernetes status condition: one observation about the object."
                     properties:
                       lastTransitionTime:
-                        description: When the status last changed. A new reason or message does not move it.
+                        description: >-
+                          When the condition's status last changed. A change of only the reason or
+                          message does not update this time.
                         format: date-time
                         type: string
                       message:
@@ -1526,14 +1570,16 @@ crds/postgresqltenants.yaml: |
                         minimum: 0
                         type: integer
                       reason:
-                        description: Machine-readable reason, from a closed list. `covenant explain` describes each.
+                        description: >-
+                          Machine-readable reason, from a fixed list. `covenant explain` describes each
+                          reason.
                         maxLength: 64
                         minLength: 1
                         type: string
                       status:
                         description: >-
-                          True, False, or Unknown when it could not be decided. Only a condition of the
-                          current generation counts.
+                          True, False, or Unknown if it could not be determined. Rely on it only if
+                          observedGeneration equals the object's metadata.generation.
                         enum:
                         - "True"
                         - "False"
@@ -1570,8 +1616,8 @@ crds/postgresqltenants.yaml: |
                   type: string
                 databaseRef:
                   description: >-
-                    The PostgreSQLDatabase that the Tenant is bound to, written once that Database
-                    has recorded the Tenant.
+                    The PostgreSQLDatabase that the Tenant is bound to. Covenant sets it after that
+                    Database refers to the Tenant.
                   properties:
                     name:
                       description: Name of the PostgreSQLDatabase.
@@ -1583,7 +1629,9 @@ crds/postgresqltenants.yaml: |
                       type: string
                   type: object
                 installedExtensions:
-                  description: The extensions that were installed for the Tenant; at most 256, each once.
+                  description: >-
+                    The extensions that were installed for the Tenant; at most 256, without
+                    duplicates.
                   items:
                     maxLength: 63
                     type: string
@@ -1592,17 +1640,18 @@ crds/postgresqltenants.yaml: |
                   x-kubernetes-list-type: set
                 login:
                   description: >-
-                    The delivered login and its rotation. Present with `spec.rotation`, and after
-                    the Tenant has asked for a new password.
+                    The login in the Tenant's Secret, and the progress of its rotation. Present if
+                    `spec.rotation` is set, or after the Tenant has requested a new password.
                   properties:
                     deliveredTime:
                       description: >-
-                        When the current login was written to the Secret. Present while the previous
-                        login still works; older Pods are assumed to use that one.
+                        When the current login was written to the Secret. Covenant assumes that Pods
+                        created before this time use the previous login. Present only while the previous
+                        login still works.
                       format: date-time
                       type: string
                     nextRotationTime:
-                      description: When `spec.rotation.every` makes the next rotation due.
+                      description: When the next rotation is due, according to `spec.rotation.every`.
                       format: date-time
                       type: string
                     previousUsername:
@@ -1641,35 +1690,38 @@ crds/postgresqltenants.yaml: |
                   type: integer
                 pendingRequests:
                   description: >-
-                    Requests from the Tenant's annotations whose new password is not in the Secret
-                    yet. Covenant completes them even if the annotation is changed or removed.
+                    Values of the Tenant's `rotate` and `revoke` annotations whose new password is
+                    not in the Secret yet. Covenant completes these requests even if the annotation
+                    is changed or removed.
                   properties:
                     revoke:
-                      description: Asks for a new password and ends all sessions.
+                      description: >-
+                        The value of the `revoke` annotation, which requests a new password and ends
+                        all sessions.
                       maxLength: 256
                       type: string
                     rotate:
-                      description: Asks for a new password.
+                      description: The value of the `rotate` annotation, which requests a new password.
                       maxLength: 256
                       type: string
                   type: object
                 phase:
                   description: >-
                     Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost.
-                    From Binding on, only spec.extensions, spec.delivery and spec.rotation can be
+                    After Pending, only spec.extensions, spec.delivery and spec.rotation can be
                     changed.
                   maxLength: 63
                   type: string
                 revocation:
                   description: >-
-                    The `status.revocation` of the PostgreSQLDatabase that the password in the
-                    delivered Secret belongs to.
+                    A copy of the PostgreSQLDatabase's `status.revocation`, updated when the
+                    password from that revocation is in the Tenant's Secret.
                   maxLength: 256
                   type: string
                 rotation:
                   description: >-
-                    The `status.rotation` of the PostgreSQLDatabase that the password in the
-                    delivered Secret belongs to.
+                    A copy of the PostgreSQLDatabase's `status.rotation`, updated when the password
+                    from that rotation is in the Tenant's Secret.
                   maxLength: 256
                   type: string
                 secretName:
@@ -1836,13 +1888,13 @@ crds/secretcontracts.yaml: |
                 externalSecretRef:
                   description: >-
                     The ExternalSecret that produces the Secret. Omitted: ExternalSecretReady is
-                    True with reason NotConfigured. Counts in Ready only with
+                    True with reason NotConfigured. Affects Ready only with
                     `policy.requireExternalSecretReady`.
                   properties:
                     apiVersion:
                       description: >-
                         Group and version of the ExternalSecret, for example `external-secrets.io/v1`.
-                        Required; one of the versions that the installation allows.
+                        Required; one of the versions that Covenant is configured to allow.
                       maxLength: 317
                       minLength: 1
                       type: string
@@ -1861,72 +1913,77 @@ crds/secretcontracts.yaml: |
                 injection:
                   description: >-
                     Whether the Pods of `workloadRefs` get the keys as environment variables when
-                    they are created. Omitted: they do not. Counts in WorkloadsConfigured.
+                    they are created. Omitted: they do not. The WorkloadsConfigured condition reports
+                    problems with injection.
                   properties:
                     mode:
                       description: >-
-                        Disabled or EnvVars. Omitted: Disabled. With EnvVars, the listed containers get
-                        a `secretKeyRef` for each key, if their pod template has the label
-                        `secrets.codepop.tech/inject: "true"` and names this contract in the annotation
-                        `secrets.codepop.tech/contracts`. It needs `containers` in every entry of `workloadRefs`,
-                        permission to patch these workloads, and the component for injection in the cluster.
-                        Counts in WorkloadsConfigured.
+                        Disabled or EnvVars. Omitted: Disabled. With EnvVars, the containers listed in
+                        `workloadRefs` get a `secretKeyRef` for each key. Their pod template must have
+                        the label `secrets.codepop.tech/inject: "true"`, and must name this contract in the
+                        annotation `secrets.codepop.tech/contracts`. EnvVars also requires that every
+                        entry of `workloadRefs` sets `containers`, that you have permission to patch these
+                        workloads, and that Covenant's injection component is installed. The
+                        WorkloadsConfigured condition reports problems with injection.
                       maxLength: 63
                       minLength: 1
                       type: string
                   type: object
                 policy:
                   description: >-
-                    Which of the optional checks count in Ready. Omitted: none. Their conditions
-                    are reported either way.
+                    Which of the optional checks affect Ready. Omitted: none. Each check reports
+                    its own condition even if it does not affect Ready.
                   properties:
                     requireExternalSecretReady:
                       description: >-
-                        Whether ExternalSecretReady counts in Ready. Omitted: false. True needs
-                        `externalSecretRef`.
+                        Whether Ready requires ExternalSecretReady to be True. Omitted: false. If true,
+                        `externalSecretRef` must be set.
                       type: boolean
                     requirePlausibleValues:
                       description: >-
-                        Whether an implausible value makes KeysValid False, which also blocks restarts:
-                        SOPS ciphertext, a placeholder such as `${NAME}` or `CHANGE_ME`, a single line
-                        that ends in a line break, a URL whose password is not percent-encoded, and an
-                        expired or mismatched certificate in a TLS Secret. Applies to the keys of
-                        `requiredKeys`, or to all keys if there are none. Omitted: false; such values get a note.
+                        Whether a value that is almost certainly a mistake makes KeysValid False, which
+                        also blocks restarts. Such values are SOPS ciphertext, a placeholder such as
+                        `${NAME}` or `CHANGE_ME`, a single line that ends in a line break, a URL whose
+                        password is not percent-encoded, and an expired or mismatched certificate in a TLS
+                        Secret. Applies to the keys in `requiredKeys`, or to all keys if that list is empty.
+                        Omitted: false, and such values only cause a note.
                       type: boolean
                     requireRotationPolicy:
                       description: >-
-                        Whether RotationPolicySatisfied counts in Ready. Omitted: false. True needs
-                        `rotation.maxAge`.
+                        Whether Ready requires RotationPolicySatisfied to be True. Omitted: false. If
+                        true, `rotation.maxAge` must be set.
                       type: boolean
                     requireWorkloadReference:
                       description: >-
-                        Whether WorkloadsConfigured counts in Ready. Omitted: false. True needs at
-                        least one entry of `workloadRefs`.
+                        Whether Ready requires WorkloadsConfigured to be True. Omitted: false. If true,
+                        `workloadRefs` must have at least one entry.
                       type: boolean
                   type: object
                 requiredKeys:
                   description: >-
-                    The rules of the Secret's keys, at most 256, each `name` once. Omitted or
-                    empty: the Secret only has to exist. Counts in Ready through KeysValid. Keys of the
-                    Secret that no rule names are not checked.
+                    Rules for the Secret's keys: at most 256, each with a different `name`. Omitted
+                    or empty: the Secret only has to exist. The KeysValid condition reports the
+                    result, and affects Ready. Keys that are not listed here are not checked.
                   items:
                     description: The rules of one key of the Secret.
                     properties:
                       envName:
                         description: >-
                           The environment variable in which workloads must receive the key. A letter or
-                          `_`, then letters, digits and `_`; at most 253 characters; unique in the list,
-                          also against keys whose own name is used as the variable. Omitted: any variable is
-                          accepted, and injection uses the key's name. Counts only in WorkloadsConfigured,
-                          and not where a mounted file satisfies the contract.
+                          `_`, then letters, digits and `_`; at most 253 characters. No two keys may have
+                          the same variable; for this rule, a key without `envName` uses its own name.
+                          Omitted: any variable is accepted, and injection uses the key's name. Affects only
+                          WorkloadsConfigured, and is ignored for a container that satisfies the contract with
+                          a mounted file.
                         maxLength: 253
                         minLength: 1
                         type: string
                       forbiddenPattern:
                         description: >-
-                          Regular expression in Go syntax that must match nowhere in the decoded value,
-                          for example `^sk_test_`. 1 to 1024 bytes. Omitted: no rule. A value that matches
-                          makes KeysValid False; one larger than 1 MiB is not read and makes it Unknown.
+                          Regular expression in Go syntax that must not match anywhere in the decoded
+                          value, for example `^sk_test_`. 1 to 1024 bytes. Omitted: no rule. A value that
+                          matches makes KeysValid False. A value larger than 1 MiB is not checked, and makes
+                          KeysValid Unknown.
                         maxLength: 1024
                         minLength: 1
                         type: string
@@ -1961,11 +2018,11 @@ crds/secretcontracts.yaml: |
                         type: integer
                       minValidity:
                         description: >-
-                          How long every PEM certificate in the value must still be valid: a Go duration
-                          such as `720h`, from `0s` (not expired) to 87600h, ten years. Not with the
-                          formats JSON and URI. Omitted: no rule. KeysValid turns False when a certificate has
-                          less time left, even if the Secret does not change, and if the value has no
-                          readable certificate.
+                          How long every PEM certificate in the value must remain valid: a Go duration
+                          such as `720h`, from `0s` (not expired) to 87600h (ten years). Cannot be combined
+                          with the formats JSON and URI. Omitted: no rule. KeysValid turns False as soon as
+                          a certificate has less time left, even if the Secret does not change. It is also
+                          False if the value has no readable certificate.
                         maxLength: 64
                         minLength: 1
                         type: string
@@ -1978,24 +2035,24 @@ crds/secretcontracts.yaml: |
                         type: string
                       nonEmpty:
                         description: >-
-                          Whether a present key must hold at least one byte. Omitted: true. Nothing is
-                          trimmed: a space counts. May not be true together with `maxLength: 0`. An empty
-                          value makes KeysValid False, and its other rules are skipped.
+                          Whether the value must have at least one byte. Omitted: true. White space is
+                          not trimmed, so a single space is enough. Cannot be true together with `maxLength:
+                          0`. An empty value makes KeysValid False, and the key's other rules are skipped.
                         type: boolean
                       pattern:
                         description: >-
                           Regular expression in Go syntax that must match somewhere in the decoded value;
-                          write `^` and `$` to match all of it. 1 to 1024 bytes. Omitted: no rule. A value
-                          that does not match makes KeysValid False; one larger than 1 MiB is not read and
-                          makes it Unknown.
+                          use `^` and `$` to match the whole value. 1 to 1024 bytes. Omitted: no rule. A
+                          value that does not match makes KeysValid False. A value larger than 1 MiB is not
+                          checked, and makes KeysValid Unknown.
                         maxLength: 1024
                         minLength: 1
                         type: string
                       required:
                         description: >-
-                          Whether the key must be present. Omitted: true. An absent key then makes
-                          KeysValid False; with false an absent key is skipped, but a present one must still
-                          satisfy all its rules.
+                          Whether the key must be present. Omitted: true. If true, a missing key makes
+                          KeysValid False. If false, the key may be missing, but must satisfy all its rules
+                          when it is present.
                         type: boolean
                     required:
                     - name
@@ -2008,30 +2065,33 @@ crds/secretcontracts.yaml: |
                 rotation:
                   description: >-
                     How old the Secret's content may be, and whether a change restarts workloads.
-                    Omitted: RotationPolicySatisfied is True with reason NotConfigured. Counts in
-                    Ready only with `policy.requireRotationPolicy`.
+                    Omitted: RotationPolicySatisfied is True with reason NotConfigured. Affects Ready
+                    only with `policy.requireRotationPolicy`.
                   properties:
                     maxAge:
                       description: >-
-                        How long after its declared rotation time the content may be used: a Go
-                        duration such as `720h` or `24h30m` (it has no unit for days or weeks), longer than zero
-                        and at most 87600h, ten years. Omitted: no limit. An older Secret makes
-                        RotationPolicySatisfied False.
+                        Maximum time since the Secret was last rotated, according to its rotation
+                        annotation. A Go duration such as `720h` or `24h30m` (there is no unit for days or
+                        weeks), longer than zero and at most 87600h (ten years). Omitted: no limit. An older
+                        Secret makes RotationPolicySatisfied False.
                       maxLength: 64
                       minLength: 1
                       type: string
                     restartOnChange:
                       description: >-
-                        Whether the workloads of `workloadRefs` are restarted when a key of
-                        `requiredKeys` changes, or any key if there are none. Omitted: false. True needs
-                        `workloadRefs`, and permission to patch them. No effect on Ready: see PodsCurrent.
+                        Whether Covenant restarts the workloads in `workloadRefs` when the value of a
+                        key in `requiredKeys` changes. If `requiredKeys` is empty, a change to any key
+                        restarts them. Omitted: false. To set it to true, you need `workloadRefs` and
+                        permission to patch those workloads. Does not affect Ready; the PodsCurrent condition
+                        reports the progress.
                       type: boolean
                     rotatedAtAnnotation:
                       description: >-
-                        The annotation on the Secret that declares when it was last rotated, as an RFC
-                        3339 time. An annotation key with a prefix, outside kubernetes.io and k8s.io;
-                        only together with `maxAge`. Omitted: `secrets.codepop.tech/rotated-at`. A missing,
-                        malformed or future time makes RotationPolicySatisfied False.
+                        The annotation on the Secret that holds the time of its last rotation, in RFC
+                        3339 format. The annotation's key must have a prefix, which may not be under
+                        kubernetes.io or k8s.io. Allowed only together with `maxAge`. Omitted:
+                        `secrets.codepop.tech/rotated-at`. A missing, malformed or future time makes
+                        RotationPolicySatisfied False.
                       maxLength: 317
                       minLength: 1
                       type: string
@@ -2039,8 +2099,9 @@ crds/secretcontracts.yaml: |
                 secretRef:
                   description: >-
                     The Secret that the contract is about, in the contract's own namespace.
-                    Required. Counts in Ready through SecretExists. Mutable. Several contracts may name one
-                    Secret; each is evaluated independently.
+                    Required, and can be changed. The SecretExists condition reports whether the Secret
+                    exists, and affects Ready. Several contracts may name one Secret; each is evaluated
+                    independently.
                   properties:
                     name:
                       description: >-
@@ -2052,8 +2113,8 @@ crds/secretcontracts.yaml: |
                     type:
                       description: >-
                         The type that the Secret must have, for example
-                        `kubernetes.io/dockerconfigjson`. A Secret without a type has `Opaque`. Omitted: any type. Another type makes
-                        KeysValid False.
+                        `kubernetes.io/dockerconfigjson`. A Secret without a type is treated as `Opaque`. Omitted: any type. If the
+                        Secret has a different type, KeysValid is False.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -2062,9 +2123,9 @@ crds/secretcontracts.yaml: |
                   type: object
                 workloadRefs:
                   description: >-
-                    The workloads that must consume the Secret, at most 16, each `apiVersion`,
-                    `kind` and `name` once. Omitted or empty: WorkloadsConfigured is True with reason
-                    NotConfigured. Counts in Ready only with `policy.requireWorkloadReference`.
+                    The workloads that must consume the Secret: at most 16, without duplicates.
+                    Omitted or empty: WorkloadsConfigured is True with reason NotConfigured. Affects
+                    Ready only with `policy.requireWorkloadReference`.
                   items:
                     description: A workload that must consume the Secret.
                     properties:
@@ -2079,8 +2140,9 @@ crds/secretcontracts.yaml: |
                       consumption:
                         description: >-
                           How the workload must consume the Secret: EnvVars (environment variables),
-                          Volume (mounted files), Any (either of these, key by key), or ImagePull (listed in
-                          `imagePullSecrets`; never restarted). Omitted: Any. Decides WorkloadsConfigured.
+                          Volume (mounted files), Any (a variable or a file for each key), or ImagePull (listed
+                          in `imagePullSecrets`; such a workload is never restarted). Omitted: Any. The
+                          WorkloadsConfigured condition reports the result.
                         enum:
                         - EnvVars
                         - Volume
@@ -2089,9 +2151,9 @@ crds/secretcontracts.yaml: |
                         type: string
                       containers:
                         description: >-
-                          The containers that must receive every required key, 1 to 32 names, each once.
-                          Omitted: every regular container. A name that the pod template does not have
-                          makes WorkloadsConfigured False.
+                          The containers that must receive every required key: 1 to 32 names, without
+                          duplicates. Omitted: every regular container. If the pod template has no container
+                          with a listed name, WorkloadsConfigured is False.
                         items:
                           maxLength: 63
                           minLength: 1
@@ -2102,14 +2164,14 @@ crds/secretcontracts.yaml: |
                         x-kubernetes-list-type: set
                       includeInitContainers:
                         description: >-
-                          Whether init containers, including native sidecars, are checked too: all of
-                          them, or those that `containers` lists. Omitted: false; listing an init container
-                          then makes WorkloadsConfigured False.
+                          Whether init containers, including native sidecars, are checked too. If
+                          `containers` is set, only the listed ones are checked. Omitted: false. If this is false
+                          and `containers` lists an init container, WorkloadsConfigured is False.
                         type: boolean
                       kind:
                         description: >-
                           Kind of the workload. Required; Deployment, StatefulSet, DaemonSet, CronJob or
-                          Job. CronJobs and Jobs are checked and never restarted.
+                          Job. Covenant checks CronJobs and Jobs, but never restarts them.
                         enum:
                         - Deployment
                         - StatefulSet
@@ -2120,8 +2182,8 @@ crds/secretcontracts.yaml: |
                       name:
                         description: >-
                           Name of the workload in the contract's namespace. Required; a DNS subdomain of
-                          at most 253 characters. While it does not exist WorkloadsConfigured is False,
-                          except for a Job: finished Jobs are usually deleted.
+                          at most 253 characters. If the workload does not exist, WorkloadsConfigured is
+                          False. A Job may be missing, because finished Jobs are usually deleted.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -2147,14 +2209,17 @@ crds/secretcontracts.yaml: |
               properties:
                 conditions:
                   description: >-
-                    SecretExists, KeysValid, ExternalSecretReady, WorkloadsConfigured,
-                    RotationPolicySatisfied, and Ready, which sums them up; with workloads also PodsCurrent. Each
-                    holds for the generation in its observedGeneration only.
+                    The conditions SecretExists, KeysValid, ExternalSecretReady,
+                    WorkloadsConfigured and RotationPolicySatisfied, and Ready, which summarises them. A contract with
+                    workloads also has PodsCurrent. Each condition applies only to the generation in
+                    its observedGeneration.
                   items:
-                    description: One observation about the object, in the form that all Kubernetes tools read.
+                    description: "A standard Kubernetes status condition: one observation about the object."
                     properties:
                       lastTransitionTime:
-                        description: When the status last changed. A new reason or message does not move it.
+                        description: >-
+                          When the condition's status last changed. A change of only the reason or
+                          message does not update this time.
                         format: date-time
                         type: string
                       message:
@@ -2168,14 +2233,16 @@ crds/secretcontracts.yaml: |
                         minimum: 0
                         type: integer
                       reason:
-                        description: Machine-readable reason, from a closed list. `covenant explain` describes each.
+                        description: >-
+                          Machine-readable reason, from a fixed list. `covenant explain` describes each
+                          reason.
                         maxLength: 64
                         minLength: 1
                         type: string
                       status:
                         description: >-
-                          True, False, or Unknown when it could not be decided. Only a condition of the
-                          current generation counts.
+                          True, False, or Unknown if it could not be determined. Rely on it only if
+                          observedGeneration equals the object's metadata.generation.
                         enum:
                         - "True"
                         - "False"
@@ -2202,8 +2269,8 @@ crds/secretcontracts.yaml: |
                   x-kubernetes-list-type: map
                 content:
                   description: >-
-                    What the controller knows of the Secret's content. Only for a contract that
-                    names workloads.
+                    The controller's record of the Secret's content, which it uses to detect
+                    changes. Present only if the contract names workloads.
                   properties:
                     changedTime:
                       description: When the content last changed. Absent until the controller sees a change.
@@ -2211,9 +2278,9 @@ crds/secretcontracts.yaml: |
                       type: string
                     fingerprint:
                       description: >-
-                        An HMAC of the content, with a key that the controller holds. Without that key
-                        it reveals nothing about the values, not even whether they are equal across
-                        contracts or changes.
+                        An HMAC of the Secret's content, computed with the controller's fingerprint
+                        key. Without that key it reveals nothing about the values, not even whether two
+                        contracts or two versions of the Secret have the same values.
                       maxLength: 128
                       type: string
                     immutable:
@@ -2228,29 +2295,35 @@ crds/secretcontracts.yaml: |
                       type: array
                       x-kubernetes-list-type: atomic
                     knownSince:
-                      description: The time since which the content is known to be unchanged.
+                      description: The Secret's content is known to be unchanged since this time.
                       format: date-time
                       type: string
                     replacedImmutable:
-                      description: Whether that change replaced an immutable Secret.
+                      description: >-
+                        Whether the Secret's last change replaced an immutable Secret, by deleting and
+                        recreating it.
                       type: boolean
                     replacedRevoked:
                       description: >-
-                        Whether that change replaced a revoked credential: it came with a new
-                        `revokedTime`. Its restart is not delayed.
+                        Whether the Secret's last change replaced a revoked password, as shown by a new
+                        `revokedTime`. If so, Covenant restarts workloads without the usual delay.
                       type: boolean
                     restarts:
                       description: >-
-                        Whether the last change triggers restarts: `rotation.restartOnChange` has been
-                        true since that change.
+                        Whether the Secret's last change triggers a restart of the workloads. True only
+                        if `rotation.restartOnChange` has been enabled ever since that change.
                       type: boolean
                     revokedTime:
-                      description: The Secret's annotation `secrets.codepop.tech/revoked-at`, as it was last seen.
+                      description: >-
+                        The last value that the controller saw in the Secret's annotation
+                        `secrets.codepop.tech/revoked-at`.
                       format: date-time
                       type: string
                   type: object
                 lastCheckedTime:
-                  description: When the result last changed, or the last periodic check ran.
+                  description: >-
+                    The time of the last periodic check or the last change of the result, whichever
+                    is later.
                   format: date-time
                   type: string
                 missingKeyCount:
@@ -2268,15 +2341,15 @@ crds/secretcontracts.yaml: |
                   x-kubernetes-list-type: atomic
                 observedGeneration:
                   description: >-
-                    The generation of the contract that was evaluated. When it is older than the
-                    contract's own, the rest of the status is about an earlier spec.
+                    The generation of the contract that was evaluated. If it is lower than
+                    metadata.generation, the rest of the status describes an earlier spec.
                   format: int64
                   minimum: 0
                   type: integer
                 observedSecret:
                   description: >-
-                    The Secret exactly as it was read for this evaluation. Absent while there is
-                    none.
+                    The name, UID and resource version of the Secret that was evaluated. Absent if
+                    there is no Secret.
                   properties:
                     name:
                       description: Name of the Secret.
@@ -2292,7 +2365,7 @@ crds/secretcontracts.yaml: |
                       type: string
                   type: object
                 truncated:
-                  description: Whether one of the lists above was truncated to 64 entries.
+                  description: Whether missingKeys, violations or workloadFindings was truncated to 64 entries.
                   type: boolean
                 violationCount:
                   description: How many violations there are, including those not listed.
@@ -2301,10 +2374,10 @@ crds/secretcontracts.yaml: |
                   type: integer
                 violations:
                   description: >-
-                    The present keys that break a rule, one entry for each key and rule, sorted; at
-                    most 64 of them.
+                    The values that break a rule, with one entry for each key and rule. Sorted; at
+                    most 64 entries.
                   items:
-                    description: A present key that breaks one rule.
+                    description: A key whose value breaks one rule of the contract.
                     properties:
                       key:
                         description: The key in the Secret's data.
@@ -2320,9 +2393,10 @@ crds/secretcontracts.yaml: |
                         type: string
                       rule:
                         description: >-
-                          The rule that is broken: nonEmpty, minLength, maxLength, pattern,
-                          forbiddenPattern, format or minValidity; representation for a value that cannot be an
-                          environment variable; plausibility for `policy.requirePlausibleValues`.
+                          The rule that the value breaks: nonEmpty, minLength, maxLength, pattern,
+                          forbiddenPattern, format, minValidity, representation or plausibility. The rule
+                          representation means that the value cannot be an environment variable. The rule
+                          plausibility comes from `policy.requirePlausibleValues`.
                         maxLength: 63
                         type: string
                     type: object
@@ -2336,10 +2410,10 @@ crds/secretcontracts.yaml: |
                   type: integer
                 workloadFindings:
                   description: >-
-                    The containers that do not consume the Secret as the contract asks or cannot
-                    start, sorted; at most 64 entries.
+                    The containers that cannot start, or do not consume the Secret as the contract
+                    requires. Sorted; at most 64 entries.
                   items:
-                    description: A container that does not consume the Secret as the contract asks.
+                    description: A container that does not consume the Secret as the contract requires.
                     properties:
                       container:
                         description: Name of the container; empty if the finding is about the whole pod template.
@@ -2371,10 +2445,11 @@ crds/secretcontracts.yaml: |
                   x-kubernetes-list-type: atomic
                 workloads:
                   description: >-
-                    For each entry of `spec.workloadRefs`, whether its Pods have that content.
-                    CronJobs, Jobs and workloads with `consumption: ImagePull` are left out.
+                    For each entry of `spec.workloadRefs`, whether its Pods run with the Secret's
+                    current content. CronJobs, Jobs and workloads with `consumption: ImagePull` are
+                    left out.
                   items:
-                    description: Whether the Pods of one workload have the Secret's content.
+                    description: Reports whether the Pods of one workload run with the Secret's current content.
                     properties:
                       kind:
                         description: Kind of the workload.
@@ -2390,8 +2465,8 @@ crds/secretcontracts.yaml: |
                         type: string
                       outdatedPods:
                         description: >-
-                          How many Pods started before the content changed and still run. Absent if they
-                          were not counted.
+                          The number of running Pods that started before the Secret changed. Absent if
+                          the Pods were not counted.
                         format: int64
                         minimum: 0
                         type: integer
@@ -2403,11 +2478,13 @@ crds/secretcontracts.yaml: |
                         description: The last restart that Covenant started for this contract.
                         properties:
                           forChange:
-                            description: The `content.changedTime` that it is for.
+                            description: >-
+                              The time of the Secret change that caused this restart, copied from
+                              `status.content.changedTime`.
                             format: date-time
                             type: string
                           generation:
-                            description: The generation of the workload before the patch.
+                            description: The workload's generation before Covenant patched it to start the restart.
                             format: int64
                             minimum: 0
                             type: integer
@@ -2420,7 +2497,7 @@ crds/secretcontracts.yaml: |
                             format: date-time
                             type: string
                           state:
-                            description: Running, Done, Stuck or Reverted.
+                            description: "The state of the restart: Running, Done, Stuck or Reverted."
                             maxLength: 64
                             type: string
                           updatedPods:

@@ -57,7 +57,9 @@ spec:
           creates one to import an existing database.
         properties:
           spec:
-            description: The database on the server, its source, its Tenant and its reclaim policy.
+            description: >-
+              The desired database: its name and server, whether it is created or imported,
+              its Tenant, and its reclaim policy.
             properties:
               connectionLimit:
                 description: >-
@@ -71,14 +73,15 @@ spec:
               credentialRef:
                 description: >-
                   Where the credential of an imported database is stored. Required with source
-                  Import, forbidden with Provision. Immutable once the database was observed or bound.
+                  Import, forbidden with Provision. Immutable once Covenant has observed the database
+                  on its server or bound it to a Tenant.
                 properties:
                   mount:
                     description: >-
-                      The store: `kubernetes` for Secrets in the namespace covenant-credentials, else
-                      the mount of a KV version 2 engine in OpenBao. No leading or trailing slash.
-                      Required; at most 128 characters. The installation may allow only some mounts and
-                      paths.
+                      The credential store: `kubernetes` for Secrets in the namespace
+                      covenant-credentials, or the mount of a KV version 2 engine in OpenBao. No leading or trailing
+                      slash. Required; at most 128 characters. Covenant may be configured to allow only
+                      some mounts and paths.
                     maxLength: 128
                     minLength: 1
                     type: string
@@ -91,8 +94,9 @@ spec:
                       rule: "!self.matches('[%?#\\\\\\\\\\\\x00-\\\\x1f\\\\x7f]')"
                   path:
                     description: >-
-                      The path in the store: with mount `kubernetes`, the name of the Secret. No
-                      leading or trailing slash, and no `data/` prefix. Required; at most 512 characters.
+                      The credential's path in the store, or the name of the Secret if mount is
+                      `kubernetes`. No leading or trailing slash, and no `data/` prefix. Required; at most
+                      512 characters.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -115,7 +119,8 @@ spec:
                 description: >-
                   Name of the database on the server. Required; a lower-case letter, then up to
                   62 lower-case letters, digits and `_`; not postgres, template0 or template1.
-                  Immutable once the database was observed or bound.
+                  Immutable once Covenant has observed the database on its server or bound it to a
+                  Tenant.
                 maxLength: 63
                 minLength: 1
                 type: string
@@ -137,8 +142,8 @@ spec:
               encoding:
                 description: >-
                   Encoding of the database, such as UTF8; it must match the locale. Omitted: the
-                  server's default. Forbidden with source Import. Immutable once the database was
-                  observed or bound.
+                  server's default. Forbidden with source Import. Immutable once Covenant has
+                  observed the database on its server or bound it to a Tenant.
                 enum:
                 - UTF8
                 - SQL_ASCII
@@ -181,8 +186,8 @@ spec:
                   name:
                     description: >-
                       Name of the PostgreSQLInstance. Required; a DNS subdomain of at most 253
-                      characters. An Instance that does not exist yet is accepted with a warning; until it
-                      exists Ready is False with reason InstanceNotFound.
+                      characters. You can name an Instance that does not exist yet: you get a warning, and
+                      Ready is False with reason InstanceNotFound until the Instance is created.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -201,9 +206,10 @@ spec:
               locale:
                 description: >-
                   Locale of the database (LC_COLLATE and LC_CTYPE), such as C or en_US.UTF-8; the
-                  server must have it. With locale or encoding, the database is copied from
-                  template0 instead of template1. Omitted: the server's default. Forbidden with source
-                  Import. Immutable once the database was observed or bound.
+                  server must have it. If locale or encoding is set, the database is copied from
+                  template0 instead of template1. Omitted: the server's default. Forbidden with
+                  source Import. Immutable once Covenant has observed the database on its server or
+                  bound it to a Tenant.
                 maxLength: 63
                 minLength: 1
                 type: string
@@ -214,9 +220,10 @@ spec:
                   rule: self.matches('^[-._@a-zA-Z0-9]+$')
               loginRole:
                 description: >-
-                  Name on the server of the one role that owns the database and logs in to it.
-                  Required; a lower-case letter, then up to 62 lower-case letters, digits and `_`;
-                  not reserved by PostgreSQL. Immutable once the database was observed or bound.
+                  Name of the PostgreSQL role that owns the database and logs in to it. Required;
+                  a lower-case letter, then up to 62 lower-case letters, digits and `_`; not
+                  reserved by PostgreSQL. Immutable once Covenant has observed the database on its
+                  server or bound it to a Tenant.
                 maxLength: 63
                 minLength: 1
                 type: string
@@ -239,18 +246,20 @@ spec:
                 default: Retain
                 description: >-
                   What happens to the database when its Tenant is deleted. Retain: the database
-                  stays and becomes Released. Delete: Covenant drops the database and its data.
-                  Default: Retain. Can be changed until the release begins.
+                  is kept, and its phase becomes Released. Delete: Covenant drops the database and
+                  its data. Default: Retain. Can be changed until Covenant begins to release the
+                  database from its Tenant.
                 enum:
                 - Retain
                 - Delete
                 type: string
               source:
                 description: >-
-                  Provision: Covenant creates the database, the role and the credential. Import:
-                  all three exist, and Covenant only verifies them. Required: an existing database
-                  of the same name is never adopted implicitly. Immutable once the database was
-                  observed or bound.
+                  Where the database comes from. Provision: Covenant creates the database, the
+                  role and the credential. Import: all three already exist, and Covenant only
+                  verifies them. Required, so that an existing database of the same name is never adopted
+                  by accident. Immutable once Covenant has observed the database on its server or
+                  bound it to a Tenant.
                 enum:
                 - Provision
                 - Import
@@ -258,8 +267,9 @@ spec:
               tenantRef:
                 description: >-
                   The Tenant that the database is bound to, written by Covenant. It can be set or
-                  removed, but not modified. Removing it re-opens a Released database and requires
-                  the verb `reopen`. Omitted: not bound.
+                  removed, but not modified. Removing it from a Released database makes the
+                  database available to other Tenants, and requires the RBAC verb `reopen`. Omitted: not
+                  bound.
                 properties:
                   name:
                     description: >-
@@ -287,8 +297,8 @@ spec:
                       rule: "!format.dns1123Label().validate(self).hasValue()"
                   uid:
                     description: >-
-                      UID of the PostgreSQLTenant. Required, at most 128 characters: a new Tenant of
-                      the same name never inherits a binding.
+                      UID of the PostgreSQLTenant. Required; at most 128 characters. The UID keeps a
+                      new Tenant of the same name from inheriting the database.
                     maxLength: 128
                     minLength: 1
                     type: string
@@ -365,8 +375,9 @@ spec:
             properties:
               attempt:
                 description: >-
-                  Set before Covenant first writes to the server or the credential store. Without
-                  it, Covenant removes nothing there.
+                  Marks that provisioning has started. Covenant sets it before its first write to
+                  the server or the credential store. With source Provision, Covenant deletes
+                  nothing from the server or the store unless this field is set.
                 properties:
                   startedAt:
                     description: When provisioning started.
@@ -374,12 +385,16 @@ spec:
                     type: string
                 type: object
               conditions:
-                description: Ready says whether the database was verified, and is free or bound.
+                description: >-
+                  The Ready condition says whether the database was verified, and is either
+                  available or bound to a Tenant.
                 items:
-                  description: One observation about the object, in the form that all Kubernetes tools read.
+                  description: "A standard Kubernetes status condition: one observation about the object."
                   properties:
                     lastTransitionTime:
-                      description: When the status last changed. A new reason or message does not move it.
+                      description: >-
+                        When the condition's status last changed. A change of only the reason or
+                        message does not update this time.
                       format: date-time
                       type: string
                     message:
@@ -393,14 +408,16 @@ spec:
                       minimum: 0
                       type: integer
                     reason:
-                      description: Machine-readable reason, from a closed list. `covenant explain` describes each.
+                      description: >-
+                        Machine-readable reason, from a fixed list. `covenant explain` describes each
+                        reason.
                       maxLength: 64
                       minLength: 1
                       type: string
                     status:
                       description: >-
-                        True, False, or Unknown when it could not be decided. Only a condition of the
-                        current generation counts.
+                        True, False, or Unknown if it could not be determined. Rely on it only if
+                        observedGeneration equals the object's metadata.generation.
                       enum:
                       - "True"
                       - "False"
@@ -431,19 +448,21 @@ spec:
                 type: integer
               credentialURL:
                 description: >-
-                  The entry in OpenBao that holds the credential; absent if it is stored in the
-                  cluster. It contains no password and no token.
+                  The URL of the credential in OpenBao; absent if the credential is stored in the
+                  cluster. The URL contains no password and no token.
                 maxLength: 2048
                 type: string
               handBackPending:
                 description: >-
-                  True from an accepted hand-back annotation until the database is verified for
-                  its new Tenant.
+                  True while a Released database is being returned to a recreated Tenant.
+                  Covenant sets it when it accepts the `hand-back` annotation, and clears it after
+                  verifying the database for that Tenant.
                 type: boolean
               identity:
                 description: >-
-                  The identity of the database on its server, recorded when it was first
-                  verified. A database with the same name and another identity is not trusted.
+                  The system identifier and OIDs that identify the database on its server,
+                  recorded when it was first verified. Covenant does not trust a database that has the
+                  same name but different identifiers.
                 properties:
                   databaseOID:
                     description: The OID of the database.
@@ -456,7 +475,7 @@ spec:
                     minimum: 0
                     type: integer
                   systemIdentifier:
-                    description: The system identifier of the server; empty where the server does not report it.
+                    description: The system identifier of the server; empty if the server does not report it.
                     maxLength: 64
                     type: string
                 type: object
@@ -467,16 +486,19 @@ spec:
                 maxLength: 128
                 type: string
               lastRelease:
-                description: The previous release, saved when the database was re-opened.
+                description: >-
+                  The previous value of `status.release`, saved when an administrator re-opened
+                  the database.
                 properties:
                   completed:
                     description: >-
-                      Whether both the Tenant and the Database had recorded the binding. An
-                      incomplete binding leaves nothing behind.
+                      Whether the Tenant and the Database both referred to each other when the
+                      release began. Absent if that is not known. If false, and the Database was created for
+                      the Tenant but never provisioned, Covenant removes the Database.
                     type: boolean
                   policy:
                     description: >-
-                      The reclaim policy in force when the release began. A later change of the spec
+                      The reclaim policy at the time the release began. A later change of the spec
                       has no effect on the release.
                     maxLength: 63
                     type: string
@@ -485,7 +507,7 @@ spec:
                     format: date-time
                     type: string
                   tenantRef:
-                    description: The Tenant that had the database.
+                    description: The Tenant that the database was bound to.
                     properties:
                       name:
                         description: Name of the PostgreSQLTenant.
@@ -503,9 +525,10 @@ spec:
                 type: object
               loginWasOpen:
                 description: >-
-                  True if a revocation disabled a working login while the credential store was
-                  failing, until the new password is verified. Covenant re-enables the owner's login
-                  only if this is set.
+                  True if Covenant disabled a working login for a revocation, because the
+                  credential store was failing. Cleared when the new password is verified. Covenant
+                  re-enables the owner's login only if this is true, so it never overrides an
+                  administrator who disabled the login.
                 type: boolean
               observedGeneration:
                 description: >-
@@ -520,11 +543,13 @@ spec:
                   even if the annotation is changed or removed.
                 properties:
                   revoke:
-                    description: Asks for a new password and ends all sessions.
+                    description: >-
+                      The value of the `revoke` annotation, which requests a new password and ends
+                      all sessions.
                     maxLength: 256
                     type: string
                   rotate:
-                    description: Asks for a new password.
+                    description: The value of the `rotate` annotation, which requests a new password.
                     maxLength: 256
                     type: string
                 type: object
@@ -536,17 +561,18 @@ spec:
                 type: string
               release:
                 description: >-
-                  The release that is in progress or complete. Present until the database is
-                  re-opened.
+                  Set when Covenant begins to release the database from its Tenant. It stays
+                  until an administrator re-opens the database for other Tenants.
                 properties:
                   completed:
                     description: >-
-                      Whether both the Tenant and the Database had recorded the binding. An
-                      incomplete binding leaves nothing behind.
+                      Whether the Tenant and the Database both referred to each other when the
+                      release began. Absent if that is not known. If false, and the Database was created for
+                      the Tenant but never provisioned, Covenant removes the Database.
                     type: boolean
                   policy:
                     description: >-
-                      The reclaim policy in force when the release began. A later change of the spec
+                      The reclaim policy at the time the release began. A later change of the spec
                       has no effect on the release.
                     maxLength: 63
                     type: string
@@ -555,7 +581,7 @@ spec:
                     format: date-time
                     type: string
                   tenantRef:
-                    description: The Tenant that had the database.
+                    description: The Tenant that the database was bound to.
                     properties:
                       name:
                         description: Name of the PostgreSQLTenant.
@@ -579,8 +605,8 @@ spec:
                 type: string
               rotation:
                 description: >-
-                  The value of the annotation `database.ayatori.ddupan.top/rotate` for which the
-                  current password was set.
+                  The last value of the annotation `database.ayatori.ddupan.top/rotate` for which
+                  Covenant has set a new password.
                 maxLength: 256
                 type: string
               tenant:
@@ -604,7 +630,9 @@ spec:
                     type: string
                 type: object
               twinRole:
-                description: The second login role, once a rotation with overlap has created it.
+                description: >-
+                  Name of the second login role, which alternates with the owner when the Tenant
+                  has `spec.rotation`. Absent until a rotation has created it.
                 maxLength: 63
                 type: string
             type: object

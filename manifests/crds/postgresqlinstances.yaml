@@ -44,13 +44,15 @@ spec:
           PostgreSQLTenant refers to it.
         properties:
           spec:
-            description: How to reach the server and with which credential to manage it.
+            description: >-
+              How to reach the PostgreSQL server, and which credential Covenant uses to
+              manage it.
             properties:
               adminCredentialRef:
                 description: >-
                   The Secret with the administrator's credential, in the namespace of the
-                  Covenant controller. Required. The controller reconnects when it changes; without it
-                  Ready is False.
+                  Covenant controller. Required. The controller reconnects when the Secret changes. While
+                  the Secret is missing, Ready is False.
                 properties:
                   caKey:
                     description: >-
@@ -109,7 +111,7 @@ spec:
               defaults:
                 description: >-
                   Values that are copied into each PostgreSQLDatabase that Covenant creates for a
-                  Tenant. A change does not affect Databases that exist.
+                  Tenant. A change does not affect existing Databases.
                 properties:
                   connectionLimit:
                     description: "Maximum number of connections of each login role, at least 1. Omitted: no limit."
@@ -119,8 +121,8 @@ spec:
                     type: integer
                   reclaimPolicy:
                     description: >-
-                      Retain, or Delete: Covenant drops the database and its data when the Tenant is
-                      deleted. Omitted: Retain.
+                      What happens to a database when its Tenant is deleted. Retain: the database is
+                      kept. Delete: Covenant drops the database and its data. Omitted: Retain.
                     enum:
                     - Retain
                     - Delete
@@ -129,13 +131,13 @@ spec:
               endpoint:
                 description: >-
                   Where the server listens and how its identity is verified. Required. After a
-                  change the server is inspected again; no data is moved.
+                  change, Covenant inspects the server again, but does not move any data.
                 properties:
                   addressPolicy:
                     description: >-
-                      Pinned: connect to hostaddr, and never resolve host. Resolve: resolve host at
-                      each connection, as libpq does; use it for a server whose address can change.
-                      Omitted: Pinned.
+                      How Covenant finds the server's address. Pinned: connect to hostaddr, and never
+                      resolve host. Resolve: resolve host at each connection, as libpq does; use it
+                      for a server whose address can change. Omitted: Pinned.
                     enum:
                     - Pinned
                     - Resolve
@@ -143,8 +145,8 @@ spec:
                   database:
                     default: postgres
                     description: >-
-                      The database to connect to for management. Default: postgres. At most 63 bytes.
-                      No Tenant may ask for it.
+                      The database that Covenant connects to in order to manage the server. Default:
+                      postgres. At most 63 bytes. Tenants cannot request this database.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -153,9 +155,9 @@ spec:
                       rule: size(bytes(self)) <= 63 && !self.contains('\u0000')
                   host:
                     description: >-
-                      DNS name of the server, in lower case and without a trailing dot; with
-                      addressPolicy Resolve also an IP address. Required; at most 253 characters. With
-                      verify-full the server's certificate must cover it.
+                      DNS name of the server, in lower case and without a trailing dot. With
+                      addressPolicy Resolve, it may also be an IP address. Required; at most 253 characters.
+                      With sslMode verify-full, the server's certificate must be valid for this name.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -168,8 +170,8 @@ spec:
                   hostaddr:
                     description: >-
                       The IPv4 or IPv6 address to connect to. Required with addressPolicy Pinned,
-                      forbidden with Resolve. With verify-full the server's certificate must cover it as
-                      an IP address.
+                      forbidden with Resolve. With sslMode verify-full, the server's certificate must list
+                      this IP address.
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -190,8 +192,8 @@ spec:
                     description: >-
                       How the connection is protected: disable (no TLS), require (TLS, but any
                       certificate is accepted), verify-ca (the certificate must be signed by a trusted CA),
-                      or verify-full (it must also cover both host and hostaddr). A warning is given for
-                      disable and require. Default: verify-full.
+                      or verify-full (it must also be valid for both host and hostaddr). Using disable
+                      or require causes a warning. Default: verify-full.
                     enum:
                     - disable
                     - require
@@ -252,13 +254,15 @@ spec:
                 x-kubernetes-list-type: atomic
               conditions:
                 description: >-
-                  Ready says whether the server was reached, identified, and grants the required
-                  privileges.
+                  The Ready condition says whether Covenant has reached and identified the
+                  server, and has the required privileges there.
                 items:
-                  description: One observation about the object, in the form that all Kubernetes tools read.
+                  description: "A standard Kubernetes status condition: one observation about the object."
                   properties:
                     lastTransitionTime:
-                      description: When the status last changed. A new reason or message does not move it.
+                      description: >-
+                        When the condition's status last changed. A change of only the reason or
+                        message does not update this time.
                       format: date-time
                       type: string
                     message:
@@ -272,14 +276,16 @@ spec:
                       minimum: 0
                       type: integer
                     reason:
-                      description: Machine-readable reason, from a closed list. `covenant explain` describes each.
+                      description: >-
+                        Machine-readable reason, from a fixed list. `covenant explain` describes each
+                        reason.
                       maxLength: 64
                       minLength: 1
                       type: string
                     status:
                       description: >-
-                        True, False, or Unknown when it could not be decided. Only a condition of the
-                        current generation counts.
+                        True, False, or Unknown if it could not be determined. Rely on it only if
+                        observedGeneration equals the object's metadata.generation.
                       enum:
                       - "True"
                       - "False"
@@ -321,8 +327,8 @@ spec:
                 type: string
               systemIdentifier:
                 description: >-
-                  The system identifier of the server, compared at each connection: another
-                  server at the same address is not trusted.
+                  The system identifier of the PostgreSQL server. Covenant checks it at each
+                  connection, and does not trust a different server at the same address.
                 maxLength: 64
                 type: string
             type: object

@@ -56,19 +56,22 @@ spec:
                 type: string
             type: object
           spec:
-            description: Which database the team asks for and how it is delivered.
+            description: >-
+              The database that the team requests, and the Secret in which it receives the
+              login.
             properties:
               databaseRef:
                 description: >-
-                  Asks for an existing PostgreSQLDatabase that is Available; the Instance is that
-                  of the Database. Exactly one of provision and databaseRef must be set; immutable
-                  once binding has begun.
+                  Requests an existing PostgreSQLDatabase, which must be Available. That Database
+                  determines the Instance. Exactly one of provision and databaseRef must be set.
+                  Immutable once Covenant has begun to bind the Tenant to the Database.
                 properties:
                   name:
                     description: >-
                       Name of the PostgreSQLDatabase. Required; a DNS subdomain of at most 253
-                      characters. While that Database cannot be bound Ready is False with reason
-                      NotAvailable, and with reason Conflict when it is bound to another Tenant.
+                      characters. If that Database is bound to another Tenant, Ready is False with reason
+                      Conflict. If it cannot be bound for another reason, Ready is False with reason
+                      NotAvailable.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -82,17 +85,17 @@ spec:
                 type: object
               delivery:
                 description: >-
-                  Adapts the delivered Secret to the application. Can be changed at any time; the
-                  standard keys stay.
+                  Customises the Tenant's Secret, for example with additional keys or labels. Can
+                  be changed at any time. The Secret always keeps its standard keys.
                 properties:
                   annotations:
                     additionalProperties:
                       maxLength: 4096
                       type: string
                     description: >-
-                      Annotations for the Secret, at most 32, each of at most 4096 characters.
-                      Setting them needs the permissions get and patch on the Secret. The prefixes of
-                      Kubernetes and Covenant are reserved.
+                      Annotations for the Secret, at most 32, each of at most 4096 characters. To set
+                      them, you need the permissions get and patch on the Secret. Keys with a
+                      Kubernetes or Covenant prefix are reserved.
                     maxProperties: 32
                     type: object
                   caPath:
@@ -108,10 +111,11 @@ spec:
                       maxLength: 4096
                       type: string
                     description: >-
-                      Additional keys, at most 32. In a value, `${uri}`, `${password}` and so on are
-                      replaced by the standard key of that name, `${username-encoded}` and
-                      `${password-encoded}` by the percent-encoded forms, and `${owner}` by the role that owns the
-                      database. All other text is copied. A value has at most 4096 characters.
+                      Additional keys for the Secret, at most 32. Values can contain placeholders:
+                      `${uri}`, `${password}` and so on become the value of that standard key,
+                      `${username-encoded}` and `${password-encoded}` become the percent-encoded user name and
+                      password, and `${owner}` becomes the role that owns the database. All other text is
+                      copied. A value has at most 4096 characters.
                     maxProperties: 32
                     type: object
                   labels:
@@ -119,16 +123,16 @@ spec:
                       maxLength: 63
                       type: string
                     description: >-
-                      Labels for the Secret, at most 32. Setting them needs the permissions get and
-                      patch on the Secret. The prefixes of Kubernetes and Covenant are reserved.
+                      Labels for the Secret, at most 32. To set them, you need the permissions get
+                      and patch on the Secret. Keys with a Kubernetes or Covenant prefix are reserved.
                     maxProperties: 32
                     type: object
                 type: object
               extensions:
                 description: >-
-                  The extensions to install in the database, as PostgreSQL names them; at most
-                  64, each once. Omitted: none. More may be added at any time; one that was installed
-                  cannot be removed.
+                  The PostgreSQL extensions to install in the database; at most 64, without
+                  duplicates. Omitted: none. You can add extensions at any time, but cannot remove an
+                  installed extension.
                 items:
                   maxLength: 63
                   minLength: 1
@@ -143,8 +147,8 @@ spec:
                 x-kubernetes-list-type: set
               provision:
                 description: >-
-                  Asks for a new database. Exactly one of provision and databaseRef must be set;
-                  immutable once binding has begun.
+                  Requests a new database. Exactly one of provision and databaseRef must be set.
+                  Immutable once Covenant has begun to bind the Tenant to a Database.
                 properties:
                   database:
                     description: >-
@@ -211,14 +215,14 @@ spec:
                     type: string
                   instanceRef:
                     description: >-
-                      The Instance to create the database on. Required. Its name and the Tenant's may
-                      have 241 characters together.
+                      The Instance to create the database on. Required. The names of the Instance and
+                      the Tenant may have at most 241 characters together.
                     properties:
                       name:
                         description: >-
                           Name of the PostgreSQLInstance. Required; a DNS subdomain of at most 253
-                          characters. An Instance that does not exist yet is accepted with a warning; until it
-                          exists Ready is False with reason InstanceNotFound.
+                          characters. You can name an Instance that does not exist yet: you get a warning, and
+                          Ready is False with reason InstanceNotFound until the Instance is created.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -245,10 +249,9 @@ spec:
                       rule: self.matches('^[-._@a-zA-Z0-9]+$')
                   loginRole:
                     description: >-
-                      Name on the server of the role that owns the database and logs in to it; a
+                      Name of the PostgreSQL role that owns the database and logs in to it; a
                       lower-case letter, then up to 62 lower-case letters, digits and `_`; not reserved by
-                      PostgreSQL. Omitted: the Tenant's name, unchanged, which must then meet these
-                      rules.
+                      PostgreSQL. Omitted: the Tenant's name, unchanged, which must then meet these rules.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -272,39 +275,42 @@ spec:
                 type: object
               rotation:
                 description: >-
-                  Rotates the password without failed logins: two logins take turns, so the user
-                  name in the Secret changes too. `{}` is valid. Can be added, changed and removed
-                  at any time. Omitted: there is one login.
+                  Enables password rotation without failed logins. Covenant alternates between
+                  two login roles, so the user name in the Secret changes too. `{}` enables it with
+                  the defaults. Can be added, changed and removed at any time. Omitted: there is
+                  only one login role.
                 properties:
                   every:
                     description: >-
                       How long a password is used before the next rotation begins: a Go duration such
-                      as `720h`, from 1h to 87600h. Omitted: it is rotated only on request, by the
-                      annotation `database.ayatori.ddupan.top/rotate` on the Tenant.
+                      as `720h`, from 1h to 87600h. Omitted: the password is rotated only when you set
+                      the annotation `database.ayatori.ddupan.top/rotate` on the Tenant.
                     maxLength: 64
                     minLength: 1
                     type: string
                   maxOverlap:
                     description: >-
-                      Maximum time that the old login keeps working after the new one is delivered.
-                      After that it is disabled and its sessions are ended, even if it is in use. A Go
-                      duration, at least minOverlap. Omitted: no limit.
+                      Maximum time that the old login keeps working after the new one is written to
+                      the Secret. Covenant then disables the old login and ends its sessions, even if it
+                      is in use. A Go duration, at least minOverlap. Omitted: no limit.
                     maxLength: 64
                     minLength: 1
                     type: string
                   minOverlap:
                     description: >-
-                      Minimum time that the old login keeps working after the new one is delivered,
-                      for clients that Covenant cannot see: a Go duration from 0s to 87600h. Omitted: 1h.
+                      Minimum time that the old login keeps working after the new one is written to
+                      the Secret. This protects clients that Covenant cannot detect. A Go duration from
+                      0s to 87600h. Omitted: 1h.
                     maxLength: 64
                     minLength: 1
                     type: string
                 type: object
               secretName:
                 description: >-
-                  Name of the Secret to deliver in the Tenant's namespace; a DNS subdomain of at
-                  most 253 characters, unique among the Tenants of the namespace. Omitted:
-                  `<instance>-<tenant>-postgresql`. Immutable once binding has begun.
+                  Name of the Secret that Covenant creates in the Tenant's namespace; a DNS
+                  subdomain of at most 253 characters, unique among the Tenants of the namespace.
+                  Omitted: `<instance>-<tenant>-postgresql`. Immutable once Covenant has begun to bind
+                  the Tenant to a Database.
                 maxLength: 253
                 minLength: 1
                 type: string
@@ -337,8 +343,8 @@ spec:
             properties:
               binding:
                 description: >-
-                  The delivered Secret in the form of the Service Binding specification, so that
-                  a ServiceBinding can name the Tenant.
+                  Names the Tenant's Secret as the Service Binding specification requires, so
+                  that a ServiceBinding can refer to the Tenant.
                 properties:
                   name:
                     description: Name of the Secret in the Tenant's namespace.
@@ -346,12 +352,16 @@ spec:
                     type: string
                 type: object
               conditions:
-                description: Ready says whether the credential was verified and delivered.
+                description: >-
+                  The Ready condition says whether the credential was verified and written to the
+                  Tenant's Secret.
                 items:
-                  description: One observation about the object, in the form that all Kubernetes tools read.
+                  description: "A standard Kubernetes status condition: one observation about the object."
                   properties:
                     lastTransitionTime:
-                      description: When the status last changed. A new reason or message does not move it.
+                      description: >-
+                        When the condition's status last changed. A change of only the reason or
+                        message does not update this time.
                       format: date-time
                       type: string
                     message:
@@ -365,14 +375,16 @@ spec:
                       minimum: 0
                       type: integer
                     reason:
-                      description: Machine-readable reason, from a closed list. `covenant explain` describes each.
+                      description: >-
+                        Machine-readable reason, from a fixed list. `covenant explain` describes each
+                        reason.
                       maxLength: 64
                       minLength: 1
                       type: string
                     status:
                       description: >-
-                        True, False, or Unknown when it could not be decided. Only a condition of the
-                        current generation counts.
+                        True, False, or Unknown if it could not be determined. Rely on it only if
+                        observedGeneration equals the object's metadata.generation.
                       enum:
                       - "True"
                       - "False"
@@ -409,8 +421,8 @@ spec:
                 type: string
               databaseRef:
                 description: >-
-                  The PostgreSQLDatabase that the Tenant is bound to, written once that Database
-                  has recorded the Tenant.
+                  The PostgreSQLDatabase that the Tenant is bound to. Covenant sets it after that
+                  Database refers to the Tenant.
                 properties:
                   name:
                     description: Name of the PostgreSQLDatabase.
@@ -422,7 +434,9 @@ spec:
                     type: string
                 type: object
               installedExtensions:
-                description: The extensions that were installed for the Tenant; at most 256, each once.
+                description: >-
+                  The extensions that were installed for the Tenant; at most 256, without
+                  duplicates.
                 items:
                   maxLength: 63
                   type: string
@@ -431,17 +445,18 @@ spec:
                 x-kubernetes-list-type: set
               login:
                 description: >-
-                  The delivered login and its rotation. Present with `spec.rotation`, and after
-                  the Tenant has asked for a new password.
+                  The login in the Tenant's Secret, and the progress of its rotation. Present if
+                  `spec.rotation` is set, or after the Tenant has requested a new password.
                 properties:
                   deliveredTime:
                     description: >-
-                      When the current login was written to the Secret. Present while the previous
-                      login still works; older Pods are assumed to use that one.
+                      When the current login was written to the Secret. Covenant assumes that Pods
+                      created before this time use the previous login. Present only while the previous
+                      login still works.
                     format: date-time
                     type: string
                   nextRotationTime:
-                    description: When `spec.rotation.every` makes the next rotation due.
+                    description: When the next rotation is due, according to `spec.rotation.every`.
                     format: date-time
                     type: string
                   previousUsername:
@@ -480,35 +495,38 @@ spec:
                 type: integer
               pendingRequests:
                 description: >-
-                  Requests from the Tenant's annotations whose new password is not in the Secret
-                  yet. Covenant completes them even if the annotation is changed or removed.
+                  Values of the Tenant's `rotate` and `revoke` annotations whose new password is
+                  not in the Secret yet. Covenant completes these requests even if the annotation
+                  is changed or removed.
                 properties:
                   revoke:
-                    description: Asks for a new password and ends all sessions.
+                    description: >-
+                      The value of the `revoke` annotation, which requests a new password and ends
+                      all sessions.
                     maxLength: 256
                     type: string
                   rotate:
-                    description: Asks for a new password.
+                    description: The value of the `rotate` annotation, which requests a new password.
                     maxLength: 256
                     type: string
                 type: object
               phase:
                 description: >-
                   Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost.
-                  From Binding on, only spec.extensions, spec.delivery and spec.rotation can be
+                  After Pending, only spec.extensions, spec.delivery and spec.rotation can be
                   changed.
                 maxLength: 63
                 type: string
               revocation:
                 description: >-
-                  The `status.revocation` of the PostgreSQLDatabase that the password in the
-                  delivered Secret belongs to.
+                  A copy of the PostgreSQLDatabase's `status.revocation`, updated when the
+                  password from that revocation is in the Tenant's Secret.
                 maxLength: 256
                 type: string
               rotation:
                 description: >-
-                  The `status.rotation` of the PostgreSQLDatabase that the password in the
-                  delivered Secret belongs to.
+                  A copy of the PostgreSQLDatabase's `status.rotation`, updated when the password
+                  from that rotation is in the Tenant's Secret.
                 maxLength: 256
                 type: string
               secretName:

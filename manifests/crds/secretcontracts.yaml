@@ -59,13 +59,13 @@ spec:
               externalSecretRef:
                 description: >-
                   The ExternalSecret that produces the Secret. Omitted: ExternalSecretReady is
-                  True with reason NotConfigured. Counts in Ready only with
+                  True with reason NotConfigured. Affects Ready only with
                   `policy.requireExternalSecretReady`.
                 properties:
                   apiVersion:
                     description: >-
                       Group and version of the ExternalSecret, for example `external-secrets.io/v1`.
-                      Required; one of the versions that the installation allows.
+                      Required; one of the versions that Covenant is configured to allow.
                     maxLength: 317
                     minLength: 1
                     type: string
@@ -84,72 +84,77 @@ spec:
               injection:
                 description: >-
                   Whether the Pods of `workloadRefs` get the keys as environment variables when
-                  they are created. Omitted: they do not. Counts in WorkloadsConfigured.
+                  they are created. Omitted: they do not. The WorkloadsConfigured condition reports
+                  problems with injection.
                 properties:
                   mode:
                     description: >-
-                      Disabled or EnvVars. Omitted: Disabled. With EnvVars, the listed containers get
-                      a `secretKeyRef` for each key, if their pod template has the label
-                      `secrets.codepop.tech/inject: "true"` and names this contract in the annotation
-                      `secrets.codepop.tech/contracts`. It needs `containers` in every entry of `workloadRefs`,
-                      permission to patch these workloads, and the component for injection in the cluster.
-                      Counts in WorkloadsConfigured.
+                      Disabled or EnvVars. Omitted: Disabled. With EnvVars, the containers listed in
+                      `workloadRefs` get a `secretKeyRef` for each key. Their pod template must have
+                      the label `secrets.codepop.tech/inject: "true"`, and must name this contract in the
+                      annotation `secrets.codepop.tech/contracts`. EnvVars also requires that every
+                      entry of `workloadRefs` sets `containers`, that you have permission to patch these
+                      workloads, and that Covenant's injection component is installed. The
+                      WorkloadsConfigured condition reports problems with injection.
                     maxLength: 63
                     minLength: 1
                     type: string
                 type: object
               policy:
                 description: >-
-                  Which of the optional checks count in Ready. Omitted: none. Their conditions
-                  are reported either way.
+                  Which of the optional checks affect Ready. Omitted: none. Each check reports
+                  its own condition even if it does not affect Ready.
                 properties:
                   requireExternalSecretReady:
                     description: >-
-                      Whether ExternalSecretReady counts in Ready. Omitted: false. True needs
-                      `externalSecretRef`.
+                      Whether Ready requires ExternalSecretReady to be True. Omitted: false. If true,
+                      `externalSecretRef` must be set.
                     type: boolean
                   requirePlausibleValues:
                     description: >-
-                      Whether an implausible value makes KeysValid False, which also blocks restarts:
-                      SOPS ciphertext, a placeholder such as `${NAME}` or `CHANGE_ME`, a single line
-                      that ends in a line break, a URL whose password is not percent-encoded, and an
-                      expired or mismatched certificate in a TLS Secret. Applies to the keys of
-                      `requiredKeys`, or to all keys if there are none. Omitted: false; such values get a note.
+                      Whether a value that is almost certainly a mistake makes KeysValid False, which
+                      also blocks restarts. Such values are SOPS ciphertext, a placeholder such as
+                      `${NAME}` or `CHANGE_ME`, a single line that ends in a line break, a URL whose
+                      password is not percent-encoded, and an expired or mismatched certificate in a TLS
+                      Secret. Applies to the keys in `requiredKeys`, or to all keys if that list is empty.
+                      Omitted: false, and such values only cause a note.
                     type: boolean
                   requireRotationPolicy:
                     description: >-
-                      Whether RotationPolicySatisfied counts in Ready. Omitted: false. True needs
-                      `rotation.maxAge`.
+                      Whether Ready requires RotationPolicySatisfied to be True. Omitted: false. If
+                      true, `rotation.maxAge` must be set.
                     type: boolean
                   requireWorkloadReference:
                     description: >-
-                      Whether WorkloadsConfigured counts in Ready. Omitted: false. True needs at
-                      least one entry of `workloadRefs`.
+                      Whether Ready requires WorkloadsConfigured to be True. Omitted: false. If true,
+                      `workloadRefs` must have at least one entry.
                     type: boolean
                 type: object
               requiredKeys:
                 description: >-
-                  The rules of the Secret's keys, at most 256, each `name` once. Omitted or
-                  empty: the Secret only has to exist. Counts in Ready through KeysValid. Keys of the
-                  Secret that no rule names are not checked.
+                  Rules for the Secret's keys: at most 256, each with a different `name`. Omitted
+                  or empty: the Secret only has to exist. The KeysValid condition reports the
+                  result, and affects Ready. Keys that are not listed here are not checked.
                 items:
                   description: The rules of one key of the Secret.
                   properties:
                     envName:
                       description: >-
                         The environment variable in which workloads must receive the key. A letter or
-                        `_`, then letters, digits and `_`; at most 253 characters; unique in the list,
-                        also against keys whose own name is used as the variable. Omitted: any variable is
-                        accepted, and injection uses the key's name. Counts only in WorkloadsConfigured,
-                        and not where a mounted file satisfies the contract.
+                        `_`, then letters, digits and `_`; at most 253 characters. No two keys may have
+                        the same variable; for this rule, a key without `envName` uses its own name.
+                        Omitted: any variable is accepted, and injection uses the key's name. Affects only
+                        WorkloadsConfigured, and is ignored for a container that satisfies the contract with
+                        a mounted file.
                       maxLength: 253
                       minLength: 1
                       type: string
                     forbiddenPattern:
                       description: >-
-                        Regular expression in Go syntax that must match nowhere in the decoded value,
-                        for example `^sk_test_`. 1 to 1024 bytes. Omitted: no rule. A value that matches
-                        makes KeysValid False; one larger than 1 MiB is not read and makes it Unknown.
+                        Regular expression in Go syntax that must not match anywhere in the decoded
+                        value, for example `^sk_test_`. 1 to 1024 bytes. Omitted: no rule. A value that
+                        matches makes KeysValid False. A value larger than 1 MiB is not checked, and makes
+                        KeysValid Unknown.
                       maxLength: 1024
                       minLength: 1
                       type: string
@@ -184,11 +189,11 @@ spec:
                       type: integer
                     minValidity:
                       description: >-
-                        How long every PEM certificate in the value must still be valid: a Go duration
-                        such as `720h`, from `0s` (not expired) to 87600h, ten years. Not with the
-                        formats JSON and URI. Omitted: no rule. KeysValid turns False when a certificate has
-                        less time left, even if the Secret does not change, and if the value has no
-                        readable certificate.
+                        How long every PEM certificate in the value must remain valid: a Go duration
+                        such as `720h`, from `0s` (not expired) to 87600h (ten years). Cannot be combined
+                        with the formats JSON and URI. Omitted: no rule. KeysValid turns False as soon as
+                        a certificate has less time left, even if the Secret does not change. It is also
+                        False if the value has no readable certificate.
                       maxLength: 64
                       minLength: 1
                       type: string
@@ -201,24 +206,24 @@ spec:
                       type: string
                     nonEmpty:
                       description: >-
-                        Whether a present key must hold at least one byte. Omitted: true. Nothing is
-                        trimmed: a space counts. May not be true together with `maxLength: 0`. An empty
-                        value makes KeysValid False, and its other rules are skipped.
+                        Whether the value must have at least one byte. Omitted: true. White space is
+                        not trimmed, so a single space is enough. Cannot be true together with `maxLength:
+                        0`. An empty value makes KeysValid False, and the key's other rules are skipped.
                       type: boolean
                     pattern:
                       description: >-
                         Regular expression in Go syntax that must match somewhere in the decoded value;
-                        write `^` and `$` to match all of it. 1 to 1024 bytes. Omitted: no rule. A value
-                        that does not match makes KeysValid False; one larger than 1 MiB is not read and
-                        makes it Unknown.
+                        use `^` and `$` to match the whole value. 1 to 1024 bytes. Omitted: no rule. A
+                        value that does not match makes KeysValid False. A value larger than 1 MiB is not
+                        checked, and makes KeysValid Unknown.
                       maxLength: 1024
                       minLength: 1
                       type: string
                     required:
                       description: >-
-                        Whether the key must be present. Omitted: true. An absent key then makes
-                        KeysValid False; with false an absent key is skipped, but a present one must still
-                        satisfy all its rules.
+                        Whether the key must be present. Omitted: true. If true, a missing key makes
+                        KeysValid False. If false, the key may be missing, but must satisfy all its rules
+                        when it is present.
                       type: boolean
                   required:
                   - name
@@ -231,30 +236,33 @@ spec:
               rotation:
                 description: >-
                   How old the Secret's content may be, and whether a change restarts workloads.
-                  Omitted: RotationPolicySatisfied is True with reason NotConfigured. Counts in
-                  Ready only with `policy.requireRotationPolicy`.
+                  Omitted: RotationPolicySatisfied is True with reason NotConfigured. Affects Ready
+                  only with `policy.requireRotationPolicy`.
                 properties:
                   maxAge:
                     description: >-
-                      How long after its declared rotation time the content may be used: a Go
-                      duration such as `720h` or `24h30m` (it has no unit for days or weeks), longer than zero
-                      and at most 87600h, ten years. Omitted: no limit. An older Secret makes
-                      RotationPolicySatisfied False.
+                      Maximum time since the Secret was last rotated, according to its rotation
+                      annotation. A Go duration such as `720h` or `24h30m` (there is no unit for days or
+                      weeks), longer than zero and at most 87600h (ten years). Omitted: no limit. An older
+                      Secret makes RotationPolicySatisfied False.
                     maxLength: 64
                     minLength: 1
                     type: string
                   restartOnChange:
                     description: >-
-                      Whether the workloads of `workloadRefs` are restarted when a key of
-                      `requiredKeys` changes, or any key if there are none. Omitted: false. True needs
-                      `workloadRefs`, and permission to patch them. No effect on Ready: see PodsCurrent.
+                      Whether Covenant restarts the workloads in `workloadRefs` when the value of a
+                      key in `requiredKeys` changes. If `requiredKeys` is empty, a change to any key
+                      restarts them. Omitted: false. To set it to true, you need `workloadRefs` and
+                      permission to patch those workloads. Does not affect Ready; the PodsCurrent condition
+                      reports the progress.
                     type: boolean
                   rotatedAtAnnotation:
                     description: >-
-                      The annotation on the Secret that declares when it was last rotated, as an RFC
-                      3339 time. An annotation key with a prefix, outside kubernetes.io and k8s.io;
-                      only together with `maxAge`. Omitted: `secrets.codepop.tech/rotated-at`. A missing,
-                      malformed or future time makes RotationPolicySatisfied False.
+                      The annotation on the Secret that holds the time of its last rotation, in RFC
+                      3339 format. The annotation's key must have a prefix, which may not be under
+                      kubernetes.io or k8s.io. Allowed only together with `maxAge`. Omitted:
+                      `secrets.codepop.tech/rotated-at`. A missing, malformed or future time makes
+                      RotationPolicySatisfied False.
                     maxLength: 317
                     minLength: 1
                     type: string
@@ -262,8 +270,9 @@ spec:
               secretRef:
                 description: >-
                   The Secret that the contract is about, in the contract's own namespace.
-                  Required. Counts in Ready through SecretExists. Mutable. Several contracts may name one
-                  Secret; each is evaluated independently.
+                  Required, and can be changed. The SecretExists condition reports whether the Secret
+                  exists, and affects Ready. Several contracts may name one Secret; each is evaluated
+                  independently.
                 properties:
                   name:
                     description: >-
@@ -275,8 +284,8 @@ spec:
                   type:
                     description: >-
                       The type that the Secret must have, for example
-                      `kubernetes.io/dockerconfigjson`. A Secret without a type has `Opaque`. Omitted: any type. Another type makes
-                      KeysValid False.
+                      `kubernetes.io/dockerconfigjson`. A Secret without a type is treated as `Opaque`. Omitted: any type. If the
+                      Secret has a different type, KeysValid is False.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -285,9 +294,9 @@ spec:
                 type: object
               workloadRefs:
                 description: >-
-                  The workloads that must consume the Secret, at most 16, each `apiVersion`,
-                  `kind` and `name` once. Omitted or empty: WorkloadsConfigured is True with reason
-                  NotConfigured. Counts in Ready only with `policy.requireWorkloadReference`.
+                  The workloads that must consume the Secret: at most 16, without duplicates.
+                  Omitted or empty: WorkloadsConfigured is True with reason NotConfigured. Affects
+                  Ready only with `policy.requireWorkloadReference`.
                 items:
                   description: A workload that must consume the Secret.
                   properties:
@@ -302,8 +311,9 @@ spec:
                     consumption:
                       description: >-
                         How the workload must consume the Secret: EnvVars (environment variables),
-                        Volume (mounted files), Any (either of these, key by key), or ImagePull (listed in
-                        `imagePullSecrets`; never restarted). Omitted: Any. Decides WorkloadsConfigured.
+                        Volume (mounted files), Any (a variable or a file for each key), or ImagePull (listed
+                        in `imagePullSecrets`; such a workload is never restarted). Omitted: Any. The
+                        WorkloadsConfigured condition reports the result.
                       enum:
                       - EnvVars
                       - Volume
@@ -312,9 +322,9 @@ spec:
                       type: string
                     containers:
                       description: >-
-                        The containers that must receive every required key, 1 to 32 names, each once.
-                        Omitted: every regular container. A name that the pod template does not have
-                        makes WorkloadsConfigured False.
+                        The containers that must receive every required key: 1 to 32 names, without
+                        duplicates. Omitted: every regular container. If the pod template has no container
+                        with a listed name, WorkloadsConfigured is False.
                       items:
                         maxLength: 63
                         minLength: 1
@@ -325,14 +335,14 @@ spec:
                       x-kubernetes-list-type: set
                     includeInitContainers:
                       description: >-
-                        Whether init containers, including native sidecars, are checked too: all of
-                        them, or those that `containers` lists. Omitted: false; listing an init container
-                        then makes WorkloadsConfigured False.
+                        Whether init containers, including native sidecars, are checked too. If
+                        `containers` is set, only the listed ones are checked. Omitted: false. If this is false
+                        and `containers` lists an init container, WorkloadsConfigured is False.
                       type: boolean
                     kind:
                       description: >-
                         Kind of the workload. Required; Deployment, StatefulSet, DaemonSet, CronJob or
-                        Job. CronJobs and Jobs are checked and never restarted.
+                        Job. Covenant checks CronJobs and Jobs, but never restarts them.
                       enum:
                       - Deployment
                       - StatefulSet
@@ -343,8 +353,8 @@ spec:
                     name:
                       description: >-
                         Name of the workload in the contract's namespace. Required; a DNS subdomain of
-                        at most 253 characters. While it does not exist WorkloadsConfigured is False,
-                        except for a Job: finished Jobs are usually deleted.
+                        at most 253 characters. If the workload does not exist, WorkloadsConfigured is
+                        False. A Job may be missing, because finished Jobs are usually deleted.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -370,14 +380,17 @@ spec:
             properties:
               conditions:
                 description: >-
-                  SecretExists, KeysValid, ExternalSecretReady, WorkloadsConfigured,
-                  RotationPolicySatisfied, and Ready, which sums them up; with workloads also PodsCurrent. Each
-                  holds for the generation in its observedGeneration only.
+                  The conditions SecretExists, KeysValid, ExternalSecretReady,
+                  WorkloadsConfigured and RotationPolicySatisfied, and Ready, which summarises them. A contract with
+                  workloads also has PodsCurrent. Each condition applies only to the generation in
+                  its observedGeneration.
                 items:
-                  description: One observation about the object, in the form that all Kubernetes tools read.
+                  description: "A standard Kubernetes status condition: one observation about the object."
                   properties:
                     lastTransitionTime:
-                      description: When the status last changed. A new reason or message does not move it.
+                      description: >-
+                        When the condition's status last changed. A change of only the reason or
+                        message does not update this time.
                       format: date-time
                       type: string
                     message:
@@ -391,14 +404,16 @@ spec:
                       minimum: 0
                       type: integer
                     reason:
-                      description: Machine-readable reason, from a closed list. `covenant explain` describes each.
+                      description: >-
+                        Machine-readable reason, from a fixed list. `covenant explain` describes each
+                        reason.
                       maxLength: 64
                       minLength: 1
                       type: string
                     status:
                       description: >-
-                        True, False, or Unknown when it could not be decided. Only a condition of the
-                        current generation counts.
+                        True, False, or Unknown if it could not be determined. Rely on it only if
+                        observedGeneration equals the object's metadata.generation.
                       enum:
                       - "True"
                       - "False"
@@ -425,8 +440,8 @@ spec:
                 x-kubernetes-list-type: map
               content:
                 description: >-
-                  What the controller knows of the Secret's content. Only for a contract that
-                  names workloads.
+                  The controller's record of the Secret's content, which it uses to detect
+                  changes. Present only if the contract names workloads.
                 properties:
                   changedTime:
                     description: When the content last changed. Absent until the controller sees a change.
@@ -434,9 +449,9 @@ spec:
                     type: string
                   fingerprint:
                     description: >-
-                      An HMAC of the content, with a key that the controller holds. Without that key
-                      it reveals nothing about the values, not even whether they are equal across
-                      contracts or changes.
+                      An HMAC of the Secret's content, computed with the controller's fingerprint
+                      key. Without that key it reveals nothing about the values, not even whether two
+                      contracts or two versions of the Secret have the same values.
                     maxLength: 128
                     type: string
                   immutable:
@@ -451,29 +466,35 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   knownSince:
-                    description: The time since which the content is known to be unchanged.
+                    description: The Secret's content is known to be unchanged since this time.
                     format: date-time
                     type: string
                   replacedImmutable:
-                    description: Whether that change replaced an immutable Secret.
+                    description: >-
+                      Whether the Secret's last change replaced an immutable Secret, by deleting and
+                      recreating it.
                     type: boolean
                   replacedRevoked:
                     description: >-
-                      Whether that change replaced a revoked credential: it came with a new
-                      `revokedTime`. Its restart is not delayed.
+                      Whether the Secret's last change replaced a revoked password, as shown by a new
+                      `revokedTime`. If so, Covenant restarts workloads without the usual delay.
                     type: boolean
                   restarts:
                     description: >-
-                      Whether the last change triggers restarts: `rotation.restartOnChange` has been
-                      true since that change.
+                      Whether the Secret's last change triggers a restart of the workloads. True only
+                      if `rotation.restartOnChange` has been enabled ever since that change.
                     type: boolean
                   revokedTime:
-                    description: The Secret's annotation `secrets.codepop.tech/revoked-at`, as it was last seen.
+                    description: >-
+                      The last value that the controller saw in the Secret's annotation
+                      `secrets.codepop.tech/revoked-at`.
                     format: date-time
                     type: string
                 type: object
               lastCheckedTime:
-                description: When the result last changed, or the last periodic check ran.
+                description: >-
+                  The time of the last periodic check or the last change of the result, whichever
+                  is later.
                 format: date-time
                 type: string
               missingKeyCount:
@@ -491,15 +512,15 @@ spec:
                 x-kubernetes-list-type: atomic
               observedGeneration:
                 description: >-
-                  The generation of the contract that was evaluated. When it is older than the
-                  contract's own, the rest of the status is about an earlier spec.
+                  The generation of the contract that was evaluated. If it is lower than
+                  metadata.generation, the rest of the status describes an earlier spec.
                 format: int64
                 minimum: 0
                 type: integer
               observedSecret:
                 description: >-
-                  The Secret exactly as it was read for this evaluation. Absent while there is
-                  none.
+                  The name, UID and resource version of the Secret that was evaluated. Absent if
+                  there is no Secret.
                 properties:
                   name:
                     description: Name of the Secret.
@@ -515,7 +536,7 @@ spec:
                     type: string
                 type: object
               truncated:
-                description: Whether one of the lists above was truncated to 64 entries.
+                description: Whether missingKeys, violations or workloadFindings was truncated to 64 entries.
                 type: boolean
               violationCount:
                 description: How many violations there are, including those not listed.
@@ -524,10 +545,10 @@ spec:
                 type: integer
               violations:
                 description: >-
-                  The present keys that break a rule, one entry for each key and rule, sorted; at
-                  most 64 of them.
+                  The values that break a rule, with one entry for each key and rule. Sorted; at
+                  most 64 entries.
                 items:
-                  description: A present key that breaks one rule.
+                  description: A key whose value breaks one rule of the contract.
                   properties:
                     key:
                       description: The key in the Secret's data.
@@ -543,9 +564,10 @@ spec:
                       type: string
                     rule:
                       description: >-
-                        The rule that is broken: nonEmpty, minLength, maxLength, pattern,
-                        forbiddenPattern, format or minValidity; representation for a value that cannot be an
-                        environment variable; plausibility for `policy.requirePlausibleValues`.
+                        The rule that the value breaks: nonEmpty, minLength, maxLength, pattern,
+                        forbiddenPattern, format, minValidity, representation or plausibility. The rule
+                        representation means that the value cannot be an environment variable. The rule
+                        plausibility comes from `policy.requirePlausibleValues`.
                       maxLength: 63
                       type: string
                   type: object
@@ -559,10 +581,10 @@ spec:
                 type: integer
               workloadFindings:
                 description: >-
-                  The containers that do not consume the Secret as the contract asks or cannot
-                  start, sorted; at most 64 entries.
+                  The containers that cannot start, or do not consume the Secret as the contract
+                  requires. Sorted; at most 64 entries.
                 items:
-                  description: A container that does not consume the Secret as the contract asks.
+                  description: A container that does not consume the Secret as the contract requires.
                   properties:
                     container:
                       description: Name of the container; empty if the finding is about the whole pod template.
@@ -594,10 +616,11 @@ spec:
                 x-kubernetes-list-type: atomic
               workloads:
                 description: >-
-                  For each entry of `spec.workloadRefs`, whether its Pods have that content.
-                  CronJobs, Jobs and workloads with `consumption: ImagePull` are left out.
+                  For each entry of `spec.workloadRefs`, whether its Pods run with the Secret's
+                  current content. CronJobs, Jobs and workloads with `consumption: ImagePull` are
+                  left out.
                 items:
-                  description: Whether the Pods of one workload have the Secret's content.
+                  description: Reports whether the Pods of one workload run with the Secret's current content.
                   properties:
                     kind:
                       description: Kind of the workload.
@@ -613,8 +636,8 @@ spec:
                       type: string
                     outdatedPods:
                       description: >-
-                        How many Pods started before the content changed and still run. Absent if they
-                        were not counted.
+                        The number of running Pods that started before the Secret changed. Absent if
+                        the Pods were not counted.
                       format: int64
                       minimum: 0
                       type: integer
@@ -626,11 +649,13 @@ spec:
                       description: The last restart that Covenant started for this contract.
                       properties:
                         forChange:
-                          description: The `content.changedTime` that it is for.
+                          description: >-
+                            The time of the Secret change that caused this restart, copied from
+                            `status.content.changedTime`.
                           format: date-time
                           type: string
                         generation:
-                          description: The generation of the workload before the patch.
+                          description: The workload's generation before Covenant patched it to start the restart.
                           format: int64
                           minimum: 0
                           type: integer
@@ -643,7 +668,7 @@ spec:
                           format: date-time
                           type: string
                         state:
-                          description: Running, Done, Stuck or Reverted.
+                          description: "The state of the restart: Running, Done, Stuck or Reverted."
                           maxLength: 64
                           type: string
                         updatedPods:
