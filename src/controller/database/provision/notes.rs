@@ -89,7 +89,7 @@ mod tests {
             (
                 ServerInfo { template_users: vec!["shop".to_owned()], ..good.clone() },
                 &full,
-                "now of \"shop\"",
+                "now from \"shop\"",
             ),
             (ServerInfo { has_outdated_template: true, ..good.clone() }, &full, "REFRESH COLLATION VERSION"),
             (ServerInfo { is_superuser: true, ..good.clone() }, &full, "superuser"),
