@@ -58,7 +58,7 @@ pub(super) fn normalise(crd: &mut CustomResourceDefinition) {
             status.default = Some(JSON(default_status()));
         }
         if validates_name {
-            // Without a length limit, a CEL rule on the name exceeds the API server's cost limit.
+            // Limit the length of `metadata.name`. Otherwise, a CEL rule that reads it exceeds the API server's cost limit.
             properties.insert("metadata".to_owned(), bounded_name());
         }
     }

@@ -131,7 +131,7 @@ pub const DELIVERY_IS_TAKEN: Message =
 /// Reported when an Instance's `endpoint.database` names a database that a Tenant or Database already uses.
 pub const OWN_DATABASE_IS_TAKEN: Message =
     Message::new("is the database of a claim on this Instance", "connect to another one");
-/// Reported when a Tenant or Database requests the database in its Instance's `endpoint.database`.
+/// Reported when a Tenant or Database requests the database name that the Instance uses as its `endpoint.database`.
 pub const INSTANCE_OWN_DATABASE: &str =
     "must not be the database that the Instance itself connects to (its endpoint.database)";
 

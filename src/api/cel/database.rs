@@ -90,10 +90,10 @@ pub fn import_forbids(name: &str) -> Rule {
         .reason(Reason::FieldValueForbidden)
 }
 
-/// Makes `spec.reclaimPolicy` immutable while `status.release` is set, that is, after the Tenant's deletion has begun.
+/// Makes `spec.reclaimPolicy` immutable while `status.release` is set. The controller sets it when the Tenant is deleted.
 ///
-/// The field must not change while the Database is being deleted either. An admission policy enforces that, because a CRD's
-/// CEL rules cannot read `deletionTimestamp`.
+/// A separate admission policy makes the field immutable while the Database itself is being deleted. This rule cannot do
+/// that, because a CRD's CEL rules cannot read `deletionTimestamp`.
 pub fn policy_is_frozen() -> Rule {
     frozen_unless("!oldSelf.?status.?release.hasValue()", "reclaimPolicy", texts::FROZEN_POLICY)
 }

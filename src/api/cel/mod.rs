@@ -64,8 +64,8 @@ fn suggestion(prefix: &str) -> String {
     )
 }
 
-/// Like [`suggestion`], but derives the suggestion from an object's `metadata.name`. That name is a DNS subdomain, so the
-/// suggestion can only be invalid if it starts with a digit or is reserved. Adding `prefix` fixes both cases.
+/// Like [`suggestion`], but derives the suggested name from an object's `metadata.name`. Adds `prefix` if the suggested name
+/// would start with a digit or be reserved. No other check is needed, because `metadata.name` is a DNS subdomain.
 fn proposal_from_object_name(name: &str, prefix: &str, reserved: impl Fn(&str) -> String) -> String {
     let sanitized = sanitize(name, "");
     format!(

@@ -100,8 +100,8 @@ pub fn secret_name_is_frozen() -> Rule {
 
 /// Forbids removing an installed extension from `spec.extensions`.
 ///
-/// The rule ignores installed extensions that the stored `spec` no longer lists, or they would block every update. This
-/// happens if a user removes an extension just before its installation finishes.
+/// The rule checks only the extensions in the old `spec`. A user may have removed an extension just before its installation
+/// finished, and that must not block all later updates.
 pub fn installed_extensions_stay() -> Rule {
     const INSTALLED: &str = "e in oldSelf.status.installedExtensions";
     const WANTED: &str = "has(self.spec) && has(self.spec.extensions) && e in self.spec.extensions";

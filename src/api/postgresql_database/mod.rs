@@ -196,7 +196,8 @@ pub struct PostgreSQLDatabaseStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub phase: Option<String>,
-    /// UID of the Instance that the database was observed on. A new Instance of the same name is not trusted.
+    /// UID of the Instance on which Covenant found or created the database. If that Instance is recreated with the same
+    /// name, Covenant does not trust the new one.
     #[serde(rename = "instanceUID", skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 128))]
     pub instance_uid: Option<String>,
@@ -207,8 +208,8 @@ pub struct PostgreSQLDatabaseStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 317))]
     pub tenant: Option<String>,
-    /// Marks that provisioning has started. Covenant sets it before its first write to the server or the credential store.
-    /// With source Provision, Covenant deletes nothing from the server or the store unless this field is set.
+    /// Set when provisioning starts, before Covenant first writes to the server or the credential store. With source
+    /// Provision, Covenant deletes from the server or the store only if this field is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempt: Option<Attempt>,
     /// The system identifier and OIDs that identify the database on its server, recorded when it was first verified.
@@ -227,9 +228,9 @@ pub struct PostgreSQLDatabaseStatus {
     /// removed.
     #[serde(skip_serializing_if = "Requests::is_empty")]
     pub pending_requests: Requests,
-    /// True if Covenant disabled a working login for a revocation, because the credential store was failing. Cleared when
-    /// the new password is verified. Covenant re-enables the owner's login only if this is true, so it never overrides an
-    /// administrator who disabled the login.
+    /// True if Covenant disabled a working login during a revocation because the credential store was failing. Covenant uses
+    /// this field to enable the login again later. A login that an administrator disabled stays disabled. Cleared when the
+    /// new password is verified.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub login_was_open: bool,
     /// Name of the second login role, which alternates with the owner when the Tenant has `spec.rotation`. Absent until a
@@ -296,7 +297,8 @@ pub struct ServerIdentity {
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Release {
-    /// The reclaim policy at the time the release began. A later change of the spec has no effect on the release.
+    /// The value of `spec.reclaimPolicy` when Covenant began to release the database from its Tenant. Later changes to the
+    /// spec do not affect this release.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub policy: Option<String>,
@@ -307,8 +309,8 @@ pub struct Release {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub released_at: Option<String>,
-    /// Whether the Tenant and the Database both referred to each other when the release began. Absent if that is not known.
-    /// If false, and the Database was created for the Tenant but never provisioned, Covenant removes the Database.
+    /// Whether the Tenant was fully bound to the Database when it was deleted, meaning that each referred to the other.
+    /// Absent if unknown. If false, Covenant removes a Database that was created for this Tenant but never provisioned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub completed: Option<bool>,
 }

@@ -207,6 +207,6 @@ pub struct AvailableExtension {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub version: Option<String>,
-    /// Whether the owner of a database may install it without being a superuser.
+    /// Whether the owner of a database may install the extension without being a superuser.
     pub trusted: bool,
 }

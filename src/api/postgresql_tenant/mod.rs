@@ -133,7 +133,8 @@ pub struct Provision {
     pub encoding: Option<String>,
 }
 
-/// Observed state of the binding and the delivered Secret. Only Covenant writes it.
+/// Observed state of the Tenant: which Database it is bound to, and which Secret holds its login. Only Covenant writes the
+/// status.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PostgreSQLTenantStatus {
@@ -183,8 +184,8 @@ pub struct PostgreSQLTenantStatus {
     /// Tenant has requested a new password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub login: Option<LoginStatus>,
-    /// Values of the Tenant's `rotate` and `revoke` annotations whose new password is not in the Secret yet. Covenant
-    /// completes these requests even if the annotation is changed or removed.
+    /// The Tenant's `rotate` and `revoke` requests that are not complete yet. A request is complete when the new password is
+    /// in the Secret. Covenant completes these requests even if the annotation is changed or removed.
     #[serde(skip_serializing_if = "Requests::is_empty")]
     pub pending_requests: Requests,
     /// The extensions that were installed for the Tenant; at most 256, without duplicates.

@@ -62,13 +62,13 @@ pub struct LoginStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub next_rotation_time: Option<String>,
-    /// The last value of the Tenant's annotation `database.ayatori.ddupan.top/rotate` whose new password is in the
-    /// Secret.
+    /// The last completed value of the Tenant's annotation `database.ayatori.ddupan.top/rotate`. A request is complete when
+    /// the new password is in the Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub request: Option<String>,
-    /// The last value of the Tenant's annotation `database.ayatori.ddupan.top/revoke` whose new password is in the
-    /// Secret.
+    /// The last completed value of the Tenant's annotation `database.ayatori.ddupan.top/revoke`. A revocation is complete
+    /// when the new password is in the Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub revoked: Option<String>,
@@ -89,8 +89,8 @@ impl Default for OverlapLimits {
     }
 }
 
-/// A Tenant's `spec.rotation`, parsed and with defaults applied. An invalid duration is treated as omitted. Otherwise, a
-/// duration below the minimum could disable a login early.
+/// A Tenant's `spec.rotation`, parsed and with defaults applied. Malformed or too short durations are treated as omitted, so
+/// that they cannot disable a login early.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct RotationPolicy {
     /// The interval between rotations (`spec.rotation.every`). `None` means that the password is rotated only on request.

@@ -263,8 +263,8 @@ impl<'a> EffectiveKey<'a> {
 }
 
 impl<'a> EffectiveWorkload<'a> {
-    /// Whether the workload's Pods can keep running with outdated Secret content. Covenant restarts only such workloads, and
-    /// considers only them for the PodsCurrent condition.
+    /// Whether the workload needs a restart to pick up a changed Secret. False for Jobs, CronJobs and `consumption:
+    /// ImagePull`. Restarts and the PodsCurrent condition ignore those workloads.
     pub fn is_restartable(&self) -> bool {
         !self.kind.is_some_and(WorkloadKind::is_batch) && self.consumption != Consumption::ImagePull
     }

@@ -196,9 +196,9 @@ pub struct RequiredKey {
     #[schemars(length(min = 1, max = 64))]
     pub min_validity: Option<String>,
     /// The environment variable in which workloads must receive the key. A letter or `_`, then letters, digits and `_`; at
-    /// most 253 characters. No two keys may have the same variable; for this rule, a key without `envName` uses its own
-    /// name. Omitted: any variable is accepted, and injection uses the key's name. Affects only WorkloadsConfigured, and is
-    /// ignored for a container that satisfies the contract with a mounted file.
+    /// most 253 characters. Must differ from every other key's `envName`, or from that key's `name` if it has no `envName`.
+    /// Omitted: any variable is accepted, and injection uses the key's name. Affects only WorkloadsConfigured. Ignored for a
+    /// container that satisfies the contract with a mounted file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = limits::ENV_NAME_BYTES))]
     pub env_name: Option<String>,
@@ -307,10 +307,10 @@ pub struct Policy {
     /// Whether Ready requires RotationPolicySatisfied to be True. Omitted: false. If true, `rotation.maxAge` must be set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub require_rotation_policy: Option<bool>,
-    /// Whether a value that is almost certainly a mistake makes KeysValid False, which also blocks restarts. Such values are
-    /// SOPS ciphertext, a placeholder such as `${NAME}` or `CHANGE_ME`, a single line that ends in a line break, a URL whose
-    /// password is not percent-encoded, and an expired or mismatched certificate in a TLS Secret. Applies to the keys in
-    /// `requiredKeys`, or to all keys if that list is empty. Omitted: false, and such values only cause a note.
+    /// Whether a value that is almost certainly a mistake makes KeysValid False, which also blocks restarts. Omitted: false,
+    /// and such values only cause a note. Covenant detects these mistakes: SOPS ciphertext; a placeholder such as `${NAME}`
+    /// or `CHANGE_ME`; a single line that ends in a line break; a URL whose password is not percent-encoded; an expired or
+    /// mismatched certificate in a TLS Secret. It checks the keys in `requiredKeys`, or all keys if that list is empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub require_plausible_values: Option<bool>,
 }

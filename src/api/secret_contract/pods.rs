@@ -39,8 +39,8 @@ pub struct Content {
     /// Whether the Secret's last change replaced an immutable Secret, by deleting and recreating it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub replaced_immutable: bool,
-    /// Whether the Secret's last change replaced a revoked password, as shown by a new `revokedTime`. If so, Covenant
-    /// restarts workloads without the usual delay.
+    /// Whether the Secret's last change replaced a revoked password. The controller detects this by a new value in the
+    /// Secret's `revoked-at` annotation. If true, Covenant restarts workloads without the usual delay.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub replaced_revoked: bool,
     /// The last value that the controller saw in the Secret's annotation `secrets.codepop.tech/revoked-at`.

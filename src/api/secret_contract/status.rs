@@ -84,8 +84,8 @@ pub struct Violation {
     #[schemars(length(max = 253))]
     pub key: String,
     /// The rule that the value breaks: nonEmpty, minLength, maxLength, pattern, forbiddenPattern, format, minValidity,
-    /// representation or plausibility. The rule representation means that the value cannot be an environment variable. The
-    /// rule plausibility comes from `policy.requirePlausibleValues`.
+    /// representation or plausibility. `representation` means that the value cannot be put into an environment variable.
+    /// `plausibility` means that the value looks like a mistake; see `policy.requirePlausibleValues`.
     #[schemars(length(max = 63))]
     pub rule: String,
     /// Machine-readable reason; `covenant explain` describes it.

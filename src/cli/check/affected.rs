@@ -48,8 +48,8 @@ pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Objec
     Ok(affected)
 }
 
-/// `stored` is a contract from the cluster. Returns the position of an input object that it refers to, or `None` if there is
-/// none or the input redefines the contract.
+/// Returns the position of an input object that the cluster's contract `stored` refers to. Returns `None` if there is no
+/// such object, or if the input also defines that contract.
 fn trigger<'a>(inventory: &'a Inventory, stored: &Value, namespace: &str) -> Option<&'a Place> {
     let own = key(Kind::SecretContract.as_str(), namespace, text_at(stored, "/metadata/name"));
     if inventory.place_of(&own).is_some() {

@@ -180,7 +180,7 @@ impl<'a> ContractSource<'a> {
         let is_rotation = condition == ContractCondition::RotationPolicySatisfied;
         let (kind, place) = (object.kind(), self.place(object, if is_rotation { &annotation } else { &[] }));
         if !is_readable {
-            // An ExternalSecret is only ever unreadable because its API version is not supported.
+            // For an ExternalSecret, `is_readable` is false only if its API version is not supported.
             let (problem, remedy) = if condition == ContractCondition::ExternalSecretReady {
                 ("has an API version that Covenant does not read", OTHER_VERSION)
             } else {

@@ -136,7 +136,7 @@ impl Evaluator {
     }
 
     /// Computes a contract's conditions as a controller with default settings would. `shape` holds the errors in the spec.
-    /// All of them affect Ready, even if admission tolerates some because the previous version had them too.
+    /// Every such error affects Ready, even an existing error that the webhook would tolerate in an update.
     fn contract(&self, entry: &mut Entry, object: &Object, shape: &Findings) {
         let contract = &EffectiveContract::of_object(&object.value);
         let namespace = self.inventory.namespace_of(object);

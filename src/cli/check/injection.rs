@@ -15,7 +15,8 @@ use crate::rules::injection::{Contract, Coverage};
 pub struct InputContracts(HashMap<(String, String), Contract>);
 
 impl InputContracts {
-    /// Collects the injecting contracts. Call this before evaluation, which frees the inventory's objects.
+    /// Collects the contracts that inject environment variables. Call this before evaluation, because evaluation removes the
+    /// objects from `inventory`.
     pub fn new(inventory: &Inventory) -> Self {
         let contracts = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
         let contracts = contracts.filter_map(|(_, object)| {
@@ -25,8 +26,8 @@ impl InputContracts {
         Self(contracts.collect())
     }
 
-    /// Adds to `facts` whether injection is enabled in the namespace, and the other contracts that inject into the same
-    /// workloads. The workloads must already be in `facts`.
+    /// Adds two things to `facts`: whether injection is enabled in the namespace, and which other contracts inject into the
+    /// same workloads. The workloads must already be in `facts`.
     pub fn complete(
         &self,
         facts: &mut ContractFacts,

@@ -23,8 +23,8 @@ pub struct Inventory {
     pub installation: Installation,
     /// The default namespace for objects without `metadata.namespace`.
     namespace: String,
-    /// The report's entries, in input order. An entry with a `Key` is about a Secret or workload, and is reported only if a
-    /// contract refers to that object.
+    /// The report's entries, in input order. Entries about a Secret or workload come with that object's `Key`. They are
+    /// reported only if a contract refers to the object.
     pub entries: Vec<(Entry, Option<Key>)>,
     /// The Covenant objects to validate, keyed by their index in `entries`.
     pub objects: BTreeMap<usize, (Kind, Object)>,
@@ -77,8 +77,8 @@ impl Inventory {
         let class = classify(&object);
         if let Some(first) = object.repeated.first() {
             let problem = repeated_keys(&object.repeated);
-            // A duplicate key is an error in a Secret or a Covenant object. In other objects the last value wins, as in
-            // kubectl.
+            // A duplicate YAML or JSON key is an error in a Secret or a Covenant object. In other objects the last value
+            // wins, as in kubectl.
             if let (Class::Ours(_) | Class::Misspelled(_), _) | (Class::Fact, "Secret") =
                 (&class, object.kind())
             {

@@ -5,7 +5,7 @@ use crate::cli::server::Server;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure};
 use crate::rules::world::Objects;
 
-/// Replaces each object in `facts` that was missing from the input with the cluster's version from `stored`.
+/// Fills in the objects that `facts` marks as `NotInInput`. `stored` holds the objects that were read from the cluster.
 pub fn complete(facts: &mut ContractFacts, stored: ContractFacts) {
     if matches!(facts.secret, Lookup::NotInInput) {
         facts.secret = stored.secret;

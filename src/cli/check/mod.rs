@@ -2,8 +2,8 @@
 //!
 //! It works in three steps:
 //!
-//! 1. Read: `environments` builds the kustomizations and keeps overlays apart. `inventory` splits each environment into
-//!    Covenant objects to evaluate and `facts`, the Secrets and workloads that contracts refer to.
+//! 1. Read: `environments` builds the kustomizations and keeps overlays apart. `inventory` collects the Covenant objects.
+//!    `facts` indexes the Secrets and workloads that contracts refer to.
 //! 2. Evaluate: `evaluate` runs the rules and builds the `report`. With `--server`, `lookup` reads missing objects from the
 //!    cluster.
 //! 3. Print: `output` renders the report.

@@ -16,7 +16,8 @@ pub struct Merged {
     common: Report,
     /// For each object that all environments share, the name of the kustomization that built it.
     common_roots: HashMap<Identity, String>,
-    /// The entries of `common` in comparable form. Computed by the first call to `add_root`.
+    /// The identity and outcome of each entry in `common`, used to skip overlay results that repeat one. Computed by the
+    /// first call to `add_root`.
     common_results: Option<HashSet<(Identity, String)>>,
     /// The results of the individual overlays that differ from `common_results`.
     results: Vec<Entry>,
@@ -58,8 +59,8 @@ impl Merged {
 
     /// Returns the merged report, with the entries of `more` appended.
     pub fn finish(self, more: impl Iterator<Item = Entry>) -> Report {
-        // An overlay's result for a shared object replaces the shared result. Example: only the overlays define the Secret
-        // of a shared contract, so the shared result is just Unknown.
+        // If an overlay has its own result for a shared object, drop the result in `common`. For example, a shared contract
+        // is Unknown in `common` if only the overlays define its Secret.
         let replaced: HashSet<_> = self.results.iter().map(Entry::identity).collect();
         let common = self.common.results.into_iter().filter(|entry| !replaced.contains(&entry.identity()));
         let common = common.map(|entry| Entry {

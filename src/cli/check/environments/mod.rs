@@ -1,8 +1,10 @@
 //! Reads the paths given to `check`, and evaluates each environment separately.
 //!
-//! A *root* is a set of objects that are applied together, such as a kustomize overlay. Roots that define the same object,
-//! such as `dev` and `prod`, are *alternatives*, and each is its own environment. All other files and roots hold the *shared
-//! objects*, which are added to every environment. `merge` combines the results into one report.
+//! A *root* is a set of objects that are applied together, such as a kustomize overlay. If several roots define the same
+//! object, as `dev` and `prod` do, they are *alternatives*. Each alternative is a separate environment.
+//!
+//! The objects in all other roots and files are *shared objects*, and are added to every environment. The `merge` module
+//! combines the results into one report.
 
 mod merge;
 
@@ -37,13 +39,13 @@ pub struct Environments {
     installation: Installation,
     namespace: String,
     input: Input,
-    /// The previous object versions from `--old`, by kustomization folder. Folders are relative to the `--old` path. Objects
-    /// outside any kustomization have an empty key.
+    /// The previous object versions from `--old`. The map key is the kustomization's folder, relative to the `--old` path.
+    /// It is empty for objects outside any kustomization.
     previous: BTreeMap<String, Vec<Object>>,
     /// The built kustomizations, each with its folder relative to the path on the command line.
     roots: Vec<(String, Root)>,
-    /// The contents of files outside any kustomization. Unused if the input has no kustomizations: all files then go
-    /// straight into `common`.
+    /// The contents of files outside any kustomization. If the input has no kustomizations, this stays empty and the files
+    /// are read directly into `common`.
     plain: Vec<Item>,
     gaps: Gaps,
     /// Notes about the input as a whole.
