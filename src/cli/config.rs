@@ -28,7 +28,8 @@ const KEYS: [(&str, &[&str]); 2] = [
 pub struct Config {
     /// The absolute path of the folder that contains `.covenant.yaml`.
     pub folder: PathBuf,
-    /// Whether the command reads all of `folder`. If not, patterns that match nothing are not reported.
+    /// Whether `folder` itself was given on the command line. If it was not, unused patterns in `.covenant.yaml` are not
+    /// reported.
     pub is_whole: bool,
     /// Patterns of files to skip, as for `--exclude`.
     pub exclude: Vec<Listed<String>>,

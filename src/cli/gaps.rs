@@ -80,8 +80,8 @@ impl Gaps {
         })
     }
 
-    /// Summarizes the problems that are not errors, in one note for each effect. Set `is_lowered` if errors in incomplete
-    /// builds were downgraded to warnings; the note then mentions that.
+    /// Summarizes the problems that are not errors, in one note for each [`Effect`]. If `is_lowered` is set, the note about
+    /// skipped build steps adds that errors in those builds are only warnings.
     pub fn notes(&self, is_lowered: bool, names_all: bool) -> Vec<Finding> {
         let note = |(effect, problems): (&Effect, &BTreeMap<Problem, Vec<String>>)| {
             let roots = counted(problems.values().flatten().collect::<BTreeSet<_>>().len(), "root");

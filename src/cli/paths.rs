@@ -1,6 +1,6 @@
 //! Classifies the paths given to `scan` and `check`. A folder is read as a repository, and anything else as a file.
 //!
-//! A *root* is a set of objects that are applied together, such as a kustomize overlay.
+//! A repository consists of *roots*: sets of objects that are applied together, such as a kustomize overlay.
 
 use std::path::{Path, PathBuf};
 
@@ -91,8 +91,8 @@ impl Folder {
     }
 }
 
-/// Fails if two of `roots` define the same object, as the `dev` and `prod` overlays of an application do. The error names
-/// `flag` as the flag that needs a single environment.
+/// Fails if two of `roots` define the same object, as the `dev` and `prod` overlays of an application do. `flag` is the
+/// command-line flag to name in the error.
 pub fn require_one_environment(flag: &str, roots: &[(&str, &Holdings)]) -> Result<(), Failure> {
     let have_alternatives = Holdings::have_alternatives(roots.iter().map(|(_, holdings)| *holdings));
     let names =

@@ -18,9 +18,9 @@ pub struct Report {
     /// Version of the report format.
     #[schemars(extend("const" = API_VERSION))]
     api_version: &'static str,
-    /// One entry for each Covenant object, unreadable document, and duplicate Secret or workload, in input order. They are
-    /// followed by the cluster's contracts that `--affected` found, which have no verdict, and by findings about Secrets and
-    /// workloads.
+    /// The results. First comes one entry for each Covenant object, unreadable document, and duplicate Secret or workload,
+    /// in input order. Next come the contracts that `--affected` found in the cluster; these have no verdict. Findings about
+    /// Secrets and workloads come last.
     pub results: Vec<Entry>,
     /// Totals over all entries.
     pub summary: Summary,

@@ -60,9 +60,10 @@ fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
     report.notes.iter().filter_map(note).collect()
 }
 
-/// Reports the parts of a contract that could not be evaluated. If `strict` is set and Ready is Unknown, they become an
-/// error; otherwise they go to `entry.unknowns`. `unknowns` stays empty for an invalid or unsupported spec, which already
-/// has findings.
+/// Adds the parts of a contract that could not be evaluated to `entry.unknowns`. Adds none for an invalid or unsupported
+/// spec, which already has findings.
+///
+/// If `strict` is set and Ready is Unknown, reports an error instead.
 fn unknown(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
     let Some(ready) = report.verdict(ContractCondition::Ready) else { return };
     let is_evaluated = !matches!(ready.reason, ContractReason::NotSupported | ContractReason::InvalidSpec);

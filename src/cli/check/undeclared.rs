@@ -15,8 +15,8 @@ use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
 use crate::rules::scan::{ObjectRef, User, Way};
 
-/// Returns a warning for each workload that needs a key missing from a contract's Secret, but is not in that contract's
-/// `workloadRefs`. Checks the contracts in the input and in `affected`.
+/// Warns about workloads that need a key which a contract's Secret lacks. Skips the workloads in the contract's
+/// `workloadRefs`. The contracts come from the input and from `affected`.
 pub fn warnings(inventory: &Inventory, affected: &[Object]) -> Vec<Entry> {
     let given = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
     let mut secrets: HashSet<(&str, &str)> = HashSet::new();

@@ -1,4 +1,5 @@
-//! A scene is one step of the demo: a shell command and the output that it must give. Also prints the demo's text.
+//! Defines a *scene*, one step of the demo: a shell command and its expected output. This module also prints the demo's
+//! text.
 
 use std::fmt::Display;
 use std::io::{self, Write as _};

@@ -39,8 +39,8 @@ pub fn argument(folder: &Path) -> String {
 pub struct Kustomizations(HashMap<PathBuf, HashSet<PathBuf>>);
 
 impl Kustomizations {
-    /// If the nearest kustomization in or above the folder of `file` lists it as a patch, returns a note that tells the user
-    /// to build the kustomization first.
+    /// If `file` is a kustomize patch, returns a note that tells the user to build the kustomization first. Only the nearest
+    /// kustomization in or above the file's folder is checked.
     pub fn patch_note(&mut self, file: &Path) -> Option<Message> {
         let mut candidates = file
             .parent()?

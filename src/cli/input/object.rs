@@ -164,7 +164,7 @@ pub fn items(document: Document, file: &Arc<str>, mut visit: impl FnMut(Item)) {
     split(Tree { node: lines, repeated }, &mut |part| visit(part.into_item(place)));
 }
 
-/// A precursor of [`Item`]. The object is still a YAML tree, and positions are line numbers without a file.
+/// An [`Item`] before conversion: it holds a YAML tree instead of an [`Object`], and line numbers instead of file positions.
 pub(crate) enum Part {
     Object(Tree),
     Other,

@@ -146,8 +146,8 @@ pub struct Finding {
     /// The ID of the admission rule that produced this finding. `None` for other findings, which `reason` identifies.
     #[serde(skip)]
     pub rule: Option<String>,
-    /// Identifies the finding's subject independently of line numbers. In `check` it is the field path, with list items
-    /// named by key instead of index. In `scan` it is the Secret's `namespace/name`.
+    /// What the finding is about, in a form that stays the same when lines move. In `scan`, this is the Secret's
+    /// `namespace/name`. In `check`, it is the field path, with each list index replaced by the item's key.
     #[serde(skip)]
     pub place: Option<String>,
     /// The individual problems, such as each missing key, with their lines. Never empty.

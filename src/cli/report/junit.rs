@@ -89,8 +89,8 @@ fn details(entry: &Entry, findings: &[&Finding]) -> String {
     lines.join("\n")
 }
 
-/// Escapes text for an element or attribute. Unprintable characters, some of which XML forbids, are escaped as in text
-/// output.
+/// Escapes text for an XML element or attribute. Unprintable characters go through [`printable`], because XML forbids some
+/// of them.
 fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for letter in text.chars() {

@@ -60,7 +60,8 @@ pub fn log(entries: &[Entry], files: &FileNames) -> Value {
     })
 }
 
-/// Builds the SARIF rule descriptors, each with its ID. A term with several meanings, such as `Ready`, becomes one rule.
+/// Builds a SARIF rule, with its ID, for each term that `covenant explain` describes. A term with several meanings, such as
+/// `Ready`, gets only one rule.
 fn rules() -> Vec<(String, Value)> {
     let mut rules: Vec<(String, Vec<String>)> = Vec::new();
     for word in words::all() {

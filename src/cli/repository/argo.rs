@@ -176,8 +176,10 @@ impl Generators {
         found
     }
 
-    /// Substitutes template parameters in `node`, or returns `None` if it has none. Values come from `chosen`. Any other
-    /// parameter is substituted only if the generators list exactly one value for it.
+    /// Substitutes the template parameters in `node`. Returns `None` if `node` contains no parameter.
+    ///
+    /// Values come from `chosen`. A parameter that is not in `chosen` is substituted only if the generators list exactly one
+    /// value for it.
     fn fill(&self, node: &Node, chosen: &Parameters) -> Option<Node> {
         let Some(text) = node.text() else { return node.with_children(|child| self.fill(child, chosen)) };
         let only = |name: &str| {

@@ -28,8 +28,8 @@ pub fn deployment(paths: &mut Paths<'_>, object: &Resource, siblings: &[Resource
     let source = format!("{} {}", spec.text_at(&["sourceRef", "kind"]), spec.text_at(&["sourceRef", "name"]));
     let top = paths.location.source_root();
     let folder = match paths.resolve(top, spec.text_at(&["path"]).trim_start_matches('/')) {
-        // Every repository has a top-level folder, so a path to it may refer to a different repository. Follow such a path
-        // only if its source is the one that `flux bootstrap` creates for this repository.
+        // Follow a path to the top-level folder only if the source is the one that `flux bootstrap` creates. Any other
+        // source may be a different repository, and a path such as `./` exists in all of them.
         Ok((folder, FileKind::Folder)) if folder != top || source == BOOTSTRAP_SOURCE => Ok(folder),
         Ok((_, FileKind::Folder)) => Err(Unresolved::Outside),
         Ok(_) => Err(Unresolved::Missing),

@@ -58,7 +58,8 @@ pub struct Exclude {
     pub(super) written: String,
     /// The folder that the pattern is relative to. Empty if that folder is the top of the repository or above it.
     base: String,
-    /// The path from the pattern's base folder down to the repository. Empty unless that folder is above the repository.
+    /// If the pattern is relative to a folder above the repository, the path from that folder to the repository. Otherwise
+    /// empty.
     path_prefix: String,
     pattern: Pattern,
     is_only_folders: bool,

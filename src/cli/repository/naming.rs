@@ -8,7 +8,7 @@ pub struct Draft {
     pub root: Root,
     /// The Flux or Argo CD object that deploys the folder. Empty if there is none.
     pub by: String,
-    /// The folder from which Flux or Argo CD deploys this folder, directly or through others, such as `clusters/production`.
+    /// The first folder in the chain of Flux or Argo CD deployments that leads to this root, such as `clusters/production`.
     pub reached_from: String,
 }
 

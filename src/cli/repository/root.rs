@@ -36,8 +36,8 @@ pub struct Root {
     pub folder: String,
     /// Whether the objects come from a kustomize build, and not directly from the manifests in the folder.
     pub is_kustomized: bool,
-    /// Whether the folder may never be applied: neither Flux nor Argo CD deploys it, and it either has no kustomization or
-    /// is inside another kustomization's folder.
+    /// Whether the folder might be unused. Such a folder is not deployed by Flux or Argo CD. In addition, it has no
+    /// kustomization, or it is inside another kustomization's folder.
     pub is_stray: bool,
     /// Whether the build failed. If so, some objects may be missing.
     pub is_broken: bool,
@@ -48,13 +48,12 @@ pub struct Root {
     pub(super) resources: Vec<Resource>,
     /// Objects from files that are next to this root's files, but that no kustomization includes.
     pub(super) unlisted: Vec<Resource>,
-    /// A hash of the kustomizations and patches that were read after a skipped build step. See `Build::inputs`.
+    /// A hash of kustomizations and patches, used to detect changes when the build is incomplete. See `Build::inputs`.
     pub(super) inputs: u64,
 }
 
 impl Root {
-    /// Returns copies of the root's objects. Unlike the parsed files, the copies are not shared between roots, so drop each
-    /// after use to save memory.
+    /// Returns a new copy of each object. Drop each copy after use to save memory.
     pub fn objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.resources.iter().map(Resource::to_object)
     }

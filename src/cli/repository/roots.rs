@@ -1,11 +1,10 @@
 //! Finds the *roots* of a repository: the sets of objects that are applied together.
 //!
-//! A *candidate* for a root is a kustomization or manifest that no kustomization includes. Its objects may tell Flux or Argo
-//! CD to deploy other folders, which may in turn deploy more. A *unit* is a built candidate or a built deployed folder.
+//! First, every *candidate* is built: a kustomization or manifest that no kustomization includes. Next, the folders that its
+//! Flux and Argo CD objects deploy are built, recursively. The result of each build is called a *unit*.
 //!
-//! A deployed folder replaces the candidates that it contains, because Flux or Argo CD adds a namespace, patches or
-//! variables to them. So all units are built first. Then the roots are selected, starting from the candidates that nothing
-//! deploys.
+//! Finally, the roots are selected from the units. If a deployed folder contains a candidate, only the deployed folder is
+//! kept. Its build has the namespace, patches and variables that Flux or Argo CD adds.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -41,8 +40,8 @@ const OTHER_REPOSITORY: Message = Message::new("this path is not in the reposito
 enum Origin {
     Kustomization,
     PlainFile,
-    /// A manifest that its folder's kustomization does not list. It is not scanned. The folders that its Flux Kustomizations
-    /// deploy are still built, because such a manifest is often applied by hand.
+    /// A manifest that its folder's kustomization does not list. The manifest is not scanned. If it contains a Flux
+    /// Kustomization, the deployed folder is still built, because such manifests are often applied by hand.
     LeftOut,
     /// A folder that Flux or Argo CD deploys. Holds the kind and name of the deploying object.
     Deployed(String),
@@ -120,8 +119,10 @@ impl Finder<'_> {
         self.units.len() - 1
     }
 
-    /// Builds each kustomization and manifest that nothing includes, and adds it to `units`. Returns the files that no
-    /// kustomization lists. A file's flag is true if it is in or below a kustomization's folder.
+    /// Builds each kustomization and manifest that nothing includes, and adds it to `units`.
+    ///
+    /// Returns a pair for each file that no kustomization lists: its path, and whether it is in or below a kustomization's
+    /// folder.
     fn add_candidates(&mut self) -> Vec<(String, bool)> {
         let survey = survey(&mut self.builder, self.excludes);
         self.repository.unused_excludes = survey.unused_excludes;
@@ -204,16 +205,18 @@ impl Finder<'_> {
         Some(self.add(Origin::Deployed(deployment.by.clone()), folder, output, Some(deployment)))
     }
 
-    /// Returns the indices of the standalone kustomizations and manifests that the deployed folder `unit` contains. They are
-    /// not reported separately. Empty if `unit` is not a deployed folder.
+    /// If `unit` is a folder that Flux or Argo CD deploys, returns the kustomizations and manifests that it contains, as
+    /// indices into `units`. These are not reported separately.
     fn replaced_by(&self, unit: &Unit) -> Vec<usize> {
         let is_deployed = matches!(unit.origin, Origin::Deployed(_));
         let paths = unit.output.files.iter().chain(&unit.output.kustomizations).filter(|_| is_deployed);
         paths.filter_map(|path| self.candidates.get(path).copied()).collect()
     }
 
-    /// Selects the entries of `units` to report, omitting those that a deployed folder contains. Maps each selected index to
-    /// the folder where its chain of Flux or Argo CD deployments starts.
+    /// Selects the builds to report. A build is omitted if it is part of a folder that Flux or Argo CD deploys.
+    ///
+    /// Each key is an index into `units`. Its value is the first folder in the chain of deployments, such as
+    /// `clusters/production`.
     fn live_units(&self) -> BTreeMap<usize, String> {
         let covers: Vec<_> = self.units.iter().map(|unit| self.replaced_by(unit)).collect();
         let edges =
@@ -224,8 +227,8 @@ impl Finder<'_> {
             if matches!(unit.origin, Origin::Deployed(_)) || replaced.contains(&start) {
                 continue;
             }
-            // After `flux bootstrap`, a folder contains a Kustomization that deploys the folder itself, so the folder was
-            // built twice. Keep only the build with Flux's settings and variables.
+            // If this folder was built twice, keep only the build with Flux's settings and variables. This happens after
+            // `flux bootstrap`, which adds a Kustomization that deploys its own folder.
             let is_own = |index: &usize| covers.get(*index).is_some_and(|replaced| replaced.contains(&start));
             let mut pending: Vec<usize> = unit.deploys.iter().copied().filter(is_own).collect();
             if pending.is_empty() {
@@ -324,8 +327,8 @@ impl Finder<'_> {
         }
     }
 
-    /// Handles a Flux or Argo CD path that was not found. If the path should be in this repository, returns a [`Root`] that
-    /// is marked as broken. Otherwise, it just reports that the path was not followed.
+    /// Handles a Flux or Argo CD path that was not found. If the path should be in this repository, returns a broken
+    /// [`Root`]. Otherwise, reports that the path was skipped and returns `None`.
     fn unfollowed(&mut self, deployment: Deployment, reached_from: &str) -> Option<Draft> {
         let Deployment { by, source, path, folder, .. } = deployment;
         let written = path.text().unwrap_or_default();

@@ -61,8 +61,10 @@ pub struct Build {
     /// Additional fields that hold a name or a namespace, as declared in the kustomization's `configurations`.
     pub fields: BTreeSet<Rc<Field>>,
     pub steps: Steps,
-    /// A hash of the kustomizations and patches that were read after a skipped step, such as a remote base. The objects that
-    /// they modify may be missing here, so only this hash shows that they differ between two Git revisions.
+    /// A hash of the kustomizations and patches that were read after a skipped step, such as a remote base.
+    ///
+    /// It is used to detect changes between two Git revisions. Comparing the objects is not enough, because a changed patch
+    /// may target an object from the skipped base.
     pub inputs: u64,
 }
 

@@ -1,6 +1,7 @@
-//! Handles a kustomization's `helmCharts` and `generators`. Charts are not rendered and generators are not run, but the
-//! `plugins` module emulates the KSOPS generator. A chart's values can name Secrets, so they are added to the build as an
-//! object.
+//! Handles a kustomization's `helmCharts` and `generators`.
+//!
+//! Charts are not rendered. Instead, each chart's values are added to the build as an object, because they can name Secrets.
+//! Generators are not run, but the `plugins` module emulates the KSOPS generator.
 
 use std::rc::Rc;
 

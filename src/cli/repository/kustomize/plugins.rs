@@ -78,8 +78,10 @@ fn is_usable_encrypted(object: &Resource) -> bool {
         && !annotations.iter().any(|(key, _)| key.starts_with("kustomize.config.k8s.io/"))
 }
 
-/// Emulates a built-in transformer, or returns false if it is not supported. Only label and annotation transformers are
-/// applied: patches select objects by both, and some annotations make an operator create a Secret.
+/// Emulates a built-in transformer. Returns false if the transformer is not supported.
+///
+/// Only label and annotation transformers are applied. They matter because patches can select objects by label or
+/// annotation, and some annotations make an operator create a Secret.
 fn run_builtin(build: &mut Build, transformer: &Node) -> Result<bool, Stop> {
     let field = match (transformer.text_at(&["apiVersion"]), transformer.text_at(&["kind"])) {
         ("builtin", "ImageTagTransformer" | "ReplicaCountTransformer") => return Ok(true),
