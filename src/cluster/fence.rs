@@ -13,8 +13,8 @@ use http::{Method, Request};
 use parking_lot::{Mutex, MutexGuard};
 use tower::{BoxError, Layer, Service};
 
-/// How long a write in flight may continue past the fence's deadline. It must be under 5 s, because another leader may start
-/// then.
+/// How long a write in flight may continue after the deadline for writes. It must be under 5 s, because another replica may
+/// become the leader 5 s after that deadline.
 const GRACE: Duration = Duration::from_secs(4);
 
 /// An optional deadline after which this process may no longer write to the API server. The deadline passes even while the

@@ -16,8 +16,8 @@ use zeroize::{Zeroize as _, Zeroizing};
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::text;
 
-/// The timeout of a request. It must be under 5 s, so that a leader's requests end before another leader can start. A leader
-/// steps down after 10 s without renewal, and its Lease expires after 15 s.
+/// The timeout of a request. It must be under 5 s, so that an old leader's requests end before a new leader starts. The 5 s
+/// are the time between a leader stepping down (10 s after its last renewal) and its Lease expiring (15 s).
 pub const TIME_LIMIT: Duration = Duration::from_secs(4);
 /// The maximum size of a response. It is enough for any single object, and for the lists that Covenant requests.
 const RESPONSE_BYTES: usize = 64 << 20;

@@ -7,13 +7,14 @@ use std::path::Path;
 use super::resource::Resource;
 use super::root::Root;
 
-/// Fills in `Root::unlisted` from `left_out`, the objects that no kustomization includes. A [`Root`] gets the objects that
-/// are in its own folder, or next to one of its manifests.
+/// Fills in `Root::unlisted` for each kustomize build. `left_out` holds the objects that no kustomization includes. Each
+/// object is assigned to the builds that use its folder.
 pub fn assign(roots: &mut [Root], left_out: &[Resource]) {
     if left_out.is_empty() {
         return;
     }
-    // Skip files that are in a build after all. A KSOPS generator can include a file that no kustomization lists.
+    // Skip files that a build already includes. `left_out` can contain such files, because a KSOPS generator can load a file
+    // that no kustomization lists.
     let built: HashSet<_> = roots.iter().flat_map(|root| &root.resources).filter_map(file_of).collect();
     let mut by_folder: HashMap<&Path, Vec<&Resource>> = HashMap::new();
     for object in left_out {

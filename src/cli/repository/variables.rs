@@ -11,8 +11,8 @@ const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
 /// The variables that a Flux Kustomization substitutes, from its `spec.postBuild`.
 pub struct Variables {
     values: BTreeMap<String, String>,
-    /// False if `substituteFrom` names a Secret, or a missing `ConfigMap`. The default in `${name:=default}` is then not
-    /// used, because the variable may have a value in the cluster.
+    /// Whether all `substituteFrom` sources were read. False if one is a Secret or a missing `ConfigMap`. In that case,
+    /// `${name:=default}` does not fall back to its default, because the unread source may set the variable.
     is_complete: bool,
 }
 
@@ -80,8 +80,8 @@ impl Variables {
             match self.value(expression).filter(|_| escaped.is_none() && *growth <= MAX_OBJECT_WEIGHT) {
                 Some(value) => {
                     *growth += value.len();
-                    // Flux substitutes before it parses the YAML. So if the variable is the whole string, quotes around its
-                    // value are YAML syntax, and must be removed.
+                    // Strip the quotes around the value if the string is just `${name}`. Flux substitutes before it parses
+                    // the YAML, so its parser would remove those quotes.
                     let is_whole = text.len() == expression.len() + "${}".len();
                     let unquoted = value.strip_prefix('"').and_then(|value| value.strip_suffix('"'));
                     result.push_str(unquoted.filter(|_| is_whole).unwrap_or(value));

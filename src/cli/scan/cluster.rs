@@ -52,8 +52,8 @@ pub fn complete(server: &Server, indexer: &mut Indexer) -> Result<(), Failure> {
     }
     reader.indexer.estate.finish_contracts(are_listed);
     reader.read_coverage();
-    // Also read the namespaces where the input uses Secrets. The workloads there affect which existing Secret is suggested
-    // in place of a missing one.
+    // Also read the namespaces where the input uses Secrets. When a Secret is missing, the scan may suggest an existing one,
+    // and that choice depends on the namespace's other workloads.
     namespaces.extend(reader.indexer.estate.namespaces_in_use());
     let add = |estate: &mut Estate, object: &Value, reference: &ObjectRef| {
         if reference.namespace.is_empty() || namespaces.contains(&reference.namespace) {

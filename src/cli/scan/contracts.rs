@@ -32,8 +32,8 @@ struct Metadata<'a> {
 
 /// Prints the generated contracts.
 ///
-/// `implied` is the default namespace, or `None` if the user chose one. If a workload omits `metadata.namespace` and falls
-/// back to `implied`, its contract omits the field too. Both are then applied to the same namespace.
+/// A contract omits `metadata.namespace` if its workload does, so that both are applied to the same namespace. The exception
+/// is when the user chose a namespace. `implied` is then `None`; otherwise it is the default namespace.
 pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
     let kind = Kind::SecretContract;
     let api_version = kind.api_version();

@@ -92,7 +92,7 @@ impl Indexer {
         }
         let pod_templates = self.estate.pod_templates();
         let is_relevant = self.estate.add(&object.value, &reference);
-        // Record the position of every object. Even one that seems irrelevant may later be presumed to create a Secret.
+        // Record the position even if `is_relevant` is false. The scan may later guess that this object creates a Secret.
         self.sources
             .insert(reference.id, Source::new(&object, self.estate.uses_of(&object.value, &reference)));
         if let Some(finding) =

@@ -29,7 +29,7 @@ const KNOWN: [(&str, &str, &str, bool); 13] = [
     ("storage.k8s.io/v1", "StorageClass", "storageclasses", false),
 ];
 
-/// The maximum number of resource names in each of the note's two lists: forbidden and unavailable.
+/// Limits how many resource names are printed in each list of [`Unread::note`].
 const NAMED: usize = 10;
 
 /// The resources and API groups that could not be listed.

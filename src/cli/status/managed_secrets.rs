@@ -16,7 +16,8 @@ use crate::format::shell::quote;
 use crate::rules::scan::ObjectRef;
 use crate::rules::scan::makers::Maker;
 
-/// Replaces the advice to create or edit a Secret if a Tenant or ExternalSecret manages it and would undo the edit.
+/// Corrects the advice for contracts whose Secret is managed by a Tenant or an ExternalSecret. The default advice is to
+/// create or edit the Secret by hand, but such a change would be overwritten.
 pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
     // Caches of each namespace's Tenants and ExternalSecrets. A list is empty if the user may not read it.
     let (mut tenants, mut external_secrets) = (HashMap::new(), HashMap::new());

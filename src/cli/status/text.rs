@@ -58,8 +58,8 @@ pub(super) fn of(report: &Report, style: Style) -> String {
     text
 }
 
-/// Formats a message. A `Note:` starts a new line if it follows SQL or a shell command, so that it does not look like part
-/// of the command. A command is recognised by its missing full stop.
+/// Formats a message. Starts a new line before `Note:` unless a full stop precedes it. Text without a full stop is assumed
+/// to be a SQL or shell command, and the note must not look like part of that command.
 fn message_lines(message: &str, indentation: usize, style: Style) -> String {
     let (mut text, mut start) = (String::new(), 0);
     let notes = message.match_indices(" Note: ").map(|(at, _)| at);

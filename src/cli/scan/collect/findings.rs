@@ -25,9 +25,11 @@ type Key<'a> = (&'static str, &'a Place, Option<String>, Similarity<'a>);
 
 #[derive(Hash, PartialEq, Eq)]
 enum Similarity<'a> {
-    /// Matches findings with the same message, even if each overlay creates the Secret in a different file.
+    /// Compares findings by their message. This detects duplicates even if each overlay creates the Secret in a different
+    /// file.
     Text(String),
-    /// Matches findings whose Secret is created at the same position, even if each overlay renames the objects.
+    /// Compares findings by the file position of the related object, such as the ExternalSecret that creates the Secret.
+    /// This detects duplicates even if each overlay renames the objects.
     Related(Option<&'a Place>),
 }
 
@@ -73,8 +75,8 @@ impl<'a> MergedFindings<'a> {
         }
     }
 
-    /// A finding's two deduplication keys, one for each `Similarity`. `None` for an object from the cluster, which has no
-    /// file position.
+    /// Returns the two keys that identify duplicates of a finding: one uses its message, the other its related object.
+    /// Returns `None` if the finding is about an object from the cluster, which has no file position.
     fn keys(&self, finding: &scan::Finding) -> Option<[Key<'a>; 2]> {
         let place =
             self.sources.get(&finding.object.id)?.place_of(finding.secret.as_ref(), finding.key.as_deref());

@@ -122,9 +122,9 @@ impl StoredCertificates<'_> {
         Some(all.map(|one| one.pem.as_str()).collect())
     }
 
-    /// Holds back `step` until all API servers can be assumed to have the current `caBundle`. First returns `None` until the
-    /// bundle has been unchanged for `seen_after`. Then plans a test request (canary), and returns `step` after that has
-    /// succeeded.
+    /// Delays `step` until all API servers can be assumed to have the current `caBundle`. Returns `None` until the bundle
+    /// has been unchanged for the duration `seen_after`. Then returns `SendCanary` until a test request has reached the
+    /// webhook. Only then returns `step`.
     fn once_propagated(&self, step: Step) -> Option<Step> {
         let (configuration, bundle) = self.observed.configuration.as_ref().zip(self.bundle())?;
         let (memory, enough) = (&self.observed.memory, self.observed.lifetimes.seen_after);

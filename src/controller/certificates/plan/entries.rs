@@ -1,8 +1,9 @@
 //! Computes the desired *entries* of the ValidatingWebhookConfiguration, that is, the items of its `webhooks` list. The
-//! controller sets `caBundle` and `failurePolicy`, and takes its other fields from the manifest in `manifests/webhook`.
+//! controller manages the fields in [`FIELDS`]. It computes `caBundle` and `failurePolicy`, and copies the rest from the
+//! manifest in `manifests/webhook`.
 //!
-//! An installation may customize anything outside [`FIELDS`]: extra entries, labels and annotations, the Service's port, or
-//! a `clientConfig.url` instead of a Service.
+//! An installation may customize everything else: extra entries, labels and annotations, the Service's port, or a
+//! `clientConfig.url` instead of a Service.
 
 use k8s_openapi::ByteString;
 use serde::{Deserialize, Serialize};
@@ -212,8 +213,8 @@ impl Configuration {
         Self { version: self.version.clone(), entries }
     }
 
-    /// Lists the fields in which `wanted` undoes another client's edit. The controller's own updates, such as a rotated
-    /// `caBundle`, are not listed. `last_correct` is the configuration when it last needed no repair.
+    /// Lists the fields that another client has changed, and that the controller must restore. The controller's own updates,
+    /// such as a rotated `caBundle`, are not listed. `last_correct` is the last configuration that needed no repair.
     pub(super) fn changes(&self, last_correct: Option<&Self>, wanted: &Self) -> Vec<Change> {
         let change = |wanted: &Entry| {
             let Some(found) = self.entry(&wanted.name) else {
@@ -225,7 +226,8 @@ impl Configuration {
                     found.bundle() != wanted.bundle()
                         && correct.is_some_and(|correct| correct.bundle() == wanted.bundle())
                 }
-                // The entry that guards deletions must always be Ignore, so any other value is another client's edit.
+                // For the webhook entry that guards deletions, any difference counts as another client's edit. The
+                // controller only ever sets that entry to `Ignore`.
                 "failurePolicy" => {
                     found.failure_policy != wanted.failure_policy
                         && (wanted.name == names::PROTECT_ENTRY

@@ -13,11 +13,11 @@ pub struct Memory {
     pub(super) since: SignedDuration,
     /// How long the `caBundle`s have been unchanged.
     pub(super) held_for: SignedDuration,
-    /// The value of `held_for` when a test request (canary) last reached the webhook. `None` if none has since the
-    /// `caBundle`s changed.
+    /// How long the `caBundle`s had been unchanged when the last test request (canary) reached the webhook. Reset to `None`
+    /// when they change.
     pub(super) canary_after: Option<SignedDuration>,
-    /// Whether the configuration was ever seen with `failurePolicy: Fail`, or a canary has succeeded. This stays true if the
-    /// configuration is edited later.
+    /// Whether the webhook is known to have worked. Set when a test request succeeds, or when the configuration is seen with
+    /// `failurePolicy: Fail`. Later edits to the configuration do not reset this flag.
     pub(super) is_verified: bool,
     /// The configuration when it last needed no repair.
     pub(super) last_correct: Option<Configuration>,
