@@ -174,7 +174,8 @@ impl Contracts {
         Ok(self.next(key, written, &evaluation, pods.next_change(now), now))
     }
 
-    /// Validates the contract's spec. If it is valid, reads the objects that it refers to and checks them against it.
+    /// Validates the contract's spec. If the spec is valid, reads the referenced objects and checks that they satisfy the
+    /// contract.
     async fn evaluate(
         &self,
         key: &ObjectName,

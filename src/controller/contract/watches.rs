@@ -169,7 +169,7 @@ pub(crate) fn external_secrets(
 ) -> BoxStream<'static, Trigger> {
     let watched = Watched::EXTERNAL_SECRET;
     let apis = versions.iter().filter_map(|version| {
-        // No version is skipped here: the flag's parser has checked that each has the form `group/version`.
+        // The split cannot fail: flag parsing has already checked that each version has the form `group/version`.
         let (_, short) = version.split_once('/')?;
         Some((format!("{} of {version}", watched.plural), watched.api(client, short, namespace)))
     });

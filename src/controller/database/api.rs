@@ -29,7 +29,8 @@ impl<'a> Api<'a> {
         Self { shared, raw: HashMap::new() }
     }
 
-    /// Reads from the API server, and updates the store or `context`. A failed read never marks an object as deleted.
+    /// Sends `read` to the API server, and saves the response in the object cache or in `context`. A failed read never marks
+    /// an object as deleted.
     pub(super) async fn read(&mut self, read: &Read, context: &mut Context) -> Result<(), RequestError> {
         let shared = self.shared;
         // During an uninstall, tolerate a 404 for a whole kind. One CRD may already be gone while objects of another kind

@@ -59,7 +59,8 @@ pub struct Secrets {
 /// Who issues the certificates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Mode {
-    /// The controller issues them. Holds the contents of its two Secrets, or `None` if either could not be read.
+    /// The controller issues the certificates. The value is the content of the CA Secret and the TLS Secret, or `None` if
+    /// either could not be read.
     SelfManaged(Option<Box<Secrets>>),
     /// An external issuer, such as cert-manager, issues them and also writes `caBundle`.
     External,

@@ -86,7 +86,8 @@ pub struct Count {
     pub expires: Option<Timestamp>,
 }
 
-/// The names of the containers that need a restart to see a changed Secret, among those that `reference` selects.
+/// The names of the containers that need a restart to see a changed Secret. Only the containers selected by the contract's
+/// workload entry (`reference`) are considered.
 pub fn holders<'a>(
     contract: &EffectiveContract<'_>,
     reference: &EffectiveWorkload<'a>,

@@ -24,8 +24,8 @@ pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) ->
         return Some(restart);
     }
     if rollout.restarted_for < Some(restart.for_change) {
-        // The workload lacks the restart annotation: either the patch was never applied, or someone reverted it. A patch and
-        // a revert each increment the generation.
+        // The workload lacks the annotation for this restart. If its generation grew by two or more, assume that the patch
+        // was applied and then reverted. Otherwise the patch was never applied.
         let was_patched = rollout.generation.saturating_sub(restart.generation) >= 2;
         return was_patched.then_some(Restart { state: RestartState::Reverted, ..restart });
     }

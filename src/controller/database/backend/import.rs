@@ -35,8 +35,8 @@ impl Worker<'_> {
                      PostgreSQLDatabase"
                 ));
             };
-            // The name now belongs to a different database, possibly another team's, which `reclaimPolicy: Delete` would
-            // drop. Require an administrator to confirm its OID.
+            // Require an administrator to confirm the new OID. The database with this name may now belong to another team,
+            // and `reclaimPolicy: Delete` would drop it.
             if database.confirmed_database.as_ref() != Some(&oid) {
                 return lost(format!(
                     "the imported database {name:?} was dropped and created again. If it was restored from a dump, an \

@@ -18,8 +18,8 @@ pub(crate) struct Worker<'a> {
     pub(crate) database: &'a Database,
     pub(super) instance: &'a Instance,
     pub(crate) tenant: Option<&'a Tenant>,
-    /// The `rotate` and `revoke` requests that are done, according to the statuses of the Database and the Tenant. Used only
-    /// if the stored credential, which normally tracks them, is lost.
+    /// The completed `rotate` and `revoke` requests, copied from the statuses of the Database and the Tenant. This is a
+    /// fallback for when the stored credential is lost.
     reported: Rotation,
     pool: Arc<Pool>,
     changes: Mutex<Vec<Change>>,

@@ -55,8 +55,8 @@ pub trait Backend: Send + Sync + 'static {
     /// Drops the database, provided that its Database is being deleted with the reclaim policy Delete.
     async fn drop_database(&self, job: &Job) -> Report<Observation>;
 
-    /// Writes the verified credential to the Tenant's Secret. The result is `None` if that credential is not available, so
-    /// that the Secret could not be checked.
+    /// Writes the verified credential to the Tenant's Secret. Returns `None` if the Secret could not be checked, for example
+    /// because no verified credential is available.
     async fn deliver(
         &self,
         tenant: &Tenant,

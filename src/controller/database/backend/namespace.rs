@@ -63,10 +63,10 @@ impl Worker<'_> {
         Ok(consumers)
     }
 
-    /// Refines the error `stop` by trying to log in with the credentials in the Tenant's Secret. If the server refuses them,
-    /// returns `CredentialRefused`, which the Tenant reports too. Otherwise returns `stop` unchanged.
+    /// After provisioning has failed with `stop`, tests whether the application can still log in with the Tenant's Secret.
     ///
-    /// This is needed because an error early in provisioning does not show whether the application can still log in.
+    /// Returns `CredentialRefused` if the server refuses the login, so that the Tenant reports the problem too. Otherwise
+    /// returns `stop` unchanged.
     pub(super) async fn with_delivered_login_checked(&self, stop: Stop) -> Stop {
         let Stop::Failed(reason, cause) = &stop else { return stop };
         let may_be_refused = match reason {

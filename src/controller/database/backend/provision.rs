@@ -36,8 +36,8 @@ impl Worker<'_> {
                 created =
                     found.database.as_ref().map(|found| DropCause::Creation { database_oid: found.oid });
             }
-            // A Database that is being handed back to a recreated Tenant may have been restored from a backup with a new
-            // UID. The SQL comment on its role still has the former UID.
+            // When returning a Database to a recreated Tenant, read the Database's former UID from the role's SQL comment. A
+            // restore from backup may have given the Database a new UID.
             if database.is_being_handed_back() {
                 let marked = found.role.as_ref().and_then(|role| marked_uid(role.comment.as_deref()?));
                 former_uid = marked.filter(|uid| *uid != self.uid()).map(str::to_owned).or(former_uid);
@@ -124,8 +124,8 @@ impl Worker<'_> {
         ))
     }
 
-    /// Stores the first credential of a database. If the Database was deleted in the meantime, this removes the credential
-    /// again and fails. Otherwise the credential could be left behind.
+    /// Stores the first credential of a database. If the Database was deleted in the meantime, removes the credential again
+    /// so that it is not orphaned, and returns an error.
     pub(crate) async fn store_first(&self, credential: &Credential) -> Result<Stored, Stop> {
         let store = &self.backend.credentials;
         let stored = store.create(&self.owner(), credential).await?;
@@ -166,8 +166,8 @@ impl Worker<'_> {
             );
             return Err(Stop::Failed(DatabaseReason::Conflict, text));
         }
-        // Refuse the role of a Database with another name, unless an administrator has set the `former-uid` annotation. A
-        // Database that was restored from a backup keeps its name, so it needs no annotation.
+        // Take over the role only if the former Database had the same name, as after a restore from backup. An administrator
+        // can override this check with the `former-uid` annotation.
         if let Some((name, _)) = former.as_ref().and_then(Stored::owner)
             && name != self.database.metadata.name
             && self.database.former_uid.as_deref() != Some(former_uid)

@@ -13,8 +13,10 @@ use crate::controller::database::provision::Found;
 use crate::controller::database::rotation::{ResetPlanner, Rotation};
 use crate::format::rfc3339;
 
-/// Returns the `stored` rotation state without the `rotate` and `revoke` values that a former Tenant requested. A Released
-/// Database keeps those values, because it may be returned to a recreated Tenant with the same annotations.
+/// Returns a copy of `stored` without a former Tenant's `rotate` and `revoke` values.
+///
+/// The values are kept while the Database is Released, because a recreated Tenant with the same annotations may get the
+/// Database back.
 pub(super) fn current_rotation(stored: &Rotation, database: &Database, tenant: Option<&Tenant>) -> Rotation {
     match tenant {
         Some(tenant) => stored
@@ -50,8 +52,8 @@ impl Worker<'_> {
         let former_tenant = status.release.as_ref().or(status.last_release.as_ref()).and_then(tenant_uid);
         ResetPlanner {
             rotation,
-            // If an unbound Database's status shows no former Tenant, assume that there was one: a restore from backup may
-            // have lost the status. The Database's UID stands in for that Tenant's UID.
+            // Assume that an unbound Database had a Tenant, even if its status shows none: a restore from backup may have
+            // lost the status. Use the Database's UID as a placeholder for the unknown Tenant's UID.
             former_tenant: former_tenant.or_else(|| (!rotation.is_taken).then(|| self.uid())),
             has_twin: found.own_twin().is_some(),
             is_open: found.is_open(rotation.uses_twin),
@@ -59,8 +61,8 @@ impl Worker<'_> {
         }
     }
 
-    /// Whether the Database was made available again after a release, and still has the password that its former Tenant
-    /// knows. False if the new Tenant has the same namespace and name, because that is the same team.
+    /// Whether a former Tenant still knows the password of a Database that an administrator has made available again. False
+    /// if the new Tenant has the former Tenant's namespace and name, because that is the same team.
     pub(crate) fn is_password_inherited(&self, credential: &Credential) -> bool {
         let status = &self.database.status;
         let Some(release) = &status.last_release else { return false };

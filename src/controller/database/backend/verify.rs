@@ -125,8 +125,8 @@ impl Worker<'_> {
         Ok(errors)
     }
 
-    /// Uses the administrator to install the extensions that the database's role was not permitted to install. This is a
-    /// last resort, because the application team controls the code that runs inside its database.
+    /// Logs in as the administrator to install the extensions that the database's role was not permitted to install. This is
+    /// a last resort, because the administrator's session could run code that the application team put in the database.
     async fn create_extensions_as_administrator<'e>(
         &self,
         connection: &mut Connection<'_>,

@@ -97,8 +97,8 @@ pub(super) enum ClaimState {
 pub(super) enum Holder {
     /// The name of another Database that needs the same database name or role name on the server.
     Rival(String),
-    /// The name of a Database that holds the Lease but does not use the reserved name. Covenant cannot have created such a
-    /// Lease.
+    /// The name of a Database that holds the Lease but does not use the database or role name that the Lease reserves.
+    /// Covenant never creates such a Lease.
     Stranger(String),
     /// The holder is unknown, because the Lease lacks the annotation with its Database's name.
     Nameless,

@@ -282,8 +282,7 @@ impl Graph {
             || self.referrers(database).any(|tenant| tenant.metadata.uid != uid)
     }
 
-    /// Whether the status of the Database or of any Tenant assigns the Database to a Tenant other than `tenant`, which must
-    /// be the Tenant in `spec.tenantRef`.
+    /// Whether any status assigns the Database to a Tenant other than `tenant`. Pass the Tenant that `spec.tenantRef` names.
     ///
     /// Always false if `tenant` and the Database refer to each other, because a mutual reference overrides all others.
     pub(super) fn contradicts(&self, database: &Database, tenant: &Tenant) -> bool {

@@ -144,8 +144,8 @@ impl LiveReads {
             tenants.extend(made_for.map(|tenant| tenant.metadata.key().1));
         }
         reads.extend(tenants.into_iter().map(|tenant| Read::Object((Resource::Tenant, tenant))));
-        // If the Tenant is gone or being deleted, list all Databases that name it before releasing this Database. Otherwise
-        // the cache is enough, because a change to one of those Databases enqueues the others.
+        // If the Tenant is gone or being deleted, ask the API server for all Databases bound to that Tenant. While the
+        // Tenant exists, the cache is enough: a change to any of its Databases enqueues the rest.
         if let Some(bound) = &database.tenant_ref {
             let lives = |tenant: &Tenant| tenant.metadata.uid == bound.uid && !tenant.metadata.is_deleting;
             if !graph.tenant_of(database).is_some_and(lives) {

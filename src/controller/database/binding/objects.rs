@@ -132,7 +132,8 @@ pub struct Tenant {
     pub rotation: Option<RotationPolicy>,
     /// The current `rotate` and `revoke` requests, from annotations or `status.pendingRequests`.
     pub requests: Requests,
-    /// `rotate` and `revoke` annotations that were seen on earlier versions of the Tenant and are not in its status yet.
+    /// Pending `rotate` and `revoke` requests that have not been copied to the status yet. They are carried over from
+    /// earlier versions of the Tenant, in case the annotation is reverted.
     pub unrecorded: Requests,
     /// The spec's validation errors, joined into one message.
     pub fault: Option<String>,
@@ -169,7 +170,8 @@ pub struct Database {
     pub confirmed_instance: Option<String>,
     /// The current `rotate` and `revoke` requests, from annotations or `status.pendingRequests`.
     pub requests: Requests,
-    /// `rotate` and `revoke` annotations that were seen on earlier versions of the Database and are not in its status yet.
+    /// Pending `rotate` and `revoke` requests that have not been copied to the status yet. They are carried over from
+    /// earlier versions of the Database, in case the annotation is reverted.
     pub unrecorded: Requests,
     /// The value of the `former-uid` annotation: the UID that this Database had before it was restored from a backup.
     pub former_uid: Option<String>,
@@ -324,8 +326,8 @@ impl Database {
         recorded.is_none() || recorded == uid || self.confirmed_instance.as_deref() == uid
     }
 
-    /// Whether the Database is unbound or being deleted. A reconcile may then bind it or remove its finalizer, but must
-    /// first list the Tenants that refer to it from the API server, because the cache may be stale.
+    /// Whether the Database is unbound or being deleted. If so, a reconcile must not rely on the cache to find the Tenants
+    /// that refer to the Database. It must list them from the API server before binding or removing the finalizer.
     pub(super) const fn may_change_hands(&self) -> bool {
         self.tenant_ref.is_none() || self.metadata.is_deleting
     }

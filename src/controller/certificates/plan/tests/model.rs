@@ -75,9 +75,9 @@ impl Model {
 
     /// Simulates a user who empties the CA Secret, including the list of former CAs.
     ///
-    /// The model leaves out two cases that the controller cannot handle: a webhook replica that still serves a certificate
-    /// from a former CA, and an in-flight write of a new serving certificate. That write would replace the only certificate
-    /// that shows which CA is in use. No precondition can prevent it, because it goes to a different Secret.
+    /// This also discards serving certificates from former CAs, and in-flight writes of a new serving certificate. The
+    /// controller cannot handle either case. Such a write would overwrite the only evidence of which CA is in use, and a
+    /// precondition cannot stop it because it goes to a different Secret.
     pub fn wipe_ca(&mut self) {
         for (_, pending) in &mut self.processes {
             if pending.as_ref().is_some_and(|pending| matches!(pending.step, Step::IssueLeaf(_))) {

@@ -71,8 +71,8 @@ fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, tenant_state: &Tenant
     let (graph, database) = (planner.graph, planner.database);
     match tenant_state {
         TenantState::Live(found) | TenantState::Deleting(found) => graph.contradicts(database, found),
-        // The Tenant in `spec.tenantRef` was not found, so no Tenant should refer to this Database. A Tenant with the right
-        // UID but another name is a contradiction too.
+        // The Tenant in `spec.tenantRef` was not found. So any Tenant that refers to this Database is a contradiction, even
+        // if its UID matches `spec.tenantRef`.
         TenantState::Gone => planner.has_referrers() || graph.is_recorded_for_another(database, &tenant.uid),
     }
 }

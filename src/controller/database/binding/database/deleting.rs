@@ -60,8 +60,8 @@ fn blocked(planner: &Planner<'_>) -> Step {
 
 /// Whether the Tenant is bound to this Database, or may have been bound before its `status.databaseRef` was cleared.
 ///
-/// The phase Pending can be forged. So a Pending Tenant counts as bound if the Database holds the Leases for both its names,
-/// unless the Database is an unused duplicate (see `is_superseded`).
+/// Do not trust the phase Pending, because it can be forged. A Pending Tenant still counts as bound if the Database holds
+/// both Leases and is not an unused duplicate (see `is_superseded`).
 fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     if tenant.recorded_database().is_some() {
         return tenant.records(planner.database);
@@ -74,12 +74,12 @@ fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     tenant.may_be_bound()
 }
 
-/// Whether the Tenant can no longer complete its binding to the Database that is being deleted. A Tenant in the phase
-/// Binding must first report `DatabaseDeleting`. That changes its resourceVersion, so any in-flight write of
+/// Whether the Tenant has stopped binding to this terminating Database. A Tenant in the phase Binding has stopped once it
+/// reports `DatabaseDeleting`. That report changes the Tenant's resourceVersion, so any in-flight write of
 /// `status.databaseRef` fails.
 ///
-/// A forged Tenant status can pass this check and get the Database object deleted. No data is lost that way: once
-/// provisioning has begun, the Database stays until its Tenant is gone.
+/// A forged Tenant status can pass this check, but cannot cause data loss: once provisioning has begun, the Database stays
+/// until its Tenant is gone.
 fn has_acknowledged_deletion(tenant: &Tenant) -> bool {
     tenant.phase() != Some(TenantPhase::Binding) || tenant.reason() == Some(TenantReason::DatabaseDeleting)
 }

@@ -66,11 +66,10 @@ pub(super) fn waiting_tenant<'a>(planner: &Planner<'a>) -> Option<&'a Tenant> {
     })
 }
 
-/// Whether the controller itself set the phase Released on this object. False if the status came from a backup.
+/// Whether the Database is Released, and that status was not restored from a backup.
 ///
-/// To tell the two apart, this checks that the Database holds its Leases under its current UID. A restored object has a new
-/// UID, and acquires no Lease while the `hand-back` annotation is set. So an object that is created with the annotation is
-/// never handed back.
+/// The Leases reveal a restored Database: it has a new UID, so it does not hold them. It also cannot acquire them while the
+/// `hand-back` annotation is set. So a Database that is created with the annotation is never handed back.
 fn is_released(planner: &Planner<'_>) -> bool {
     let (database, claims) = (planner.database, planner.graph.database_claims(planner.database));
     database.phase() == Some(DatabasePhase::Released)

@@ -32,8 +32,8 @@ pub(crate) fn binding_left(
     }
     let phase = match &database.tenant_ref {
         None => taken_phase(database, DatabasePhase::Bound),
-        // No write is needed if the Database and some Tenant refer to each other. Either that is `tenant` and the binding is
-        // intact, or the status of `tenant` is wrong.
+        // Skip the write if the Database and some Tenant refer to each other, because that binding is intact. If that Tenant
+        // is not `tenant`, then `tenant` has a wrong status.
         Some(bound) if graph.referrers(database).any(|other| other.metadata.uid == bound.uid) => return None,
         Some(_) => contested_phase(database),
     };

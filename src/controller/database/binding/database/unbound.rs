@@ -70,8 +70,8 @@ fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
         Observation::Unreachable { .. } if is_current(planner, instance) => {
             Break(planner.stay_ready(DatabasePhase::Available, DatabaseReason::Available, texts::AVAILABLE))
         }
-        // The database is waiting to be verified again, for example after a controller restart. Keep the status Available
-        // meanwhile: no Tenant can bind an unverified database.
+        // Stay Available until the database is verified again, for example after a controller restart. This is safe, because
+        // a Tenant cannot bind the Database before that verification.
         Observation::NotYet | Observation::Verified { .. } if is_current(planner, instance) => {
             Break(Step::Idle)
         }
