@@ -12,11 +12,11 @@ use crate::api::postgresql_tenant::rotation::Requests;
 
 /// Picks the newest value of `rotate` and of `revoke` that has not been carried out yet. It prefers, in this order:
 ///
-/// 1. A new annotation.
+/// 1. An annotation that is not in `status.pendingRequests` yet.
 ///
-/// 2. An annotation that was reverted before it was copied to the status.
+/// 2. An annotation that was reverted before it was copied to the status (`unrecorded`).
 ///
-/// 3. The value in `status.pendingRequests`.
+/// 3. The value in `status.pendingRequests` (`recorded`).
 fn pending(current: &Requests, unrecorded: &Requests, recorded: &Requests, answered: &Requests) -> Requests {
     let current = current.unanswered(answered);
     current.unanswered(recorded).or(&unrecorded.unanswered(answered)).or(&current)
@@ -32,10 +32,9 @@ impl Tenant {
         pending
     }
 
-    /// Whether a `revoke` request is pending on a Tenant whose status shows a delivered Secret.
+    /// Whether a `revoke` request is pending and the Tenant's status shows a delivered Secret.
     ///
-    /// A new or restored Tenant has no such status. Its annotation may have been carried out long ago, and only the stored
-    /// credential records that.
+    /// False for a new or restored Tenant, because its empty status cannot show whether the request was already carried out.
     pub(crate) fn awaits_revocation(&self) -> bool {
         self.status.binding.is_some() && self.pending_requests().revoke.is_some()
     }
@@ -58,11 +57,11 @@ impl Database {
 }
 
 impl Object {
-    /// Carries over the `rotate` and `revoke` requests of the object's previous version that are not in the status yet.
-    /// Otherwise an annotation that is reverted before the next reconcile would be lost.
+    /// Copies pending `rotate` and `revoke` requests from `before`, the object's previous version. This preserves an
+    /// annotation that is reverted before a reconcile can save it in the status.
     ///
-    /// Does nothing if a request was completed between the two versions, because the new password may satisfy the other
-    /// requests too.
+    /// Copies nothing if a request was completed since `before`, because the new password may satisfy the other requests
+    /// too.
     pub(super) fn inherit_requests(&mut self, before: &Self) {
         if self.metadata().uid != before.metadata().uid {
             return;

@@ -26,8 +26,8 @@ impl Database {
 }
 
 impl Graph {
-    /// Whether `database` is an unused duplicate, created because `tenant` was restored from a backup before its original
-    /// Database was. Such a duplicate reports a Conflict and has provisioned nothing.
+    /// Whether `database` is an unused duplicate. Covenant creates one if a restore from backup brings back `tenant` before
+    /// its original Database. The duplicate reports a Conflict and has provisioned nothing.
     ///
     /// False if `tenant` is bound to `database` and one of the Database's Leases is missing. An administrator must resolve
     /// that case.

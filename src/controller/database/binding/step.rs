@@ -74,8 +74,8 @@ closed_words! {
         TakeClaim,
         /// Deletes a Lease that is held by a Database that no longer exists.
         DropStaleClaim,
-        /// Sets a Database's `status.tenantRef`. A terminating Tenant's reconcile also does this if the Database has lost
-        /// its references to the Tenant.
+        /// Sets a Database's `status.tenantRef`. Also used while a Tenant is being deleted, if its Database no longer refers
+        /// to it.
         RecordBinding,
         /// Sets a Tenant's `status.databaseRef`.
         CompleteBinding,

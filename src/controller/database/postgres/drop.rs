@@ -77,7 +77,7 @@ impl Session {
             if let Some(database) = database {
                 check_no_blockers_inside(&client, database).await?;
                 let found = find(&*client, database, role, uid).await?.database;
-                // Skip closing the database if an earlier DROP DATABASE was interrupted: it already refuses connections, and
+                // No need to block connections after an interrupted DROP DATABASE. The database already refuses them, and
                 // ALTER DATABASE would fail.
                 if !found.is_some_and(|found| found.is_half_dropped) {
                     // Block new connections and commit before ending the sessions. Otherwise a busy connection pool would

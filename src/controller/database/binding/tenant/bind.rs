@@ -46,9 +46,9 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     // complete binding look incomplete.
     let was_bound = was_bound(planner, database);
     if !was_bound && !has_frozen_names(planner, name, login_role) {
-        // If another Database has reserved one of the names, report that instead of entering Binding. But if this Tenant's
-        // Database is unprovisioned, it will be deleted next. Write the phase Binding before that, because the write fails
-        // if the Tenant has changed since it was read.
+        // If another Database has reserved the database or role name, report a Conflict. Exception: an unprovisioned
+        // Database is about to be deleted, so write the phase Binding first. That write fails if our copy of the Tenant is
+        // stale.
         return Break(match planner.taken_claim() {
             Some(claim) if !is_unprovisioned(planner, database) => planner.name_is_taken(claim),
             _ => begin(planner, &metadata.name, name, login_role),
@@ -99,8 +99,8 @@ pub(super) fn trusted_instance(
         let message = texts::instance_gone(&database.instance);
         return Break(planner.stay(phase, TenantReason::InstanceNotFound, message));
     };
-    // Also check the Database's Ready reason, because the Database's reconcile has another way to detect a recreated
-    // Instance: leftover Leases. A forged reason could only block the binding, so it is safe to trust.
+    // Also check the Database's Ready reason: its reconcile may have found Leases from a previous Instance. The reason is
+    // safe to trust, because forging it could only block the binding.
     let is_untrusted = instance.is_another_server()
         || database.reason() == Some(DatabaseReason::InstanceIdentityChanged)
         || !database.is_on(instance);
@@ -134,11 +134,11 @@ fn is_unprovisioned(planner: &Planner<'_>, database: &Database) -> bool {
     database.is_made_for(&planner.tenant.metadata.uid) && database.status.attempt.is_none()
 }
 
-/// Handles a Database that is being deleted while the Tenant has no `status.databaseRef`.
+/// Reports DatabaseDeleting on a Tenant that has no `status.databaseRef`. This tells the Database's reconcile that the
+/// binding will not be completed.
 ///
-/// The Tenant reports DatabaseDeleting, which tells the Database's reconcile that the binding will not be completed. If the
-/// Tenant may have been bound before, this also restores `status.databaseRef`, which blocks the deletion until the Tenant is
-/// deleted.
+/// If the Tenant may have been bound before, `status.databaseRef` is restored too. The Database then stays until the Tenant
+/// is deleted.
 fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> Step {
     let message = texts::database_deleting(&database.metadata.name);
     if planner.tenant.may_be_bound() {
@@ -156,8 +156,8 @@ fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> S
     if matches_spec && let Some(claim) = planner.taken_claim() {
         return planner.name_is_taken(claim);
     }
-    // A Tenant in the phase Binding stays there, and any other becomes Pending. In Binding, the reason DatabaseDeleting lets
-    // the Database's reconcile remove the Database's finalizer.
+    // Keep the phase Binding, or else report Pending. Either phase, with the reason DatabaseDeleting, shows that the binding
+    // will not be completed.
     let phase = match planner.tenant.phase() {
         Some(TenantPhase::Binding) => TenantPhase::Binding,
         _ => TenantPhase::Pending,

@@ -22,7 +22,8 @@ pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
     let on_record = planner.carrying.iter().find(|database| planner.tenant.records(database));
     match (on_record, planner.carrying.as_slice()) {
         (Some(database), [_]) => plan_mutual_binding(planner, database),
-        // After a restore from backup, `status.databaseRef` has the Database's old UID. Update it during the hand-back.
+        // An administrator is giving this Tenant its Database back, after a restore from backup changed the Database's UID.
+        // Write the new UID to `status.databaseRef`.
         (None, [database]) if database.is_being_handed_back() && database.metadata.name == recorded => {
             Break(complete(planner, database))
         }
@@ -68,8 +69,8 @@ fn plan_mutual_binding(planner: &Planner<'_>, database: &Database) -> Decided {
 
 /// Delivers the Secret if it needs checking, and computes the status of a bound Tenant.
 ///
-/// While the server is unreachable or this process has not checked it yet, a Ready Tenant stays Ready, and the reasons
-/// DatabaseLost and CredentialRefused are kept. The ServerReachable condition reports the outage.
+/// An unreachable or unchecked server does not make a Ready Tenant unready. Nor does it clear the reasons DatabaseLost and
+/// CredentialRefused. The ServerReachable condition reports an outage instead.
 fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
     let context = planner.context;
     let fields = bound_fields(planner, database);

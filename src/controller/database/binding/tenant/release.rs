@@ -1,12 +1,11 @@
-//! Plans for a Tenant that is being deleted. It deletes the Tenant's ExternalSecrets, *releases* each Database that names
-//! the Tenant by setting its `status.release`, and removes the finalizer. It never waits for a PostgreSQL server.
+//! Plans for a Tenant that is being deleted. It deletes the Tenant's ExternalSecrets, *releases* its Databases by setting
+//! their `status.release`, and removes the finalizer. It never waits for a PostgreSQL server.
 //!
-//! If the binding was never completed, the Database that was created for the Tenant has no data and is deleted too. The
-//! statuses of both objects must show this, because either one may have been cleared or forged.
+//! If the binding was never completed, the Database that was created for the Tenant has no data and is deleted too. Both
+//! objects' statuses must show the incomplete binding, because one status may have been cleared or forged.
 //!
-//! The Databases to release are found by their `spec.tenantRef`, never by the Tenant's `status.databaseRef`. That field is
-//! used only as a safeguard. If it names a Database that no longer refers to the Tenant, the Tenant is written to that
-//! Database's status, so that no other Tenant can bind it.
+//! Only Databases that name the Tenant in `spec.tenantRef` are released. The Database in the Tenant's `status.databaseRef`
+//! may have lost that reference. In that case its `status.tenantRef` is set, so that no other Tenant can bind it.
 
 use super::Planner;
 use crate::api::conditions::TenantReason;
@@ -40,8 +39,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         Withdrawal::Unknown => return report_releasing(planner, texts::RELEASING).or_wait(),
         Withdrawal::Done => {}
     }
-    // Skip a Database if its status, or another Tenant's, says that it belongs to another Tenant. The Database's reconcile
-    // reports that Conflict.
+    // Skip any Database that belongs to another Tenant according to a status. The Database's reconcile reports that
+    // Conflict.
     for database in planner.carrying.iter().filter(|database| !graph.contradicts(database, tenant)) {
         if database.release_of(&tenant.metadata.uid).is_none() {
             return record(planner, database);

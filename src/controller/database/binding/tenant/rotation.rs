@@ -32,8 +32,8 @@ pub(super) fn conditions(
     if tenant.rotation.is_none() && !has_overlap && !uses_twin {
         return status.conditions.iter().filter(|condition| condition.type_ != TYPE).cloned().collect();
     }
-    // Use the Tenant's status, which describes the delivered Secret. The last check of the server may be older or newer than
-    // that Secret.
+    // Judge progress by the Tenant's status, because it describes the delivered Secret. The last check of the server may not
+    // match that Secret.
     let is_unfinished =
         has_overlap || tenant.rotation.is_none() || tenant.requests.is_pending(&status.answered());
     let was_unfinished = status

@@ -206,8 +206,8 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
 
 /// Whether the Tenant is already in the phase Binding with these database and role names.
 ///
-/// False while the Tenant reports DatabaseDeleting, so that the caller clears that reason first. The Database's reconcile
-/// relies on the binding not being completed while the reason is set.
+/// False while the Tenant reports DatabaseDeleting, so that the caller clears that reason before it completes the binding.
+/// The Database's reconcile takes that reason to mean that the Tenant will not bind.
 pub(super) fn has_frozen_names(planner: &Planner<'_>, name: &str, login_role: &str) -> bool {
     let (tenant, status) = (planner.tenant, &planner.tenant.status);
     tenant.phase() == Some(TenantPhase::Binding)

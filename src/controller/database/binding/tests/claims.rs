@@ -18,8 +18,8 @@ fn stranger() -> Database {
     database
 }
 
-/// Builds a graph with the Database `made()`, the `others`, and a Lease for the database name `orders`. `holder` and
-/// `database` are the UID and name of the Database that the Lease claims to belong to.
+/// Builds a graph with the Database `made()`, the `others`, and a Lease for the database name `orders`. The Lease's holder
+/// has the UID `holder` and the name `database`.
 fn by_lease(holder: &str, database: Option<&str>, others: Vec<Database>) -> Graph {
     let mut graph = Graph::default();
     graph.put(Object::Instance(instance().into()));

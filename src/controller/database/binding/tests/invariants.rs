@@ -9,8 +9,8 @@ use super::simulation::Simulation;
 use crate::api::refs::DatabaseIdentity;
 use crate::controller::database::binding::{Operation, Resource, Status, StepName};
 
-/// The UID of the Tenant's Database, if it is an unprovisioned duplicate of a Database that was retained from a former
-/// Tenant of the same name. A controller may undo a completed binding only for such a duplicate.
+/// The UID of the Tenant's Database, if that Database is a duplicate: it is unprovisioned, and a former Tenant of the same
+/// name left a retained Database. A controller may undo a completed binding only for a duplicate.
 fn duplicate<'a>(server: &'a Server, tenant_uid: &str) -> Option<&'a str> {
     let tenant = server.tenants.values().find(|tenant| tenant.metadata.uid == tenant_uid)?;
     let own = server.databases.values().find(|database| database.is_made_for(tenant_uid))?;
@@ -128,8 +128,8 @@ impl Simulation {
         }
     }
 
-    /// Asserts that the Database `uid` has no unreleased binding, except to the Tenant with the UID `but`. This must hold
-    /// even if the objects have lost their references to each other.
+    /// Asserts that the Database `uid` belongs to no Tenant other than `but` (a UID). A Database belongs to its Tenant until
+    /// it is released, even if the two lose their references to each other.
     fn check_no_unreleased_binding(&self, uid: &str, but: Option<&str>) {
         let owed = self.owed.get(uid).map(String::as_str);
         assert!(owed.is_none() || owed == but, "{uid} is still owed to {owed:?}");

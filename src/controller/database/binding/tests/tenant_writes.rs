@@ -155,7 +155,7 @@ fn release_records_policy_and_completion() {
         (&complete, policy(ReclaimPolicy::Delete, made().on_record("t1")), ("Delete", Some(true))),
         (&complete, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", Some(true))),
         (&half, policy(ReclaimPolicy::Delete, made()), ("Delete", Some(false))),
-        // The Tenant is still in Binding, but the Database's status already names it, so `completed` is left unset.
+        // Leave `completed` unset, because the statuses disagree: the Database is Bound, but the Tenant is still in Binding.
         (&half, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", None)),
         // The Tenant never finished binding this existing Database, so it is retained despite the policy Delete.
         (&half_of_legacy, policy(ReclaimPolicy::Delete, legacy().carrying("t1")), ("Retain", Some(false))),

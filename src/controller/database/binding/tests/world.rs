@@ -55,7 +55,7 @@ pub(super) fn free() -> Claims {
     [ClaimState::Free, ClaimState::Free]
 }
 
-/// The state of a name that another Database needs too, and has reserved.
+/// The state of a database or role name that another Database has reserved for its own use.
 pub(super) fn rival() -> ClaimState {
     ClaimState::Taken(Holder::Rival("rival".to_owned()))
 }

@@ -240,8 +240,8 @@ pub(crate) fn releasing(bound: &TenantRef) -> String {
 
 /// The message for a Released Database. `is_awaited` is true if a new Tenant with the former Tenant's name asks for it.
 ///
-/// `status` shows whether the password was ever replaced, but not whether the former Tenant received the new one. So the
-/// message can only warn that the former team may still have access.
+/// Even if the password was replaced, the message warns that the former team may still have access. `status` does not show
+/// whether that team received the new password.
 pub(crate) fn released(
     database: &Database,
     bound: &TenantRef,
