@@ -45,7 +45,7 @@ impl Reconciler for KindReconciler {
 
     async fn reconcile(&self, name: &ObjectName) -> Result<Next, RequestError> {
         let key = (self.resource, name.clone());
-        // It is safe to skip an object before the store has synced, because all objects are enqueued at that point.
+        // Skip objects until the store has synced. None is lost, because all objects are enqueued when the sync completes.
         if !self.shared.controller.serves(&key) || !self.shared.store.lock().has_synced() {
             return Ok(Next::Change);
         }
@@ -197,8 +197,8 @@ impl<'a> Reconcile<'a> {
         // Forget the previous write's outcome. Keep a successful dry run, though: the planner needs its outcome until the
         // Tenant is bound.
         self.context.tried.take_if(|tried| tried.outcome != Outcome::Admitted);
-        // After a successful write, an earlier failed write may be retried. Status writes do not count: they might just be
-        // reporting that failure.
+        // Allow an earlier failed write to be retried, because this write made progress. A status update is not progress: it
+        // may only report the failure.
         if !matches!(write.name, StepName::ReportStatus | StepName::BackToPending) {
             self.failed_write = None;
         }

@@ -20,7 +20,7 @@ use crate::controller::database::backend::ChangeKind;
 use crate::controller::database::binding::StepName;
 use crate::process::metrics::{Labels, add};
 
-/// Histogram buckets in seconds. They range from a reconcile that only reads to a reconcile that hits the evaluation limits.
+/// Histogram buckets for reconcile durations and queue waits, in seconds.
 const BUCKETS: [f64; 10] = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0, 30.0];
 
 /// All metrics of the controller. Clones share them.

@@ -12,8 +12,8 @@ pub enum DropCause {
     Deletion,
     /// The PostgreSQLDatabase was deleted while the caller was running `CREATE DATABASE`.
     ///
-    /// This cause cannot be inferred from the stored state. A restored database can look like a new one: `status.attempt` is
-    /// set, and the credential records no OIDs.
+    /// Only the caller can know this. The stored state is not enough, because it can be the same for a new database and a
+    /// restored one.
     Creation {
         /// The OID of the new database.
         database_oid: i64,
@@ -99,10 +99,11 @@ pub fn next_drop_action(uid: &str, role_name: &str, found: &Found) -> DropAction
     DropAction::Rename { with_database: database.is_some(), evidence }
 }
 
-/// Returns an error message if the role in `recorded` still exists, but has lost the comment that marks it as Covenant's.
+/// Returns an error message if the owner role still exists, but has lost the comment that marks it as Covenant's. The role
+/// is recognized by the OID in `recorded`.
 ///
-/// Covenant must not drop such a role. Nor can it report the drop as done: the data still exists, and the password still
-/// works.
+/// This blocks the drop. Covenant must not drop an unmarked role, and must not report success while the data exists and the
+/// password works.
 pub fn lost_marker(
     uid: &str,
     name: &str,

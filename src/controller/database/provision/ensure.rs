@@ -32,8 +32,8 @@ pub struct StoredState<'a> {
 }
 
 impl StoredState<'_> {
-    /// Whether Covenant has yet to log in to this database, as after its creation or a restore. Until that login, Covenant
-    /// restricts who may connect. Afterwards, the database's owner decides.
+    /// Whether Covenant has never logged in to this database, for example because it was just created or restored. Covenant
+    /// restricts who may connect only until its first login. After that, the database's owner controls access.
     fn is_new(&self, database: &FoundDatabase) -> bool {
         self.evidence.is_none_or(|evidence| evidence.database_oid != database.oid)
     }

@@ -59,8 +59,8 @@ pub fn import_note(database: &str, found: &Found) -> Option<String> {
 
 /// Whether the database in `found` still has the OID that was recorded at import.
 ///
-/// Returns true on a different server, where OIDs cannot be compared. An administrator has confirmed such a server before
-/// this is called.
+/// Also returns true if the server has been replaced, because OIDs cannot be compared across servers. By then, an
+/// administrator has already approved the new server.
 pub fn is_still_imported(recorded: &ServerIdentity, found: &Found) -> bool {
     let is_other_server = !recorded.system_identifier.is_empty()
         && !found.server.is_empty()

@@ -43,10 +43,11 @@ pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
     errors
 }
 
-/// Returns warnings about a usable server. `known` holds the UIDs of all PostgreSQLDatabases. `before` holds the role
-/// comments from the previous inspection.
+/// Returns warnings about a usable server, such as orphaned roles. `known` holds the UIDs of all PostgreSQLDatabases.
+/// `before` holds the role comments from the previous inspection.
 ///
-/// A role that is not in `before` is never reported as orphaned: its PostgreSQLDatabase may not be in the cache yet.
+/// A role is reported as orphaned only if the previous inspection saw it too. A newer role's PostgreSQLDatabase may not be
+/// in the cache yet.
 pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTreeSet<String>) -> Vec<String> {
     let mut notes = Vec::new();
     if server.version_number >= (NEWEST + 1) * 10_000 {

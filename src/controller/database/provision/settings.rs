@@ -24,8 +24,8 @@ pub fn needs_connection_limit(wanted: Option<i32>, applied: Option<i32>, role: &
     role.connection_limit != wanted && (wanted.is_some() || applied.is_some())
 }
 
-/// Lists the roles on which the administrator should grant itself the ADMIN OPTION. PostgreSQL 16 requires the option to
-/// manage a role, and forbids this grant. So the grant must happen before the server is upgraded.
+/// Lists the roles on which Covenant's admin role should grant itself the ADMIN OPTION, before an upgrade to PostgreSQL 16.
+/// From that version on, a role needs the option to manage another role, and can no longer grant it to itself.
 pub fn roles_without_admin_option(server: &ServerInfo) -> impl Iterator<Item = &str> {
     let roles = server.roles.iter().filter(|role| server.version_number < 160_000 && role.lacks_admin_option);
     roles.map(|role| role.name.as_str())

@@ -19,7 +19,7 @@ pub struct Consumer {
     /// The Pod's name.
     pub name: String,
     created_at: Timestamp,
-    /// The time of the Secret change for which Covenant restarted the Pod's workload, if it did.
+    /// If Covenant restarted the Pod's workload because the Secret changed, this is the time of that change.
     restarted_for: Option<Timestamp>,
     is_finished: bool,
     /// Whether a container takes the password from the Secret without also taking the user name. Terminating Pods are

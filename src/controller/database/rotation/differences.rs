@@ -136,8 +136,8 @@ impl Logins<'_> {
         difference
     }
 
-    /// Builds the statement that copies the parameter `source` to the role `target`. Privileged parameters, such as
-    /// `log_statement`, are copied because they should never be removed from a role.
+    /// Builds the statement that copies the parameter `source` to the role `target`. Removing the parameter would also make
+    /// the roles equal, but could turn off an administrator's setting such as `log_statement`.
     fn copy(&self, source: &Parameter, target: &RoleSettings) -> Difference {
         let is_in_database =
             source.is_in_database || target.named(&source.name).any(|set| set.is_in_database);

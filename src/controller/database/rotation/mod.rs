@@ -48,8 +48,8 @@ pub use waiting::Waiting;
 /// How many Pods or addresses a message lists.
 const MAX_LISTED: usize = 5;
 
-/// Returns the name of the *twin*, the second login role of `owner`. The name need not be reserved: Tenants cannot request
-/// names that begin with `_`.
+/// Returns the name of the *twin*, the second login role of `owner`. No other Tenant can take this name, because Tenants
+/// cannot request names that begin with `_`.
 pub fn twin_name(owner: &str) -> String {
     format!("_{owner}")
 }

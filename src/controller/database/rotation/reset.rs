@@ -26,8 +26,8 @@ pub struct ResetPlanner<'a> {
     pub has_twin: bool,
     /// Whether the owner or its twin has LOGIN.
     pub is_open: bool,
-    /// The Database's `status.loginWasOpen`: whether a login was enabled when a revocation began during an outage of the
-    /// credential store.
+    /// The Database's `status.loginWasOpen`. It is set just before a revocation disables the logins while the credential
+    /// store is down, so that the reset can enable the owner role again.
     pub was_open: bool,
 }
 
@@ -60,8 +60,8 @@ impl ResetPlanner<'_> {
                 || rotation.tenant.is_none(),
             opens_owner: self.is_open || self.was_open || is_opening,
         };
-        // Record that the former Tenant is locked out. The exception is a Database with both a twin (second login role) and
-        // `spec.tenantRef`: it needs another reset when `spec.tenantRef` is removed.
+        // Record that the former Tenant has lost access. Skip this if the Database has a second login role and
+        // `spec.tenantRef` is still set, so that removing `spec.tenantRef` triggers another reset.
         let locked_out = self.former_tenant.filter(|_| !(self.has_twin && rotation.is_taken));
         let answered = rotation.answered();
         Rotation { method, locked_out: locked_out.map(str::to_owned).or(answered.locked_out), ..answered }

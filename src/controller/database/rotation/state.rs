@@ -70,11 +70,11 @@ impl Rotation {
         Self { tenant, tenant_uid, ..self.clone() }
     }
 
-    /// Returns this state for the Tenant `uid`, without the `rotate` and `revoke` values that were handled for another
+    /// Returns this state for the Tenant `uid`. Forgets the `rotate` and `revoke` values that were handled for another
     /// Tenant.
     ///
-    /// If the Database is being rebound to a recreated Tenant, `handed_back` holds that Tenant's values. It comes from the
-    /// same manifest as the former Tenant, so unchanged values still count as handled.
+    /// A recreated Tenant is the exception, because it comes from the same manifest as the former one. Pass its annotation
+    /// values in `handed_back`: unchanged values then still count as handled.
     #[must_use]
     pub fn for_tenant(&self, uid: &str, handed_back: Option<&Requests>) -> Self {
         let Requests { rotate, revoke } = self.tenant.clone();

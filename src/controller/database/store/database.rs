@@ -246,8 +246,8 @@ fn verify_interval(database: &Database, verification: &Verification) -> Duration
     verification.recheck_at.map_or(interval, |at| until(at).clamp(FIRST_RETRY, interval))
 }
 
-/// Reconstructs the result of the last delivery from the Tenant's status. This is the fallback for an unreadable credential:
-/// the delivered Secret still works in that case.
+/// Reads the result of the last write of the Tenant's Secret from the Tenant's status. Used when the stored credential
+/// cannot be read, because applications can still use the existing Secret.
 fn delivery_in_status(tenant: &Tenant) -> Delivery {
     let mut reasons =
         tenant.status.conditions.iter().filter_map(|condition| TenantReason::from_word(&condition.reason));

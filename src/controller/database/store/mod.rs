@@ -58,8 +58,8 @@ pub(super) enum BackendCall {
         job: Job,
         /// Whether this process has logged in with the database's credential.
         is_verified: bool,
-        /// The value of `DatabaseState::epoch` when this call was planned. If the epoch changes during the call, the call's
-        /// result is not cached.
+        /// The invalidation counter `DatabaseState::epoch` when this call was planned. If the counter changes during the
+        /// call, the result may be stale and is not cached.
         epoch: u64,
     },
     Withdraw(Metadata),

@@ -19,9 +19,9 @@ impl Worker<'_> {
 
     /// Disables both login roles and terminates their sessions. `cause` is the credential store's error.
     ///
-    /// If a login is enabled, this takes two calls. The first returns [`Observation::LoginOpen`], which sets
-    /// `status.loginWasOpen`. The second disables the roles. Without that field, Covenant would later assume that an
-    /// administrator had disabled them, and would never enable them again.
+    /// If a login is enabled, call this twice. The first call only returns [`Observation::LoginOpen`], which sets
+    /// `status.loginWasOpen`. The second call disables the roles. The status field lets Covenant restore access later: it
+    /// shows that Covenant disabled the roles, and not an administrator.
     pub(crate) async fn revoke_without_store(&self, cause: &str) -> Result<Observation, Stop> {
         let (owner, status) = (self.database.login_role.as_str(), &self.database.status);
         let (mut connection, found) = self.inspect().await?;
