@@ -7,8 +7,8 @@ pub(super) type Ranges = Vec<(u32, u32)>;
 
 /// Returns the code points of `class`, a character class in the syntax of `regex-syntax`.
 ///
-/// An invalid class gives the empty set instead of an error. All callers pass hard-coded classes, and their tests would
-/// catch that.
+/// Returns the empty set if `class` is invalid. No error is needed, because all callers pass hard-coded classes that tests
+/// cover.
 pub(super) fn ranges_of(class: &str) -> Ranges {
     let Ok(hir) = regex_syntax::parse(class) else {
         return Ranges::new();

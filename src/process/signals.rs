@@ -16,8 +16,8 @@ pub struct Termination {
 
 /// Listens for SIGTERM and SIGINT.
 ///
-/// Call this early, inside the Tokio runtime. After the call, these signals no longer kill the process, and only cancel the
-/// tokens.
+/// Call this early, inside the Tokio runtime. After the call, these signals no longer kill the process. They only cancel the
+/// tokens in the returned [`Termination`].
 pub fn termination() -> Result<Termination, StartError> {
     let listen =
         |kind| signal(kind).map_err(|error| StartError::Stopped(format!("cannot wait for signals: {error}")));

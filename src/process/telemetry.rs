@@ -1,8 +1,7 @@
 //! Logging and the panic hook.
 //!
-//! The configured log level applies only to Covenant's own messages. Libraries log at most warnings, and `kube` logs
-//! nothing: they repeat errors that Covenant already reports, and some would print response bodies that they failed to
-//! parse.
+//! The configured log level applies only to Covenant's own messages. Libraries log only warnings and errors, and `kube` logs
+//! nothing. Library messages would repeat errors that Covenant already reports, and some would include response bodies.
 
 use std::fmt;
 use std::io::Write as _;

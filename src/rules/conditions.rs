@@ -25,8 +25,10 @@ pub struct Wanted<'a> {
 
 /// Builds the new `status.conditions`: the `wanted` conditions in order, followed by the `stored` conditions of other types.
 ///
-/// A condition's `lastTransitionTime` changes only when its `status` does. Conditions of other types are dropped at the
-/// schema's size limit, so that another client cannot make Covenant's status writes fail by filling the list.
+/// A condition's `lastTransitionTime` changes only when its `status` does.
+///
+/// If the list would exceed the schema's size limit, the excess conditions of other types are dropped. Otherwise, another
+/// client could fill the list and make Covenant's status writes fail.
 pub fn merged<'a>(
     stored: &[Condition],
     wanted: impl IntoIterator<Item = Wanted<'a>>,

@@ -45,8 +45,8 @@ pub struct Installation {
 }
 
 impl Installation {
-    /// The default limit on findings per object: more than a response shows, but few enough that one object cannot exhaust
-    /// memory.
+    /// The default limit on findings per object. It keeps one object from exhausting memory. An admission response shows
+    /// fewer findings than this anyway.
     pub const FINDINGS: usize = 512;
 
     /// Parses an entry of [`Installation::credential_paths`]: a mount and a path prefix, joined by `/`.
@@ -118,8 +118,8 @@ pub const fn stands_beside_others(kind: Kind) -> bool {
 /// Validates an object against the other objects in `world` and, for an update, against the stored version `old`. The
 /// findings are sorted by field.
 ///
-/// Errors that the stored object already has become warnings. If the object's names have become immutable, duplicates are
-/// not reported: the other object took the name later, and no edit of this object could fix that.
+/// Errors that the stored object already has become warnings. Duplicates are not reported once the object's database and
+/// role names are immutable, because no edit of this object could fix them.
 pub fn beside(kind: Kind, object: &Value, old: Option<&Value>, world: &dyn World) -> Findings {
     let mut findings = postgresql::among(kind, object, world);
     if let Some(old) = old {

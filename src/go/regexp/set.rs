@@ -11,8 +11,8 @@ use crate::go::unicode::Ranges;
 pub(super) struct Named {
     /// The class's code point ranges, sorted and merged.
     pub(super) table: &'static [(u32, u32)],
-    /// Whether `table` still needs case folding. Folding comes before negation, so `(?i)\W` does not match the Kelvin sign,
-    /// which folds to `k`.
+    /// Whether case variants must still be added to `table`. They are added before `negate` is applied, so a negated class
+    /// excludes them too.
     pub(super) fold: bool,
     pub(super) negate: bool,
 }

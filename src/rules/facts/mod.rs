@@ -108,7 +108,8 @@ pub struct ContractFacts {
     pub produced_keys: Option<BTreeSet<String>>,
     /// The `type` that the Secret will have, if the object that creates the Secret determines it.
     pub future_type: Option<String>,
-    /// The name that kustomize generated for the Secret, if the contract refers to the Secret by a different name.
+    /// The name that kustomize generated for the Secret. Set only if the contract still uses the original name, and so does
+    /// not find the Secret.
     pub generated_name: Option<String>,
     /// The other contracts and the webhook configuration, which decide whether variables can be injected into the workloads.
     pub injection: InjectionFacts,

@@ -63,7 +63,8 @@ impl Findings {
             self.kept.into_iter().map(|finding| (finding.field.document_position(&order), finding)).collect();
         keyed.sort_by(|(left, _), (right, _)| left.cmp(right));
         let mut kept: Vec<Finding> = Vec::with_capacity(keyed.len());
-        // Most fields have only one finding, so format the texts for comparison only when a field has a second one.
+        // Remove duplicates by comparing the messages of each field. Formatting is skipped for fields with only one finding,
+        // which is the common case.
         let (mut place, mut lines) = (None, HashSet::new());
         for (position, finding) in keyed {
             if place.as_ref() == Some(&position) {
@@ -90,7 +91,8 @@ impl Findings {
         for finding in &old.kept {
             stored.entry(finding.identity()).or_default().push(finding);
         }
-        // If the old list was full, it only counted its further errors. Treat up to that many unmatched errors as old ones.
+        // `old.more` counts the old errors that were dropped because the list was full. They cannot be compared, so assume
+        // that up to this many unmatched errors already existed.
         let mut unknown = old.more;
         // Each old error excuses at most one new error. So if the stored object has a list item twice, an update that adds a
         // third copy is rejected.

@@ -23,8 +23,8 @@ pub enum Error {
     /// A contract lists the workload, but the `contracts` annotation does not name that contract. The Pods are admitted
     /// without the contract's variables.
     NotNamed(String),
-    /// A contract lists the workload, which has the `inject` label but an empty `contracts` annotation. The Pods are
-    /// refused.
+    /// A contract lists the workload, and the pod template has the `inject` label, but the `contracts` annotation is missing
+    /// or empty. The Pods are rejected.
     NoAnnotation(String),
     /// The `contracts` annotation is missing or empty, and no contract lists the workload.
     NoContracts,

@@ -42,8 +42,8 @@ pub fn database(object: &Value, world: &dyn World) -> Findings {
             findings.push(finding);
         }
     }
-    // For a bound Database, downgrade all errors to warnings. A Database restored from a backup may name a Tenant that no
-    // longer exists, and it must be admitted before it can be released.
+    // If the Database is bound to a Tenant, downgrade all errors to warnings. After a restore from backup, that Tenant may
+    // no longer exist. The Database must still be admitted, or it could never be unbound.
     if database.tenant.is_some() {
         return findings.iter().cloned().map(Finding::as_warning).collect();
     }
@@ -105,8 +105,8 @@ struct Claim<'a> {
 /// Builds an index key from an Instance's name and a database or role name.
 type MakeKey = fn(String, String) -> Key;
 
-/// Reports database and role names that another object already uses. A Tenant and its own Database share their names without
-/// conflict; `own` is that Tenant's UID.
+/// Reports database and role names that another object already uses. A Tenant does not conflict with its own Database. To
+/// recognize such a pair, `own` holds the Tenant's UID.
 fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findings: &mut Findings) {
     let is_own = |uid: &str| !own.is_empty() && uid == own;
     let is_other_database = |&other: &&Value| {
@@ -175,15 +175,16 @@ fn on_instance(claim: &Claim<'_>, world: &dyn World, findings: &mut Findings) {
     }
 }
 
-/// Reports the database `name` if it equals `own`, the Instance's `endpoint.database`. Built-in databases such as `postgres`
-/// are skipped, because another rule already reports them.
+/// Reports an error if the requested database `name` is the one that Covenant itself connects to. `own` is that database,
+/// from the Instance's `endpoint.database`. Built-in databases such as `postgres` are left to another rule.
 pub fn reserved_by(own: &str, name: &str, rule: RuleId, field: &'static str) -> Option<Finding> {
     let is_reserved = name == own && !texts::RESERVED_DATABASES.contains(&name);
     is_reserved.then(|| invalid(rule, field, name, texts::INSTANCE_OWN_DATABASE))
 }
 
-/// Warns if the Database in `spec.databaseRef` cannot be bound now. The warning does not say why. If that Database exists,
-/// also checks that `<instance>-<tenant>-postgresql` is not too long.
+/// Warns if the Tenant cannot be bound to the Database in `spec.databaseRef` now. The warning omits the reason.
+///
+/// If the Database exists, also checks that the generated name `<instance>-<tenant>-postgresql` is not too long.
 fn database_ref(
     object: &Value,
     tenant: &EffectiveTenant<'_>,
@@ -233,7 +234,8 @@ fn candidates<'a>(namespace: &str, name: &str, world: &'a dyn World) -> Vec<&'a 
     let key = Key::Secret(namespace.to_owned(), name.to_owned());
     let mut found: Vec<_> = world.having(Kind::PostgreSQLTenant, &key).collect();
     let stem = name.strip_suffix(DELIVERY_SUFFIX).and_then(|stem| stem.strip_suffix('-')).unwrap_or_default();
-    // Skip suffixes too long to be a name. Otherwise a string of dashes would cause one lookup per character.
+    // The text after any hyphen could be a Tenant's name. Skip texts that are too long for a name, to limit the number of
+    // lookups.
     let names = stem
         .match_indices('-')
         .filter_map(|(place, _)| stem.get(place + 1..))
@@ -254,7 +256,8 @@ fn delivered_names(object: &Value, tenant: &EffectiveTenant<'_>, world: &dyn Wor
     let source =
         if tenant.instance().is_some() { "spec.provision.instanceRef.name" } else { "spec.databaseRef.name" };
     let delivery = taken(external_secret_name, source, texts::DELIVERY_IS_TAKEN);
-    // By default the Secret is named like the ExternalSecret; report that clash once.
+    // Without `spec.secretName`, the Secret has the same name as the ExternalSecret. Do not report a conflict on that name
+    // twice.
     let is_reported = delivery.is_some() && tenant.declared_secret_name.is_none();
     let secret = taken(secret_name, "spec.secretName", texts::SECRET_IS_TAKEN).filter(|_| !is_reported);
     delivery.into_iter().chain(secret).collect()

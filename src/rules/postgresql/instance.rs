@@ -57,7 +57,8 @@ pub fn shape(object: &Value) -> Findings {
     findings
 }
 
-/// Requires `hostaddr` if `addressPolicy` is Pinned, and forbids it if it is Resolve. The schema reports a missing endpoint.
+/// Checks that `hostaddr` is set for `addressPolicy: Pinned`, and unset for `Resolve`. A missing `endpoint` is skipped here,
+/// because the schema check reports it.
 fn address_policy(object: &Value, instance: &EffectiveInstance<'_>) -> Option<Finding> {
     let endpoint = object.pointer("/spec/endpoint")?.as_object()?;
     let has_address = endpoint.get("hostaddr").is_some_and(|address| !address.is_null());

@@ -47,8 +47,8 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
         .filter(|&tenant| !stored::is_deleting(tenant))
         .map(stored::uid)
         .collect();
-    // The message normally points to `spec.tenantRef`. If another Tenant's status also names this Database, give a kubectl
-    // command that lists all such Tenants instead.
+    // Tell the user which Tenants to delete first. Normally that is only the Tenant in `spec.tenantRef`. If other Tenants
+    // also refer to this Database, show a kubectl command that lists them all.
     let is_named = users.iter().all(|user| *user == stored::tenant_uid(object));
     let whom = if is_named {
         "the PostgreSQLTenant that spec.tenantRef names".to_owned()

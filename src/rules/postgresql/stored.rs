@@ -66,7 +66,8 @@ pub(super) fn names_tenant(database: &Value, tenant: &Value) -> bool {
         && raw::text(reference, "name") == Some(name(tenant))
 }
 
-/// Whether the object is being deleted or released. Another object may then already ask for the same names.
+/// Whether the object is being deleted, or is a Database that is being or has been released from its Tenant. If so, another
+/// object may request the same database and role names.
 pub(super) fn is_leaving(object: &Value) -> bool {
     let leaving = [Releasing.as_str(), Released.as_str(), Deleting.as_str()];
     is_deleting(object) || release(object).is_some() || leaving.contains(&phase(object))

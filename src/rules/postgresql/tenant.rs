@@ -57,7 +57,8 @@ pub fn shape(object: &Value) -> Findings {
     findings
 }
 
-/// Requires exactly one of `provision` and `databaseRef`. The schema reports a `spec` that is missing or has the wrong type.
+/// Requires exactly one of `provision` and `databaseRef`. A missing or malformed `spec` is skipped here, because the schema
+/// check reports it.
 fn source(object: &Value, tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
     match tenant.source {
         TenantSource::Both { .. } => {
