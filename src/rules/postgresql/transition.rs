@@ -30,8 +30,8 @@ pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
     let mut findings = Findings::new();
     let bound_database = stored::database_of(old, world);
     if stored::has_begun(old) || bound_database.is_some() {
-        // Exception: a Tenant that lost its status may be edited to match the Database that is bound to it. Once the
-        // Tenant's phase shows that binding has begun, the CRD forbids this edit too.
+        // Allow one edit: a Tenant that lost its status may change its spec to match its bound Database. This applies only
+        // while the Tenant's phase is empty or Pending.
         let is_restored = bound_database.is_some_and(|database| is_target(object, database));
         for path in ["spec.provision", "spec.databaseRef"] {
             if changes(object, old, path) && (stored::has_begun(old) || !is_restored) {
@@ -50,7 +50,8 @@ pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
     findings
 }
 
-/// Whether the Tenant's spec asks for this Database, by name or by the same Instance, database and role.
+/// Whether the Tenant's spec asks for this Database. If the Tenant has a `databaseRef`, that must name the Database.
+/// Otherwise the Instance, database and login role must match.
 fn is_target(tenant: &Value, database: &Value) -> bool {
     let (tenant, effective) = (EffectiveTenant::of_object(tenant), EffectiveDatabase::of_object(database));
     if let Some(name) = tenant.source.database_ref() {
@@ -174,8 +175,8 @@ fn asks_for(tenant: &Value, name: &str) -> bool {
     }
 }
 
-/// Validates an update that removes `spec.tenantRef`. This is allowed after a release, or to undo a reference that bypassed
-/// admission.
+/// Validates an update that removes `spec.tenantRef`. The removal is allowed if the Tenant was deleted and the Database is
+/// Released, or if the field was set by bypassing admission.
 fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     let uid = stored::tenant_uid(old);
     let released =
@@ -197,9 +198,13 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     Some(refused_binding(text))
 }
 
-/// Warns that the former Tenant's password still works after `spec.tenantRef` is removed. There is no warning if the
-/// Database has a second login role, because the controller then revokes the password. Nor is there one if a `hand-back`
-/// annotation keeps the password on purpose.
+/// Warns that the former Tenant's password still works after `spec.tenantRef` is removed.
+///
+/// The warning is skipped in two cases:
+///
+/// - The Database has a second login role. The controller then revokes the password.
+///
+/// - An administrator kept the password on purpose, with the `hand-back` annotation.
 fn old_password_warning(old: &Value) -> Option<Finding> {
     let has = |field| raw::field(stored::status(old), field).is_some();
     let remedy = if raw::field(stored::spec(old), "credentialRef").is_some() {
@@ -220,11 +225,10 @@ fn old_password_warning(old: &Value) -> Option<Finding> {
     (!has("twinRole") && !has("handBackPending")).then(|| finding.as_warning())
 }
 
-/// Whether `spec.tenantRef` was set to `uid` by bypassing admission. Such a reference is safe to remove, because the real
-/// owner is still recorded.
+/// Whether `spec.tenantRef` was set to `uid` by bypassing admission. Such a reference is safe to remove.
 ///
-/// Two things must hold. First, the Tenant with this UID does not name the Database in its status. Second, the Database's
-/// status or another Tenant's status records a different binding.
+/// This is assumed if a status shows that the Database belongs to another Tenant. The result is always false if the Tenant
+/// with `uid` names the Database in its own status.
 fn bypassed_admission(old: &Value, uid: &str, world: &dyn World) -> bool {
     let own = stored::uid(old);
     let has_it = |tenant: &Value| !own.is_empty() && stored::recorded_uid(tenant, "databaseRef") == own;

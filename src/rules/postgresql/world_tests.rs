@@ -129,8 +129,8 @@ fn terminating_holders_and_restored_bindings_only_warn() {
     assert!(found(TENANT, &dynamic("orders"), None, &[instance("postgres"), own]).is_empty());
 }
 
-/// A bound Tenant and its Database cannot change their PostgreSQL names. They must stay editable when a newer object asks
-/// for the same names.
+/// A bound Tenant and its Database must stay editable when a newer Tenant asks for the same database and role names. They
+/// could not resolve that conflict, because their names are immutable.
 #[test]
 fn updates_ignore_duplicates_of_immutable_names() {
     let owned = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");
@@ -318,7 +318,8 @@ fn objects_in_use_cannot_be_deleted() {
         "{message}"
     );
     assert!(message.contains("the PostgreSQLTenant that spec.tenantRef names"), "{message}");
-    // If `spec.tenantRef` is absent or names another Tenant, the message must give a command to find the Tenants instead.
+    // Here `spec.tenantRef` does not name the Tenant that uses the Database. The message must give a command that finds that
+    // Tenant.
     for object in [database("legacy", "a", "a"), bound_to(database("legacy", "a", "a"), "other")] {
         let message = refused(DATABASE, &object, std::slice::from_ref(&user)).unwrap();
         assert!(message.contains("-A --field-selector status.databaseRef.uid=uid-legacy)"), "{message}");

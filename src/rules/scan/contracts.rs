@@ -40,7 +40,7 @@ pub struct Contract {
 /// Maps each Secret key that a container uses to whether the key is required.
 type Keys<'a> = BTreeMap<&'a str, bool>;
 
-/// An object that uses a Secret, and the names of its containers that use the same set of keys.
+/// An object that uses a Secret, with the names of some of its containers. These containers all use the same keys.
 type Taker<'a> = (&'a User, Vec<&'a str>);
 
 impl Estate {

@@ -129,8 +129,8 @@ impl Estate {
         self.injection.contracts.entry(namespace.to_owned()).or_default().append(&mut contracts);
     }
 
-    /// Injects variables into the workloads that have the `inject` label. Call this after adding the last contract. Set
-    /// `knows_absence` if the list of contracts is complete, so that any other contract does not exist.
+    /// Injects variables into the workloads that have the `inject` label. Call this after adding the last contract. If
+    /// `knows_absence` is true, a contract that was not added is treated as missing.
     pub fn finish_contracts(&mut self, knows_absence: bool) {
         self.injection.knows_absence = Some(knows_absence);
         for (identity, (object, reference)) in std::mem::take(&mut self.injection.pending) {

@@ -93,7 +93,8 @@ impl<'a> Candidates<'a> {
         self.all.insert(secret, candidate);
     }
 
-    /// Returns the Secrets to suggest for the missing `secret`, best match first. `keys` are the keys referenced in it.
+    /// Returns the Secrets to suggest for the missing `secret`, best match first. `keys` are the keys that objects expect
+    /// `secret` to have.
     pub(super) fn similar(
         &self,
         secret: &SecretName,
@@ -114,8 +115,10 @@ impl<'a> Candidates<'a> {
         found
     }
 
-    /// Returns the candidates with a similar name. An unused candidate matches if the names differ by a typo, or share two
-    /// words and differ in one. A candidate in use must share three words, and be referenced with the same `keys`.
+    /// Returns the candidates whose name is similar to that of `secret`.
+    ///
+    /// For an unused candidate, a typo or two shared words can be enough. A candidate that is already in use needs three
+    /// shared words, and its users must read exactly `keys`.
     fn alike(&self, secret: &SecretName, keys: &BTreeSet<&str>) -> impl Iterator<Item = SecretName> + use<> {
         let mut found = Vec::new();
         for (variant, shared) in variants(&secret.name) {

@@ -89,8 +89,8 @@ impl Estate {
         Some(sets.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect())
     }
 
-    /// The `--made-elsewhere` declarations that apply to `secret`. A declaration without keys is ignored if one of `makers`
-    /// creates the Secret. Otherwise a broad pattern would hide missing keys.
+    /// The `--made-elsewhere` declarations that apply to `secret`. If one of `makers` creates the Secret, only declarations
+    /// that list keys apply. This keeps a broad pattern such as `*` from hiding missing keys.
     pub(super) fn declarations(
         &self,
         secret: &SecretName,

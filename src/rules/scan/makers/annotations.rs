@@ -40,8 +40,8 @@ pub(super) fn asks_cert_manager(annotations: &Value) -> bool {
     ISSUERS.iter().any(|name| annotations.get(name).is_some())
 }
 
-/// The Secrets that `annotations` ask an operator to create. The annotations may be nested anywhere in an object. `tls` is
-/// the matching TLS section: in Helm values, for example, `ingress.tls` matches `ingress.annotations`.
+/// The Secrets that `annotations` ask an operator to create. `tls` is the TLS section that belongs to these annotations,
+/// such as `ingress.tls` for `ingress.annotations` in Helm values.
 pub(in crate::rules::scan) fn of_annotations(annotations: &Value, tls: Option<&Value>) -> Vec<Maker> {
     let maker = |name: &str, keys: &[&str]| Maker {
         listed_keys: keys.iter().map(|key| (*key).to_owned()).collect(),

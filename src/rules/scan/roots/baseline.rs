@@ -42,15 +42,15 @@ struct BaseRoot {
 struct Key {
     reason: &'static str,
     secret: Option<SecretName>,
-    /// The kind, namespace and name of the finding's object. `None` for a missing Secret: that finding is attached to only
-    /// one of the objects that use the Secret, and which one may change.
+    /// The kind, namespace and name of the finding's object. `None` if the finding reports a missing Secret, because each
+    /// revision may report it on a different object.
     object: Option<[String; 3]>,
     /// The name of the affected Secret key. For a finding that is not about a Secret, the finding's message instead.
     detail: Option<String>,
 }
 
-/// The comparison keys of a finding. A `KeyNotMade` finding gets one for each missing Secret key, so that a newly missing
-/// key counts as a change.
+/// Returns the identifiers by which a finding is compared between revisions. A `KeyNotMade` finding gets one identifier per
+/// missing Secret key, so that a newly missing key counts as a change.
 fn keys(root: &Root, finding: &Finding, rows: &[Row<'_>]) -> Vec<Key> {
     let ObjectRef { kind, namespace, name, id, .. } = &finding.object;
     let name = root.hashed_names.get(name).unwrap_or(name);
@@ -88,8 +88,8 @@ impl Baseline {
                 if let Some(maker) = row.makers.first().filter(|_| row.presence == Presence::Made) {
                     let lender = foreign.get(row.secret).and_then(|maker| roots.all.get(maker.root));
                     let made = (maker.object.clone(), lender.unwrap_or(root).id.clone());
-                    // Record the Secret under the unresolved name in each reference. If the change removes the object that
-                    // creates the Secret, a reference with an unknown namespace no longer resolves to the real name.
+                    // Store the Secret under the name that each reference uses, even if its namespace is unknown. A lookup
+                    // must still work after the change removes the Secret, when the namespace can no longer be resolved.
                     let wanted =
                         row.users.iter().flat_map(|(_, uses)| uses).map(|used| root.unhashed(&used.secret));
                     former.made.extend(wanted.map(|secret| (secret, made.clone())));
@@ -170,7 +170,8 @@ pub(super) struct Changes<'a> {
 }
 
 impl<'a> Changes<'a> {
-    /// Adds the findings that only a comparison can reveal, and moves those that the base revision already had to `older`.
+    /// Compares `evaluation` with the base revision. Adds findings about the change itself, such as a removed
+    /// ExternalSecret. Then moves all pre-existing findings to `older`.
     pub(super) fn apply(&self, root: &'a Root, evaluation: &mut Evaluated<'a>) {
         let none = BaseRoot::default();
         let former = self.formers.get(root.id.as_str()).copied().unwrap_or(&none);
@@ -222,8 +223,8 @@ impl<'a> Changes<'a> {
             return Some(finding);
         }
         if !self.baseline.roots.contains_key(&root.id) {
-            // Downgrade to a warning, because this root is new. It may be an unused kustomize base, which counts as a root
-            // now that its last overlay is deleted.
+            // Only warn if the root is new. Deleting the last overlay of a kustomize base makes that base look like a new
+            // root, although nothing applies it.
             finding.severity = Severity::Warning;
         } else if self.current.get(holder.as_str()).is_some_and(|holder| holder.has_skipped(Skipped::Step)) {
             downgrade_to_warning(&mut finding);

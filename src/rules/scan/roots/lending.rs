@@ -45,10 +45,12 @@ impl<'a> Lenders<'a> {
         Self { roots, creating, merging }
     }
 
-    /// Searches the other roots for the makers (such as ExternalSecrets) of the Secrets that `root` references.
+    /// Searches the other roots for objects that write the Secrets that `root` references. Returns two maps.
     ///
-    /// The first map has the makers that `root` can borrow. The second has one maker for each Secret that `root` does not
-    /// create itself, preferably from a root that can be in the same cluster.
+    /// The first has the objects that `root` can rely on, because they can be in the same cluster.
+    ///
+    /// The second covers the Secrets that only other roots create. It has one creating object per Secret, possibly from a
+    /// different cluster.
     pub fn lend_to(&self, root: &Root) -> (BTreeMap<SecretName, Borrowed>, BTreeMap<SecretName, Foreign>) {
         let (mut all, mut foreign) = (BTreeMap::new(), BTreeMap::new());
         for secret in root.estate.referenced() {
@@ -73,8 +75,8 @@ impl<'a> Lenders<'a> {
         (all, foreign)
     }
 
-    /// Finds the objects in other roots that create `secret`. Adds them to `borrowed` if they can be in the same cluster as
-    /// `root`. Returns the first object added or, if none was added, the first object found.
+    /// Finds the objects in other roots that create `secret`, and returns one of them. Objects that can be in the same
+    /// cluster as `root` are preferred, and are all added to `borrowed`.
     fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<Foreign> {
         let (mut in_reach, mut out_of_reach) = (None, None);
         for (number, holder) in self.holders(&self.creating, secret) {

@@ -53,12 +53,13 @@ pub enum Role {
     Applied,
     /// Nothing in the repository applies the root; it may be just an example. `Applied` roots cannot rely on its Secrets.
     Stray,
-    /// The root consists of files named on the command line. It may also rely on Secrets from `Stray` roots.
+    /// The root consists of files named on the command line. It may rely on Secrets even from roots that nothing applies
+    /// (`Stray`).
     Named,
 }
 
-/// What Covenant skipped when it built a root's manifests. Each variant relaxes one more check than the variant above it.
-/// With `--complete`, no check is relaxed.
+/// The build steps that Covenant skipped for a root. Each variant relaxes a check, and also the checks of all earlier
+/// variants. With `--complete`, no check is relaxed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Skipped {
     /// No build step was skipped.
@@ -77,9 +78,10 @@ impl Root {
         self.skipped >= skipped && !self.estate.is_complete()
     }
 
-    /// Whether a program in this root may create `secret` at run time. `holder` is an alternative root that creates the
-    /// Secret from a manifest instead. For example, an operator may issue its own certificate, unless an overlay switches to
-    /// cert-manager.
+    /// Whether a program in this root may create `secret` at run time, while the alternative root `holder` has a manifest
+    /// for it.
+    ///
+    /// For example, an operator issues its own certificate in this overlay, but uses cert-manager in `holder`.
     fn may_create_instead_of(&self, holder: &Self, secret: &SecretName) -> bool {
         !self.estate.is_complete()
             && self.holdings.is_alternative_to(&holder.holdings)
