@@ -58,9 +58,6 @@ const SLOW: Duration = Duration::from_millis(100);
 /// The maximum number of failures to print. Further failures are usually similar.
 const REPORTED: usize = 5;
 
-/// A slow review is padded with spaces to at least this many bytes before it is retried.
-const AT_ONCE: usize = 17 * 1024;
-
 pub(super) fn rows() -> Vec<Row> {
     vec![
         Row {
@@ -196,11 +193,9 @@ impl Work {
         let kind = check_response(&answer, mutant.uid.as_deref())?;
         // Retry a slow review up to three times and keep the best time, so that a busy machine does not cause a false
         // failure.
-        let mut body = mutant.body.clone();
-        body.resize(body.len().max(AT_ONCE), b' ');
         for _ in 0..3 {
             if took > SLOW {
-                took = took.min(ask(&self.app, mutant.path, &body).await.1);
+                took = took.min(ask(&self.app, mutant.path, &mutant.body).await.1);
             }
         }
         let enforces_latency = !cfg!(debug_assertions);
