@@ -112,7 +112,7 @@ pub const DELIVERY_SUFFIX: &str = "postgresql";
 pub const ROTATED_AT_ANNOTATION: &str = "secrets.codepop.tech/rotated-at";
 /// Covenant sets it on a Tenant's Secret after a `revoke`, or after a `rotate` on the Database. The value is the time when
 /// the previous password stopped working. Because running Pods can no longer log in, a contract with `restartOnChange`
-/// restarts them without the usual delay.
+/// restarts them without the usual delay. You can set it on your own Secrets for the same effect.
 pub const REVOKED_AT_ANNOTATION: &str = "secrets.codepop.tech/revoked-at";
 /// Covenant sets it on a pod template to restart the workload (`rotation.restartOnChange`). The value is the time when
 /// the Secret changed.
