@@ -14,7 +14,7 @@ use crate::rules::{self, Installation, shape};
 /// The outcome of an admission review. The response, the log entry and the metrics are derived from it.
 #[derive(Debug, Default)]
 pub struct Decision {
-    /// The kind whose rules were applied, or `None` if the review was decided without any kind's rules.
+    /// The object's kind, if Covenant's rules for that kind were applied. Otherwise `None`.
     pub kind: Option<Kind>,
     /// The validation errors and warnings for the object.
     pub findings: Findings,
@@ -68,7 +68,7 @@ pub fn validate(review: &Review, installation: &Installation, view: &View) -> De
     Decision { kind: Some(kind), findings, ratcheted, rule_ids, ..Decision::default() }
 }
 
-/// Joins the identifiers of the rules that have findings with commas, in order and without duplicates.
+/// Returns a comma-separated list of the rule identifiers in `findings`, in order and without duplicates.
 fn rule_ids(kind: Kind, findings: &Findings) -> String {
     let mut rules = Vec::new();
     for finding in findings {

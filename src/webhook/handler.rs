@@ -27,9 +27,8 @@ use crate::cluster::view::View;
 use crate::process::health::{Check, Checks};
 use crate::rules::Installation;
 
-/// The body size above which a review counts as large. A review can need thirty times its size in memory, so large ones are
-/// evaluated one at a time, on a blocking thread. Small ones stay on the async runtime, because a thread switch would cost a
-/// quarter of their time.
+/// The body size above which a review counts as large. Large reviews run one at a time on a blocking thread, because each
+/// can need thirty times its size in memory. Small reviews stay on the async runtime to avoid a thread switch.
 const LARGE: usize = 64 * 1024;
 
 /// How long a review waits for a referenced object to appear in the cache. Meanwhile, the review is evaluated again every

@@ -242,7 +242,7 @@ fn existing_errors_are_ratcheted_and_new_ones_are_not() {
     assert_eq!(ratcheted.warnings().count(), 1);
 }
 
-/// Existing errors must still become warnings after a list is reordered, although their messages contain the item's index.
+/// An update downgrades existing errors to warnings. This must also work when the invalid item moves to another list index.
 #[test]
 fn schema_errors_are_ratcheted_after_reordering() {
     let bad = json!({"name": "a", "minLength": -1, "maxLength": "x", "pattern": ""});

@@ -183,8 +183,8 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     assert_eq!(shop["status"]["databaseRef"], json!({"name": name, "uid": before}));
     let text = message(&shop);
     assert!(text.contains("stays bound") && text.contains(&name) && !text.contains("other\""), "{text}");
-    // The messages must advise deleting the Lease, not a Database. The edit made the Database `other` hold a Lease for a
-    // name that it does not use.
+    // Both Databases' messages must advise deleting the Lease, not a Database. The Database `other` holds the Lease, but
+    // does not use the name that the Lease reserves.
     let text = message(&lab.until_reason(DATABASE, &name, "Conflict"));
     assert!(text.contains(&lease) && text.contains("its holder is PostgreSQLDatabase \"other\""), "{text}");
     assert!(text.contains("delete that Lease") && !text.contains("delete the PostgreSQLDatabase"), "{text}");
@@ -240,8 +240,8 @@ fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
     lab.until_bound("shop");
 }
 
-/// A known limitation: a Tenant whose Database is gone and whose whole status was wiped gets a new Database. The controller
-/// cannot distinguish it from a new Tenant that has only received its finalizer.
+/// A known limitation: if a Tenant loses both its Database and its whole status, it gets a new Database. The controller
+/// cannot distinguish it from a new Tenant.
 #[test]
 #[ignore = "slow"]
 fn tenant_with_wiped_status_is_treated_as_new() {

@@ -28,8 +28,8 @@ pub struct Version {
     pub is_gone: bool,
 }
 
-/// Object versions, ordered by resourceVersion, which is a single counter for all of etcd. The `bool` marks a deletion that
-/// a relist detected. It makes that deletion sort after the object's last version.
+/// Object versions, ordered by resourceVersion, which is a single counter for all of etcd. The key's `bool` is true for a
+/// deletion detected by a relist, so that the deletion sorts after the object's last version.
 type Versions = BTreeMap<(u64, bool), Version>;
 
 /// Records every version of all Tenants and Databases until [`History::stop`] is called.

@@ -220,8 +220,8 @@ fn release_is_required_even_if_database_records_are_lost() {
     let left = json!({"status": {"phase": "Bound", "tenantRef": reference("t")}});
     lost().database(left.clone(), true).ends().breaks(&[]);
     lost().database(left.clone(), true).ends().available().breaks(&["verified and free"]);
-    // If the Database's status is cleared while the Tenant exists, the checker still requires a release. If it is cleared
-    // after the Tenant is deleted, no trace of the binding remains, so no release is required.
+    // Clear the Database's status while its Tenant exists: the Database must still become Released. Then clear it after the
+    // Tenant is deleted: the Database may become Available, because no object shows that it was bound.
     let emptied = json!({"status": {"phase": null, "tenantRef": null}});
     let empty = |story: Story| story.database(emptied.clone(), false);
     empty(Story::begin().binds("t").records().completes())
@@ -230,6 +230,6 @@ fn release_is_required_even_if_database_records_are_lost() {
         .ends()
         .breaks(&["verified and free"]);
     empty(lost().database(left, true).ends()).available().breaks(&[]);
-    // No release is required either if the Tenant had the only trace of the binding and was force-deleted.
+    // Force-delete the Tenant, the only object that shows the Database was bound. The Database may then become Available.
     lost().tenant(json!({"metadata": {"finalizers": null}}), false).available().breaks(&[]);
 }

@@ -88,8 +88,8 @@ struct Checker<'a> {
     now: HashMap<String, Value>,
     /// Every pair of Database UID and `spec.tenantRef.uid` seen so far.
     carried: HashSet<(String, String)>,
-    /// Completed bindings that the controller still has to release, as a map from Database UID to Tenant UID. An entry is
-    /// also removed when the test destroys the last trace of that binding.
+    /// The Databases that the controller must release after their Tenant is deleted. Maps the Database's UID to the Tenant's
+    /// UID.
     owed: HashMap<String, String>,
     broken: Vec<String>,
 }
@@ -168,8 +168,8 @@ impl<'a> Checker<'a> {
         is_own
     }
 
-    /// Whether the controllers wrote `version`: one of their requests is based on the previous version, and its content
-    /// matches.
+    /// Whether the controllers wrote `version`. It looks for a controller request that targets the previous version
+    /// (`before`) and has the same content as `version`.
     fn is_own(&self, before: Option<&Value>, version: &Version) -> bool {
         let after = &version.object;
         let Some(before) = before else {
@@ -239,8 +239,8 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Checks a Database that the controller treats as Available. No Tenant may still be bound to it, and it must have been
-    /// verified for the generation and Instance in `status`.
+    /// Checks that the controller was right to treat a Database as Available. The Database must have no Tenant. It must also
+    /// have been verified at `status.observedGeneration`, on the Instance in `status.instanceUID`.
     fn free(&mut self, uid: &str, before: &Value, status: &Value) {
         let mut why = Vec::new();
         if !on_record(before).is_empty() || !before["status"]["release"].is_null() {
@@ -383,8 +383,8 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Handles a Tenant whose finalizer was removed by force. If its Database has no trace of the binding, the controller
-    /// cannot release it, so stop expecting a release.
+    /// Handles a Tenant whose finalizer was removed by force. Stops expecting its Database to become Released if that
+    /// Database no longer names a Tenant: the controller cannot know that it was bound.
     fn forced(&mut self, uid: &str) {
         let now = &self.now;
         let records_binding = |database: &Value| {

@@ -75,8 +75,8 @@ fn uid_with_special_characters_does_not_block_release() {
     lab.check();
 }
 
-/// Changing a Database's `spec.database` leaves behind the Lease that reserved the old name. A recreated Instance leaves
-/// similar Leases behind, so the controller reports InstanceIdentityChanged.
+/// Changing a Database's `spec.database` leaves behind the Lease that reserved the old name. The controller reports this as
+/// InstanceIdentityChanged, because it looks the same as a Lease left by a recreated Instance.
 #[test]
 #[ignore = "slow"]
 fn corrected_database_reports_its_leftover_lease() {

@@ -63,7 +63,7 @@ pub(super) fn evaluate(
     let message = format!(
         "The rotation time declared in the annotation {annotation} is within spec.rotation.maxAge ({text})"
     );
-    // The Secret may be exactly `maxAge` old, so the condition changes one nanosecond later.
+    // Add one nanosecond, because a Secret that is exactly `maxAge` old still satisfies the policy.
     let too_old = max_age.saturating_add(SignedDuration::from_nanos(1));
     let verdict = Verdict::yes(ContractReason::WithinMaxAge, message);
     Timed { verdict, next_change: rotated.checked_add(too_old).ok() }

@@ -57,8 +57,8 @@ pub(super) fn content<'a>(
     }
 }
 
-/// Returns the keys that the Secret will have, as predicted from its encrypted manifest or from the object that creates it.
-/// The second item describes the Secret for messages.
+/// Predicts the Secret's keys from its encrypted manifest, or from the object that creates it. Also returns what to call the
+/// Secret in messages, such as "sealed Secret".
 pub(super) fn future_keys(facts: &ContractFacts) -> Option<(&BTreeSet<String>, &'static str)> {
     let sealed = facts.sealed_keys.as_ref().map(|keys| (keys, "sealed Secret"));
     sealed.or_else(|| facts.produced_keys.as_ref().map(|keys| (keys, "Secret that will be made")))

@@ -62,8 +62,8 @@ enum Arrival {
     Overwritten,
     /// The key's reference is optional, so the container would also start without the Secret.
     Optional,
-    /// The reference is not optional, so the container cannot start without the Secret. With `envFrom` or a whole volume, a
-    /// missing key does not stop the container; `KeysValid` reports that key instead.
+    /// The key's reference is not optional, so the container cannot start without the Secret. This does not prove that the
+    /// Secret has the key; `KeysValid` checks that.
     Demanded,
 }
 
@@ -92,8 +92,10 @@ impl Declared<'_> {
     }
 }
 
-/// Computes `WorkloadsConfigured`. `workloads` has one lookup per entry of `workloadRefs`, in the same order. `content` is
-/// the Secret, if it could be read. Otherwise `future` may list the keys that the Secret will be created with.
+/// Computes the `WorkloadsConfigured` condition.
+///
+/// `content` is the Secret, if it could be read. Without it, the Secret's predicted keys in `future` are used. `workloads`
+/// has one lookup per entry of `workloadRefs`, in the same order.
 pub(super) fn evaluate(
     contract: &EffectiveContract<'_>,
     content: Option<&SecretFacts>,
@@ -190,8 +192,8 @@ impl Outcome {
             );
         }
         if !injected.errors.is_empty() && !injected.pod.injection.is_labelled() {
-            // Also report wrong container names now. Otherwise the user would add the `inject` label, and the webhook would
-            // then reject the Pods.
+            // Report wrong container names before the user adds the `inject` label. With that label, these names would make
+            // the webhook reject the Pods.
             for (container, finding) in selection::faults(reference, &injected.pod) {
                 self.finding(reference, container, finding);
             }
@@ -241,8 +243,8 @@ impl Outcome {
             }
         }
         if terminating {
-            // Skip the remaining checks for a terminating workload. Its variables were still collected above, because its
-            // containers may start again.
+            // Skip the remaining checks for a terminating workload. Do this only after collecting its environment variables,
+            // because its containers may still restart.
             let summary = format!("{workload} is being deleted");
             return self.add_verdict(Verdict::no(ContractReason::WorkloadTerminating, summary));
         }
@@ -280,8 +282,8 @@ impl Outcome {
         self.advise(reference, container, finding, remedy);
     }
 
-    /// Records a finding with its remedy. The limit [`KEPT`] is applied on every insert, because even one workload's
-    /// findings might not fit in memory.
+    /// Records a finding with its remedy. Trims the findings to [`KEPT`] after every insert, because a single workload could
+    /// otherwise exhaust memory.
     fn advise(
         &mut self,
         reference: &EffectiveWorkload<'_>,

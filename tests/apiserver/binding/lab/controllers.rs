@@ -19,15 +19,16 @@ use crate::support::running::Running;
 /// Fake PostgreSQL servers. The test decides whether they report databases as verified.
 #[derive(Default)]
 pub struct Observer {
-    /// A list of Instance UIDs. The fake reports every Database as verified on the first Instance. If the list is empty, it
-    /// reports every Database as not observed.
+    /// The fake reports every Database as verified on the Instance whose UID is first in this list. An empty list makes it
+    /// report every Database as not observed.
     verified: Mutex<Vec<String>>,
     /// The Databases that this fake has reported as verified. `None` until the controllers first query it about a Database.
     said: Mutex<Option<HashSet<Verified>>>,
 }
 
 impl Observer {
-    /// Locks the list of Instance UIDs, so that a test can change whether Databases are reported as verified.
+    /// Gives a test write access to `verified`. Store an Instance's UID to have all Databases reported as verified, or clear
+    /// the list to stop that.
     pub fn verified_mut(&self) -> MutexGuard<'_, Vec<String>> {
         self.verified.lock().unwrap_or_else(PoisonError::into_inner)
     }

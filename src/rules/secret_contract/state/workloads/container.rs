@@ -39,7 +39,7 @@ pub(super) fn evaluate(
             }
             ways.problem()
         } else if declared.lacks(name) {
-            // If this missing key keeps the container from starting, the `start` module reports it.
+            // Do not report the missing key here. If a container needs it to start, the `start` module reports that.
             None
         } else {
             mandatory(&environment, &files, name)

@@ -103,16 +103,15 @@ impl<'a> Environment<'a> {
         variable
     }
 
-    /// Determines whether an entry puts `key` into a variable. The entry reads the key `from` of the contract's Secret.
-    /// `through_source` is true for an `envFrom` entry.
+    /// Returns the effect of an entry that sets a variable from the contract's Secret. `from` is the key that the entry
+    /// reads, and `key` is the key that we are looking for. `through_source` is true for an `envFrom` entry.
     fn own(&self, from: &str, key: &str, optional: bool, through_source: bool) -> Write {
         if from == key {
             return Write::Key { optional };
         }
         let required = self.declared.required(from);
         if through_source && required.is_none() {
-            // The contract does not list the key `from`. Assume that the Secret lacks it, so this `envFrom` does not set the
-            // variable.
+            // Assume that this `envFrom` does not set the variable, because the contract does not list a matching key.
             Write::Nothing
         } else if required != Some(true) && (optional || through_source) {
             Write::Unknown

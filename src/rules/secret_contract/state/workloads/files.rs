@@ -20,15 +20,16 @@ pub(super) struct Files<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct File<'a> {
     pub(super) arrival: Arrival,
-    /// False if a source that Covenant does not read might replace the file.
+    /// Whether the file is sure not to be overwritten. False if, for example, a projected ConfigMap might have the same
+    /// path.
     pub(super) certain: bool,
     /// Why the key is not available as a file, with the volume's name. `None` if it is available, or if no volume references
     /// the Secret.
     pub(super) miss: Option<(Miss, &'a str)>,
 }
 
-/// Why a key is not available as a file, although a volume references the Secret. If several variants apply, the message
-/// reports the last one, which is closest to a working setup.
+/// Why a key is not available as a file, although a volume references the Secret. The order matters: if several variants
+/// apply, the one declared last is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Miss {
     /// The container does not mount the volume.
@@ -124,8 +125,8 @@ impl<'a> Files<'a> {
         files
     }
 
-    /// Adds to `files` each file that `source` creates for `key`. `later` has the following sources of a projected volume,
-    /// which may overwrite those files.
+    /// Adds to `files` each file that `source` creates for `key`. In a projected volume, `later` holds the sources listed
+    /// after `source`; they may overwrite its files.
     fn of_source(
         &self,
         mount: &'a VolumeMount,
@@ -222,7 +223,7 @@ pub(super) fn secrets<'a>(source: &'a VolumeSource, secret: &str) -> impl Iterat
     source.secrets().filter(move |source| source.name == secret)
 }
 
-/// Whether a file is surely or only perhaps overwritten, depending on whether the overwriting source may be absent.
+/// Returns `Perhaps` if the source that overwrites a file may be absent, and `Surely` otherwise.
 const fn replaced_by(may_be_absent: bool) -> Replaced {
     if may_be_absent { Replaced::Perhaps } else { Replaced::Surely }
 }

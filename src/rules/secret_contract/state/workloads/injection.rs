@@ -17,8 +17,7 @@ pub(super) const OVERRIDDEN: &str = "remove the variable from the container's en
 pub(super) struct Injector<'a> {
     contract: &'a EffectiveContract<'a>,
     facts: &'a InjectionFacts,
-    /// The contracts that inject variables into the workloads: `contract`, if it enables injection, and any others that the
-    /// workloads name.
+    /// All contracts that inject variables into these workloads. Includes `contract` itself if it enables injection.
     contracts: Contracts,
 }
 
@@ -81,7 +80,8 @@ impl<'a> Injector<'a> {
 
     fn unread<T>(object: &str, lookup: &Lookup<T>) -> Verdict {
         let verdict = Verdict::unread(object, lookup);
-        // Replace the default remedy, which is to grant read access to Secrets and workloads. That would not help here.
+        // Advise reapplying Covenant's RBAC manifests. The default advice, to grant access to Secrets and workloads, would
+        // not help here.
         if matches!(lookup, Lookup::Forbidden) {
             return verdict.advising("an administrator can apply manifests/rbac again");
         }

@@ -55,8 +55,8 @@ fn near(ways: &Ways<'_>) -> Option<String> {
     })
 }
 
-/// Builds a condition's message from workload findings. `first` yields their texts in order, and `total` is their number.
-/// Only the first few are shown; the rest are counted.
+/// Builds a condition's message that shows the first few workload findings and counts the rest. `first` yields the findings'
+/// texts, and `total` is the number of all findings.
 pub fn of_findings(first: impl IntoIterator<Item = String>, total: usize) -> String {
     let mut message = String::new();
     append(&mut message, "finding", first, total);
@@ -76,10 +76,10 @@ pub fn has_note(message: &str) -> bool {
     message.contains(NOTE)
 }
 
-/// Appends the first few sentences of `first` to `message`, as far as they fit. If `message` is empty, it always gets at
-/// least one.
+/// Appends a few sentences from `first` to `message`, up to the size limit. Then says how many of the `total` sentences were
+/// left out, as in "And 3 more findings", where `noun` is "finding".
 ///
-/// `total` is the number of all sentences. The omitted ones are counted with `noun`, as in "And 3 more findings".
+/// An empty `message` always gets at least one sentence.
 pub(super) fn append(
     message: &mut String,
     noun: &str,

@@ -28,8 +28,8 @@ pub fn selected_containers<'a>(
     containers
 }
 
-/// Reports each name in `workloadRefs[].containers` that matches no container. A template without any containers is reported
-/// under an empty name.
+/// Reports each name in `workloadRefs[].containers` that matches no container. If that list is empty and the pod template
+/// has no containers, returns one finding with the container name `""`.
 pub(super) fn faults<'a>(reference: &EffectiveWorkload<'a>, pod: &PodTemplate) -> Vec<(&'a str, Finding)> {
     let candidates = candidates(reference, pod);
     if candidates.is_empty() && reference.containers.is_empty() {

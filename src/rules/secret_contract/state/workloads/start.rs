@@ -159,9 +159,12 @@ fn missing_variable(mounts: &[VolumeMount], variables: &Variables<'_>) -> Option
     })
 }
 
-/// Finds a mount that fails because it is nested in a read-only Secret or projected volume. The kubelet creates the mount
-/// point there as a directory, so mounting a directory works, but mounting a single file fails. Inside a `subPath` mount,
-/// the kubelet creates no mount point at all.
+/// Finds a mount that fails because it is nested in a read-only Secret or projected volume. There are two cases:
+///
+/// If the outer mount has no `subPath`, mounting a single file fails, because the kubelet creates the mount point as a
+/// directory.
+///
+/// If the outer mount has a `subPath`, the mount fails unless the mount point already exists.
 fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'_>) -> Option<String> {
     let places: Vec<Option<Vec<&str>>> =
         mounts.iter().map(|(mount, _)| components(&mount.mount_path)).collect();
@@ -176,8 +179,8 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
         let fails = if outer.has_sub_path() {
             lacks_mount_point(volume, &part_of(outer), rest, declared)
         } else {
-            // Exception: a volume's file is mounted at its own place inside that volume. This succeeds, because the kubelet
-            // has already replaced the file with a directory.
+            // Allow a file to be mounted at the path that it already has in the same volume. The kubelet turns that file
+            // into a directory first, so the mount succeeds.
             let is_folder = outer.name == inner.name
                 && part_of(inner).first().map(String::as_str) == rest.first().copied();
             !matches!(volume, VolumeSource::Other)
@@ -191,8 +194,8 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
     })
 }
 
-/// Whether the mount point `rest` is known to be missing from the volume's subdirectory `part`. That is the case if `part`
-/// has files, but none at or below `rest`.
+/// Whether a nested mount is known to have no mount point in `volume`. `part` is the outer mount's `subPath`, and `rest` is
+/// the mount point's path relative to `part`. Returns false if the volume lists no files under `part`.
 fn lacks_mount_point(volume: &VolumeSource, part: &[String], rest: &[&str], declared: &Declared<'_>) -> bool {
     let paths = listed(volume, declared).into_iter().filter_map(components);
     let is_in_part = |path: &Vec<&str>| {
