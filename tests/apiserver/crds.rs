@@ -1,5 +1,5 @@
-//! Tests the CRDs on a real API server. It must store them unchanged. Their validation rules must reject invalid input, but
-//! must not block updating or deleting an object that is already stored.
+//! Tests that a real API server stores the CRDs unchanged. The CRDs' validation rules must reject invalid input, but must
+//! not block updating or deleting an object that is already stored.
 
 mod copies;
 

@@ -185,8 +185,8 @@ fn a_free_database_that_was_emptied_is_verified_again() {
 #[ignore = "slow"]
 fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     let lab = Arc::new(Lab::running("later-rule"));
-    // The Secret's name is built from the Instance's and the Tenant's names. This Tenant name is valid with the Instance
-    // `main`, but too long with a longer Instance name.
+    // Use a very long Tenant name. The Secret's name includes both the Tenant's and the Instance's name, so it becomes too
+    // long when the test switches to a longer Instance name.
     let long = "s".repeat(200);
     let asks = |instance: &str| json!({"provision": {"instanceRef": {"name": instance}, "database": "shop", "loginRole": "shop"}});
     lab.create(TENANT, &long, &asks("main"));

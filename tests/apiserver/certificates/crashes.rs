@@ -51,8 +51,8 @@ impl Drop for End {
 /// Restarts the controller each time it is killed, until `done` returns true.
 fn restart_until(rig: &Rig, place: &Place, lifetimes: Lifetimes, what: &str, done: impl Fn() -> bool) {
     eventually(what, || {
-        // Hold the lock while starting the controller. Its first write may trigger a kill, which must wait until the handle
-        // is stored.
+        // Hold the lock until the new controller is stored in `place`. Otherwise a kill at its first write could find no
+        // controller to stop.
         place.lock().unwrap().get_or_insert_with(|| authority(&rig.kubeconfig, lifetimes));
         done().then_some(())
     });

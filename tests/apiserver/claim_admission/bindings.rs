@@ -99,8 +99,8 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     cluster.patch(&legacy, &bind(&second, &second_uid), &[]).success();
     let unrecorded = remove().failure();
     assert!(unrecorded.contains("cannot be removed before the release"), "{unrecorded}");
-    // Make the Database and the Tenant `second` point to each other. That binding is valid, so `spec.tenantRef` cannot be
-    // removed, even though the Database's status names the Tenant `first`.
+    // Bind the Tenant `second`, but name the Tenant `first` in the Database's status. Removing `spec.tenantRef` must still
+    // be rejected, because the field names the bound Tenant.
     cluster.set_status(&second, &has_it);
     cluster.set_status(&legacy, &json!({"phase": "Bound", "tenantRef": tenant_ref(&first, &first_uid)}));
     refused("the removal", || {
@@ -113,8 +113,8 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     let printed = cluster.patch(&legacy, &bind(&second, &second_uid), &[]).failure();
     assert!(printed.contains(recorded_only), "{printed}");
     cluster.patch(&legacy, &bind(&first, &first_uid), &[]).success();
-    // Repeat with an empty Database status. `spec.tenantRef` cannot be removed while it names the Tenant that is bound to
-    // the Database. It can be removed if a different Tenant is bound.
+    // Repeat with an empty Database status. `spec.tenantRef` now names `first`. Removing the field must be rejected while
+    // `first` is bound, and allowed when `second` is bound instead.
     cluster.set_status(&first, &has_it);
     cluster.set_status(&legacy, &json!({"phase": null, "tenantRef": null}));
     let printed = remove().failure();
@@ -163,8 +163,8 @@ fn targets_are_frozen_from_phase_binding_on() {
             assert!(printed.contains(field) && printed.contains(words), "{phase}: {printed}");
         }
     }
-    // A Tenant without a status also counts as binding if a Database names its UID. The webhook must reject edits to that
-    // Tenant, because the CRD's rules cannot see the Database.
+    // Binding has also begun if a Database's `spec.tenantRef` names the Tenant, even if the Tenant has no status yet. Only
+    // the webhook can reject the edit then, because CEL rules cannot see the Database.
     let legacy = database("legacy", "main", "old", "owner");
     cluster.create(&legacy).success();
     let asks = existing(&shop, "asks", "legacy");

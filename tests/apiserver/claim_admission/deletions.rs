@@ -58,8 +58,7 @@ fn bound_text(database: &str) -> String {
     ))
 }
 
-/// Uses the real controller to bind the Tenant. Also checks that the controller's status and finalizer updates skip the
-/// webhook.
+/// The real controller binds the Tenant here, so the test also checks that status and finalizer updates bypass the webhook.
 #[test]
 fn bound_database_is_protected_until_its_tenant_is_deleted() {
     let cluster = cluster();

@@ -226,8 +226,8 @@ fn a_credential_location_belongs_to_one_database() {
     cluster.patch(&owner, &json!({"metadata": {"labels": {"a": "b"}}}), &[]).success();
     cluster.patch(&owner, &json!({"spec": {"reclaimPolicy": "Delete"}}), &[]).success();
     cluster.rehearse(&import("path-other", "secret", "team/orders")).success();
-    // For a Database restored from a backup, a duplicate path is only a warning. Its Tenant no longer exists, so the
-    // Database will become Released.
+    // A duplicate path is only a warning if `spec.tenantRef` names a Tenant that no longer exists, as after a restore from a
+    // backup. Such a Database will become Released.
     let gone = dynamic(&shop, "gone", "main");
     let mut restored = import("path-restored", "kv", "team/orders");
     restored["spec"]["tenantRef"] = tenant_ref(&gone, "00000000-0000-4000-8000-000000000000");

@@ -104,7 +104,8 @@ fn replacing_an_immutable_secret_emits_an_event() {
         apply(&made.to_string());
         until(&object, "Ready", "True", "ContractSatisfied");
     };
-    // Each round creates the Secret and deletes it again. `expected` counts how often an immutable Secret has been replaced.
+    // Each round creates the Secret and deletes it again. The controller reports a replacement only if the previous Secret
+    // was immutable. `expected` is the number of reports so far.
     for (immutable, expected) in [(false, 0), (true, 0), (true, 1), (false, 2)] {
         make(immutable);
         eventually("the replaced Secret is told of", || (reported() >= expected).then_some(()));

@@ -327,8 +327,8 @@ fn a_contract_follows_its_external_secret() {
     site.secret("web", Some(&uid));
     site.until("web", "True", "ExternalSecretReady");
 
-    // Change the spec, which makes the ExternalSecret stale. Then report a sync that expires in 20 s. The controller must
-    // notice the expiry without waiting for its periodic recheck.
+    // Change the spec, which makes the ExternalSecret stale. Then report a sync so old that it counts as stale again in 20
+    // s. The controller must notice that without waiting for its periodic recheck.
     site.external_secret("web", V1, &json!({"refreshInterval": "1m"}));
     site.until("web", "Unknown", "ExternalSecretStale");
     let almost = clock::now() - SignedDuration::from_mins(6) + SignedDuration::from_secs(20);

@@ -145,7 +145,7 @@ fn workload_status_change_triggers_no_reconcile() {
     for name in ["web", "mark"] {
         until(&of(name), "Ready", "True", "ContractSatisfied");
     }
-    // Change the Deployment's spec once, so that the controller's watch records its current generation.
+    // Edit the Deployment once before the checks below, so that Covenant has seen its current generation in a watch event.
     apply(&workload(namespace, "Deployment", "web", &shadowed()).to_string());
     until(&of("web"), "WorkloadsConfigured", "False", "ReferenceMissing");
     eventually("the Deployment has been looked at by its own controller", || {

@@ -61,8 +61,8 @@ impl Copies {
         format!("/apis/{}/{}/{place}{}", self.group, kind.version(), kind.plural())
     }
 
-    /// Builds an object of the kind in the copies' API group. It has a finalizer, so tests can observe it while it is
-    /// terminating.
+    /// Builds an object for the copied CRD of `kind`. The object has a finalizer, so that it stays terminating after
+    /// deletion.
     pub fn object(&self, kind: Kind, name: &str, spec: &Value) -> Value {
         json!({
             "apiVersion": format!("{}/{}", self.group, kind.version()),

@@ -127,8 +127,8 @@ fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
     lab.create(TENANT, "shop", &new_database());
     eventually("the statement is held", || wire.is_over().then_some(()));
     lab.until_reason(TENANT, "shop", "BindingComplete");
-    // While `CREATE DATABASE` is held back, imitate a new leader that does not know the role was created. Delete the
-    // credential, the Tenant and the Database, but drop nothing in PostgreSQL.
+    // While `CREATE DATABASE` is held back, delete the stored credential, the Tenant and the Database, but drop nothing in
+    // PostgreSQL. A new leader would do the same if it did not know that provisioning had begun.
     world.on_credential("shop", "delete", &[]);
     let database = world.drop_tenant("shop");
     lab.until_gone(TENANT, "shop");

@@ -14,8 +14,10 @@ use crate::binding::lab::{DATABASE, TENANT};
 use crate::fault::{self, Write};
 use crate::support::eventually_or;
 
-/// The SQL statements at which to inject a fault, each with the number of earlier matches to skip. The test runs one
-/// rotation per entry. Order matters: the last statement is sent only when rotating from `shop` to `_shop`.
+/// The SQL statements at which to inject a fault. The number says how many matching statements to let through first.
+///
+/// The test runs one rotation per entry, so the entries alternate between the two login roles. The last entry must fall on a
+/// rotation from `shop` to `_shop`, because only that direction sends its statement.
 const STATEMENTS: [(&str, usize); 8] = [
     ("PASSWORD 'SCRAM", 0),
     ("COMMIT", 0),

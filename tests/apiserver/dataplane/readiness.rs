@@ -187,7 +187,8 @@ fn a_database_that_passes_to_another_owner_ends_readiness() {
     import(&world);
     world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
     world.tenant("copy", &new_database());
-    // Keep both logins working, so that the controller can detect the problem only by checking who owns the databases.
+    // Give both databases to another role, but keep their logins working. The controller can then detect the change only by
+    // checking the owners.
     world.sql("postgres", "GRANT CONNECT ON DATABASE shop TO PUBLIC");
     world.sql("copy", "REASSIGN OWNED BY shop, old TO copy");
     for tenant in ["shop", "old"] {

@@ -89,8 +89,8 @@ fn pg_cron_runs_the_teams_job_through_three_rotations() {
         eventually_or("the jobs run", have_run, || world.sql("shop", "TABLE cron.job_run_details"));
     };
 
-    // Both rotations to the role `_shop` happen while the role `shop` is running a job. The first job uses a normal
-    // connection, and the second uses a background worker.
+    // Rotate from `shop` to `_shop` twice, each time while a pg_cron job is running as `shop`. The job uses a normal
+    // connection the first time, and a background worker the second time.
     run_jobs(false);
     let mut before = first;
     for (request, username, in_background_workers) in

@@ -150,8 +150,8 @@ fn deleting_never_hangs_for_ever() {
         world.lab.until_gone(DATABASE, &kept);
         let waits = world.lab.until_reason(DATABASE, &dropped, "ServerUnreachable");
         assert!(message(&waits).contains("abandon"), "{}", message(&waits));
-        // The `abandon` annotation must accept any value. Use the PostgreSQLDatabase's name, which users easily confuse with
-        // the database's name on the server.
+        // The `abandon` annotation must accept any value. Try the name of the Kubernetes object, which a user might enter
+        // instead of the PostgreSQL database's name.
         world.lab.patch(DATABASE, &dropped, &annotate("abandon", &dropped)).unwrap();
         world.lab.until_gone(DATABASE, &dropped);
         eventually("an Event names what stays", || {

@@ -1,5 +1,5 @@
-//! Generates a random sequence of test steps from a seed. The weights favour one of the two databases, and steps that
-//! advance its lifecycle, so that even a short run reaches deep states.
+//! Generates a random sequence of test steps from a seed. The choice is weighted towards one of the two databases, and
+//! towards steps that advance its lifecycle. Even a short run therefore reaches the late stages.
 
 use super::state::{Database, Stage, State};
 use super::steps::{Action, Annotation, Name, Outage, Policy, Rotation, Step};

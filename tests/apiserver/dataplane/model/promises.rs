@@ -1,7 +1,7 @@
 //! Checks the invariants that must hold at every moment, listed under "What Covenant promises" in `docs/postgresql.md`.
 //!
-//! The controller keeps running during a check, so the order of reads matters: first the Secrets, then the Tenants and
-//! Databases, then PostgreSQL. Anything that a status reports has therefore happened before the logins are tried.
+//! A check reads the Secrets first, then the Tenants and Databases, and tries the logins last. The order matters because the
+//! controller keeps running: if a status reports a change, PostgreSQL must already show that change.
 
 use std::process::Command;
 

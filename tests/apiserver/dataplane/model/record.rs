@@ -43,7 +43,8 @@ pub struct Obligation {
 }
 
 impl Obligation {
-    /// The `rotate` or `revoke` annotation whose value must appear in the status on completion, if any.
+    /// The `rotate` or `revoke` annotation that made this request. `None` if the status is not expected to echo an
+    /// annotation's value.
     pub fn annotation(&self) -> Option<Annotation> {
         match self.report? {
             Report::Answer(annotation, _) => Some(annotation),

@@ -189,8 +189,8 @@ impl Run {
         self.create_tenant(name, rotation, Map::new())
     }
 
-    /// Creates the last Tenant in `Record::tenants`. A database's first Tenant uses `spec.provision`; later ones use
-    /// `spec.databaseRef`.
+    /// Creates the database's current Tenant in the cluster. The first Tenant of a database uses `spec.provision`; later
+    /// ones use `spec.databaseRef`.
     fn create_tenant(&self, name: Name, rotation: Rotation, annotations: Map<String, Value>) -> Value {
         let (lab, record) = (&self.world.lab, &self[name]);
         let mut spec = match record.tenants.len() {

@@ -70,8 +70,8 @@ impl Run {
         self.until_idle();
     }
 
-    /// Waits until a revocation has ended all access while the credential store is down. If the Tenant is then Ready, its
-    /// login must work.
+    /// Waits until the old passwords and sessions no longer work. A revocation must achieve this even while the credential
+    /// store is down. If the Tenant is Ready at that point, the login in its Secret must work.
     pub fn until_revoked_without_store(&mut self, name: Name) {
         let step = self.step;
         self.until(|run, snapshot| {
