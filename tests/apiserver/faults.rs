@@ -1,4 +1,5 @@
-//! Tests `Rig`, the proxy that injects faults between a client and the API server. Each fault is checked from both sides.
+//! Tests `Rig`, the proxy that injects faults between a client and the API server. The tests check what the client sees and
+//! what the API server stores.
 
 use std::path::Path;
 use std::process::{Command, Stdio};

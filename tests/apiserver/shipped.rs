@@ -216,8 +216,8 @@ fn files_overlay_installs_the_certificate_and_ca() {
     assert_eq!(secret["data"]["ca.crt"], ca_bundle.as_str());
 }
 
-/// Applies each file of `manifests/samples` as the cluster administrator. A refused sample's header comment lists the fields
-/// that the schema must reject.
+/// Applies the files in `manifests/samples` as the cluster administrator. If the schema must refuse a sample, the comment at
+/// the top of that file lists the invalid fields.
 #[test]
 fn schema_accepts_or_refuses_each_sample_as_documented() {
     install();

@@ -1,5 +1,5 @@
-//! An HTTP client that calls the webhook the way an API server does. It uses TLS without session resumption and HTTP/1.1
-//! keep-alive, adds `?timeout=` to each POST, and validates each response.
+//! An HTTP client that calls the webhook the way an API server does. It uses HTTP/1.1 keep-alive, never resumes a TLS
+//! session, adds `?timeout=` to each POST, and validates each response.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

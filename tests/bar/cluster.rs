@@ -60,11 +60,10 @@ impl Cluster {
         self.runtime.block_on(future)
     }
 
-    /// Undoes the changes of earlier checks: restores `failurePolicy: Fail`, restarts the webhook if needed, and deletes all
-    /// Covenant objects.
+    /// Undoes the changes of earlier checks: restores the webhook configuration, restarts the webhook if needed, and deletes
+    /// all Covenant objects.
     ///
-    /// The webhook configuration must be restored first. The webhook cannot become ready while `caBundle` holds the wrong
-    /// CA.
+    /// Restore the configuration first, because the webhook cannot become ready while `caBundle` holds the wrong CA.
     pub(crate) fn restore_defaults(&self) {
         let covenant = &self.covenant;
         covenant.configure_own("Fail");

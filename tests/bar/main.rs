@@ -40,7 +40,7 @@ use std::process::ExitCode;
 
 use row::{Class, Row, Verdict};
 
-/// The first argument that the `cargo bar` alias passes. Requiring this argument keeps `cargo test quick` from starting the
+/// The `cargo bar` alias passes this as the first argument. It is required, so that `cargo test quick` does not start the
 /// quick checks by accident.
 const MARK: &str = "bar";
 
@@ -80,8 +80,8 @@ fn run(class: Class, ids: &[&str]) -> ExitCode {
     let variants: Vec<(&str, Class)> = all.iter().map(|row| (row.id, row.class)).collect();
     let (mut passed, mut failed, mut skipped) = (0, 0, 0);
     for row in all {
-        // A check that is named on the command line runs even if it belongs to another class. If the requested class has its
-        // own variant of the check, as with `fuzz`, only that variant runs.
+        // Without names on the command line, run every check of the requested class. With names, run those checks, whatever
+        // their class. If a check exists in several classes, as `fuzz` does, prefer the requested class.
         let has_variant = |row: &Row| variants.contains(&(row.id, class));
         let is_named =
             (ids.contains(&row.name) || ids.contains(&row.id)) && (row.class == class || !has_variant(&row));

@@ -89,8 +89,7 @@ impl World {
 
     /// Starts the controllers.
     pub fn start(&self) {
-        // Hold the lock during startup. If an injected fault calls `kill` meanwhile, it blocks until the new controllers are
-        // stored.
+        // Hold the lock during startup, so that a concurrent `kill` waits for the new controllers and then stops them.
         let mut running = self.running();
         *running = Some(self.second());
     }

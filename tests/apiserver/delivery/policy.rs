@@ -86,8 +86,9 @@ fn controller_detects_that_the_policy_does_not_cover_it() {
     assert!(!kubectl(&["get", "namespaces", "-o", "name"]).success().contains("covenant-forbidden"));
 }
 
-/// If several admission policies refuse a request, the API server names only one. The controller's check for
-/// `covenant-secrets` must pass even when the refusal names an unrelated policy.
+/// The controller verifies that the policy `covenant-secrets` is active by sending a request that must be refused. If
+/// another policy also refuses that request, the API server may name only the other policy. The verification must still
+/// pass.
 #[test]
 #[ignore = "slow"]
 fn another_policy_on_namespaces_does_not_stop_delivery() {

@@ -79,8 +79,8 @@ impl Cluster {
         self.start_program("webhook", env!("CARGO_BIN_EXE_covenant-webhook"), &[listen, secret]);
     }
 
-    /// Starts the controller. Leader election is off unless `flags` enable it, because a restart would have to wait for the
-    /// killed leader's Lease to expire.
+    /// Starts the controller. Leader election is off by default, so that a restarted controller need not wait for the old
+    /// Lease to expire.
     pub fn start_controller(&self, flags: &[String]) {
         let mut all = vec!["--certificates=self-managed".to_owned()];
         if !flags.iter().any(|flag| flag.starts_with("--leader-elect")) {

@@ -191,9 +191,13 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
     cluster.wait_for("pgt/vault -n shop", |it| it["metadata"]["finalizers"] == json!([FINALIZER]));
     assert_eq!(neighbour.take_lost_fields(), [""; 0]);
 
-    // Check that this test has exercised every update and patch permission of the controller. The exemptions are safe: the
-    // controller patches only its own Events, sends the same patch to every workload kind, and never calls the `finalizers`
-    // subresource.
+    // Check that the controller has used each of its update and patch permissions in this test. Some are exempt:
+    //
+    // - Events: the controller patches only its own.
+    //
+    // - StatefulSets and DaemonSets: they get the same patch as Deployments.
+    //
+    // - The `finalizers` subresource: the controller never calls it.
     let untested = &permitted_writes(&installation) - &audited_writes(&cluster);
     let exempt = ["events", "statefulsets", "daemonsets", "/finalizers"];
     assert!(untested.iter().all(|write| exempt.iter().any(|end| write.ends_with(end))), "{untested:?}");

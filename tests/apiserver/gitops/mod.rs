@@ -15,8 +15,8 @@ const SYSTEM: &str = "covenant-system";
 const DATABASE_API: &str = "database.ayatori.ddupan.top/v1alpha1";
 const REVOKE: &str = "database.ayatori.ddupan.top/revoke";
 
-/// Locks and returns the shared cluster, in which Flux has installed the chart and the Instance `main`. Only one test holds
-/// it at a time, so that test may stop the controller.
+/// Locks and returns the shared cluster, in which Flux has installed the chart and the Instance `main`. The caller has
+/// exclusive use of the cluster, and may stop the controller.
 fn shared_cluster() -> Taken<Cluster> {
     static POOL: Pool<Cluster> = Pool::new(1);
     let cluster = POOL.take(|| {

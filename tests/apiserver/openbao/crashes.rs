@@ -15,8 +15,8 @@ use crate::dataplane::world::new_database;
 use crate::fault::{self, Write};
 use crate::support::eventually_or;
 
-/// Runs a database's lifecycle. Provisions it with the first credential store in `places`, switches to each following store
-/// and rotates the password, and finally drops the database.
+/// Provisions a database, rotates its password, and drops it. `places` names the credential store for each step: the first
+/// is used for provisioning, and each later one for a rotation.
 fn run_lifecycle(platform: &Platform, proxy: &Proxy, tenant: &str, places: &[&str]) {
     let (world, lab) = (&platform.world, &platform.world.lab);
     let until = |holds: &dyn Fn() -> bool| {
@@ -61,11 +61,13 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
     platform.vault.post(neighbour, &json!({"data": {"password": "theirs"}}));
     let before = platform.vault.get(neighbour);
     let count = || proxy.count("POST /v1/secret/") + proxy.count("DELETE /v1/secret/");
-    // Each case gives the expected number of writes to Vault.
+    // Each case has a name, the credential stores to use in turn, and the expected number of writes to Vault.
     //
-    // "stays": store the password, record the server's identity, store the next password, confirm it, delete the entry.
+    // "stays" writes five times, to store the password, record the server's identity, store the next password, confirm it,
+    // and delete the entry.
     //
-    // "moves": copy the credential into Vault, confirm it, store the next password, delete the entry.
+    // "moves" writes four times, to copy the credential into Vault, confirm it, store the next password, and delete the
+    // entry.
     for (life, places, writes) in
         [("stays", &["openbao"; 2][..], 5), ("moves", &["cluster", "openbao", "cluster"], 4)]
     {

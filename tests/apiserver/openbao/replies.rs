@@ -164,7 +164,8 @@ fn a_token_is_renewed_and_replaced_when_it_has_expired_or_was_revoked() {
         stored.filter(|_| proxy.count("/renew-self") > renewals && proxy.count("/login") == logins)
     });
 
-    // Let the five-second token expire after the read above, so that the write below has to log in again.
+    // Wait for the current five-second token to expire, so that the write below has to log in again. New tokens last an
+    // hour.
     vault.post("auth/kubernetes/role/covenant-controller", &json!({"token_ttl": "1h"}));
     std::thread::sleep(Duration::from_secs(6));
     let logins = proxy.count("/login");

@@ -166,8 +166,8 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
         assert!(refusal.contains("needs the verb deliver"), "{refusal}");
     }
 
-    // The team may point the ExternalSecret at the team's own store and add fields. The controller must remove those fields
-    // when it switches back to Covenant's store. Otherwise the team could read another team's password.
+    // A team may edit the ExternalSecret to use its own SecretStore and to fetch extra entries. When the controller restores
+    // Covenant's store, it must also remove those entries. Otherwise they could fetch another team's password.
     let delivered = platform.object("externalsecret", DELIVERED)["spec"].clone();
     let edit =
         json!({"metadata": {"labels": {"team": "shop"}}, "spec": {"secretStoreRef": {"kind": "SecretStore"},
@@ -261,8 +261,8 @@ fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
         let before = uid_of(kind, name);
         platform.delete(kind, name);
         eventually(name, || uid_of(kind, name).filter(|uid| Some(uid) != before.as_ref()));
-        // The operator either recreates the Secret, or adopts it before the garbage collector deletes it. Both outcomes are
-        // fine.
+        // Check only who owns the Secret in the end. External Secrets Operator may create a new Secret, or adopt the old one
+        // before it is garbage-collected.
         eventually("the ExternalSecret owns the Secret", || {
             let owner = uid_of("externalsecret", DELIVERED)?;
             let secret = platform.object("secret", "login");

@@ -27,8 +27,8 @@ pub struct Vault {
 }
 
 impl Vault {
-    /// Starts an uninitialised Vault. `storage` is its HCL storage block, in which `FOLDER` is replaced with its temporary
-    /// directory.
+    /// Starts an uninitialised Vault. `storage` is the storage block of the HCL configuration. The placeholder `FOLDER` in
+    /// `storage` is replaced with a temporary directory.
     pub fn launch(storage: &str) -> Self {
         let program = from_conda_forge("vault", "2.0").expect("Vault").join("vault");
         let processes = Processes::new().unwrap();
@@ -148,8 +148,8 @@ impl Vault {
         self.until(&format!("{path}/config"), 200);
     }
 
-    /// Writes an ACL policy. Both Kubernetes auth roles include a policy named `more`, which a test can write to grant extra
-    /// access.
+    /// Writes a Vault ACL policy. To give Covenant extra access in a test, write the policy named `more`. Both Kubernetes
+    /// auth roles already reference that name.
     pub fn policy(&self, name: &str, text: &str) {
         self.post(&format!("sys/policies/acl/{name}"), &json!({"policy": text}));
     }

@@ -307,7 +307,7 @@ fn restarting_contract_needs_patch_on_each_workload() {
             "resources": ["deployments", "statefulsets", "daemonsets"]}));
         User::new(name).with_rules(&namespace, &rules)
     };
-    // Neither user may patch CronJobs or Jobs. That permission is not required, because Covenant never restarts those kinds.
+    // The users need no `patch` permission on CronJobs or Jobs, because Covenant never restarts those kinds.
     let (most, all) = (user("patches-most", 15), user("patches-all", 16));
     let apply = |user: &User, spec: &Value| {
         user.kubectl(&["apply", "-f", "-"], &contract(&namespace, "web", spec).to_string())

@@ -125,7 +125,8 @@ fn setting_tenant_ref_requires_bind() {
     let answer = admin.kubectl(&["replace", "-f", "-"], &replaced.to_string()).failure();
     assert!(answer.contains(&denied_by("covenant-database-bind")), "{answer}");
 
-    // The resource admin may edit other fields, whether or not the Database is bound.
+    // The role `covenant-resource-admin` may edit fields other than `spec.tenantRef`, whether or not `spec.tenantRef` is
+    // set.
     patch(&admin, "bind-update-1", &json!({"spec": {"reclaimPolicy": "Delete"}})).success();
     let repair = User::new("bind-repair").with_cluster_role("covenant-database-repair");
     patch(&repair, "bind-update-1", &edit).success();
@@ -158,7 +159,7 @@ fn removing_tenant_ref_requires_reopen() {
 
     let admin = resource_admin("reopen-admin");
     patch(&admin, "reopen-1", &edit).success();
-    // The resource admin may also remove `spec.tenantRef` with a `kubectl replace` that omits the field.
+    // The role `covenant-resource-admin` may also remove `spec.tenantRef` by omitting it from a `kubectl replace`.
     admin.kubectl(&["replace", "-f", "-"], &database("reopen-2", None).to_string()).success();
 }
 
@@ -179,7 +180,8 @@ fn takeover_and_abandon_require_reopen() {
         patch(&admin, "annotate-1", &annotate(name, "one")).success();
         patch(&repair, "annotate-1", &annotate(name, "two")).failure();
     }
-    // A user without `reopen` may still make unrelated edits to a Database that already has these annotations.
+    // The Database now has the annotations `abandon` and `former-uid`. Unrelated edits still do not require the verb
+    // `reopen`.
     patch(&repair, "annotate-1", &annotate("rotate", "now")).success();
 
     // Creating a Database that already has the `former-uid` annotation also requires `reopen`.

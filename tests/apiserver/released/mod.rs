@@ -187,8 +187,8 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
     for (stored, now) in cluster.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }
-    // The SQL dump is from PostgreSQL 15, so load it into the newest version under test. Stop the server for the Instance
-    // `spare`, which was also unreachable when the dump was taken.
+    // Use the newest PostgreSQL under test for `main`, because the SQL dump from version 15 may not load into an older one.
+    // Stop the server `spare`, because it was unreachable when the dump was taken.
     let (main, spare) = (server(*majors().last().unwrap()), server(majors()[0]));
     spare.stop().unwrap();
     cluster.point_at(&[("main", &main), ("spare", &spare)]);

@@ -143,7 +143,7 @@ fn state_stored_by_54e7fb5_replays_no_request_and_still_rotates() {
     for (stored, now) in cluster.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }
-    // The SQL dump is from PostgreSQL 15, so load it into the newest version under test.
+    // Use the newest PostgreSQL under test, because the SQL dump from version 15 may not load into an older one.
     let main = server(*majors().last().unwrap());
     cluster.point_at(&[("main", &main)]);
     cluster.load(include_str!("54e7fb5.sql"), &main);

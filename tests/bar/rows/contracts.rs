@@ -109,8 +109,8 @@ async fn verdicts(
     validated
 }
 
-/// Patches Secrets at a steady rate. Returns the duration of each patch request, and the delay until the contract's status
-/// reflected each patch. The first list shows whether the API server itself was slow.
+/// Patches Secrets at a steady rate, and returns two lists of durations. The first is how long the API server took for each
+/// patch. The second is how long each patch took to appear in the contract's status.
 async fn latencies(cluster: &Cluster) -> (Vec<Duration>, Vec<Duration>) {
     let kind = Kind::SecretContract;
     let client = client::connect(Some(cluster.covenant.plane.kubeconfig()), "bar").await.expect("a client");

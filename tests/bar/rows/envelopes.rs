@@ -123,7 +123,7 @@ fn tolerated() -> Vec<Case> {
             Expected::Refused(422),
         ));
     }
-    // The webhook allows operations, kinds and subresources that it does not validate, even if the object is invalid.
+    // The webhook does not validate these operations, kinds and subresources, so it must allow even an invalid object.
     for (name, from, to) in [
         ("an operation that is not known", "\"operation\":\"CREATE\"", "\"operation\":\"TELEPORT\""),
         ("CONNECT", "\"operation\":\"CREATE\"", "\"operation\":\"CONNECT\""),

@@ -157,8 +157,8 @@ const NO_JSON: &[&str] = &[
     "[\u{c}]",
 ];
 
-/// Texts that are valid JSON. Each is sent in an invalid SecretContract, so the webhook must parse it and then refuse the
-/// contract.
+/// Texts that are valid JSON, so the webhook must parse them. Each is embedded in an invalid SecretContract, so the expected
+/// response is a validation error.
 const JSON: &[&str] = &[
     "[]",
     "[\"\"]",

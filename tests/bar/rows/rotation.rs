@@ -15,8 +15,7 @@ use crate::support::eventually;
 /// The number of concurrent callers. Each sends up to about 30 requests a second.
 const CALLERS: usize = 8;
 
-/// The minimum number of requests per CA rotation. The check waits for this many, so a slow machine takes longer but tests
-/// as much.
+/// The minimum number of requests per CA rotation. On a slow machine, the check waits until this many have been sent.
 const AT_LEAST: usize = 500;
 
 const ROTATIONS: usize = 10;

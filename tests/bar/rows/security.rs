@@ -277,7 +277,7 @@ fn restricted(_: &Rig) -> Outcome {
     on_cluster(|cluster| {
         let mut wrong = Vec::new();
         for part in ["webhook", "controller"] {
-            // Parse the file with kubectl, which reads an octal file mode as a number, as the API server expects.
+            // Use kubectl to parse the YAML, so that an octal file mode becomes the number that the API server expects.
             let file = shipped(&format!("{part}/deployment.yaml"));
             let read = cluster.covenant.kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file]);
             let deployment: Value = serde_json::from_str(&read.stdout).expect("a Deployment");

@@ -45,7 +45,7 @@ const FIRST: u64 = 1;
 
 const NIGHTLY: u64 = 10_000_000;
 
-/// How long `cargo bar quick` runs the fuzzer. The time is halved in debug builds, which are tested on every change.
+/// How long `cargo bar quick` runs the fuzzer. Debug builds use half the time, because they are run on every change.
 const SHORT: Duration = Duration::from_secs(if cfg!(debug_assertions) { 30 } else { 60 });
 
 /// The number of concurrent fuzzing tasks ("lanes"). Each writes the seed of its current review to a file, so that a crash

@@ -216,7 +216,7 @@ const ODD: &[&str] = &[
     "system:",
 ];
 
-/// Returns the text of a random JSON value, such as a boundary number, a malformed literal or a string that Covenant knows.
+/// Returns the text of a random JSON value, such as a boundary number, a malformed literal or the name of a Covenant kind.
 fn token(dice: &mut Dice) -> String {
     const SCALARS: &[&str] = &[
         "null",

@@ -279,8 +279,8 @@ impl Fixture {
         }
     }
 
-    /// Deletes Covenant's namespace, webhook configuration and CRDs in the given order. After the first of these, also
-    /// deletes the namespace `TEAM` and waits until it is gone.
+    /// Deletes Covenant's namespace, webhook configuration and CRDs in the given order. Between the first and second
+    /// deletion, it also deletes the namespace `TEAM`, which contains SecretContracts.
     fn uninstall(&self, order: [Part; 3], round: &mut Round) {
         let begun = Instant::now();
         for (number, part) in order.into_iter().enumerate() {

@@ -96,7 +96,7 @@ fn cells() -> Vec<Cell> {
     cells
 }
 
-/// Returns one warm-up case per kind. Each succeeds only after the garbage collector has discovered its kind.
+/// Returns one warm-up test case per kind. When a case succeeds, the garbage collector has discovered that kind.
 fn warm_up_cells() -> impl Iterator<Item = Cell> {
     let cell = |(place, kind)| {
         let (state, operation) = (State::Up, Operation::Background);

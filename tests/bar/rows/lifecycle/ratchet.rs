@@ -21,7 +21,7 @@ use crate::row::Outcome;
 use crate::support::claims;
 use crate::webhook::Webhook;
 
-/// The rules that `ratchet.tsv` does not cover, each with the reason or with the test that covers it.
+/// The rules that `ratchet.tsv` does not cover. Each entry explains why, or names another test that covers the rule.
 const ELSEWHERE: [(RuleId, &str); 20] = [
     (RuleId::ContractNonPortableKey, ADVICE),
     (RuleId::InstanceInsecureTransport, ADVICE),
@@ -177,8 +177,8 @@ fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
     }
 }
 
-/// Checks the webhook's response against the ratcheting invariants for this kind of edit. Returns a message if one is
-/// violated.
+/// Checks that the webhook reports new errors and tolerates the errors that the stored object already had. Returns a message
+/// if its response is wrong for this `edit`.
 fn wrong(faulty: &Faulty, edit: Edit, verdict: &Verdict, worse: &Value) -> Option<String> {
     let lines = faulty.lines();
     match edit {

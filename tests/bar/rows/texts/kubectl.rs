@@ -71,8 +71,8 @@ struct Texts {
     printed: Vec<(Form, Output)>,
     /// The causes in the API server's response, as (reason, (field, message)).
     causes: Vec<(String, Cause)>,
-    /// The API server's errors for a copy of the object named `second`. They can differ from `causes`, because some errors
-    /// depend on the name.
+    /// The API server's errors for a renamed copy of the object. They can differ from `causes`, because some errors depend
+    /// on the name.
     of_second: Vec<Cause>,
     by_webhook: bool,
 }
@@ -154,8 +154,8 @@ impl Texts {
             {
                 continue;
             }
-            // `Form::Two` submits the object and a renamed copy. If the copy is valid, expect kubectl's format for a single
-            // refused object.
+            // `Form::Two` applies the object and a renamed copy. If only the original is refused, expect the same format as
+            // for `Form::Apply`.
             let form = if *form == Form::Two && self.of_second.is_empty() { Form::Apply } else { *form };
             let text = without_prefix(&output.stderr);
             let printed = Printed {

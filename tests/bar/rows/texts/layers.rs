@@ -130,8 +130,8 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
         };
         let rule = Some("contract/env-name-grammar".to_owned());
         let version = Some(env!("CARGO_PKG_VERSION").to_owned());
-        // `seen` keeps only the last audit event per verb and status code. So `("create", 201)` refers to the contract
-        // `good`, which was created after `old`.
+        // `("create", 201)` refers to the last contract that was created, `good`, because `seen` keeps only the last audit
+        // event per verb and status code.
         let found = [
             ("allowed, version", note("create", 201, "version"), version.clone()),
             ("allowed, rule-ids", note("create", 201, "rule-ids"), None),
