@@ -197,8 +197,8 @@ fn can_fail(expression: &str) -> bool {
     call || index
 }
 
-/// A CEL rule must never fail to evaluate. Rules on the whole object or on `spec` must also use `oldSelf`, so that an
-/// invalid stored object can still be updated.
+/// Checks that no CEL rule can raise an evaluation error. Also checks that rules on the whole object or on `spec` use
+/// `oldSelf`. Otherwise, they would reject every update to a stored object that is already invalid.
 #[test]
 fn no_cel_rule_can_block_a_stored_object() {
     assert!(can_fail("duration(self) > duration('0s')") && can_fail("self.list[0] == 1"));

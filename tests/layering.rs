@@ -1,5 +1,5 @@
-//! Enforces the dependency direction between layers, the absence of import cycles in `cli`, the purity of the pure modules,
-//! and the limit on file size.
+//! Enforces four rules for the source code. Each layer imports only the layers that `MAY_USE` allows. `cli` has no import
+//! cycles. The modules in `PURE` use no I/O, clock, logging or randomness. No file exceeds the line limit.
 //!
 //! The tests read the source as text, so they also see code behind disabled features.
 
@@ -44,7 +44,7 @@ const PURE: &[&str] = &[
     "controller/database/provision",
     "controller/database/rotation",
 ];
-/// The modules inside `PURE` folders that execute plans, and so may do I/O.
+/// Exceptions to `PURE`: these submodules carry out restarts and password rotations, so they may do I/O.
 const EXECUTORS: &[&str] = &["controller/contract/restart/execute", "controller/database/rotation/execute"];
 
 /// The identifiers that pure modules must not use, each with the reason.

@@ -11,7 +11,8 @@ use crate::support::{files_below, manifests, repository, text};
 
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 
-/// The sections of one type, as a map from the rest of the heading to the entries.
+/// Reads the sections of `released.txt` whose heading starts with `sort`, such as `flags`. Returns each section's entries,
+/// keyed by the rest of its heading.
 fn released(sort: &str) -> BTreeMap<&'static str, BTreeSet<&'static str>> {
     let mut sections = BTreeMap::new();
     let mut here = None;

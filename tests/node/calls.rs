@@ -8,8 +8,8 @@ use tokio::task::JoinSet;
 const INVALID: &str = include_str!("objects/invalid-contract.json");
 const DRY_RUN: &str = "/apis/secrets.codepop.tech/v1alpha1/namespaces/default/secretcontracts?dryRun=All";
 
-/// Dry-run creates 20 contracts per second while `work` runs, and asserts that each gets the right response. Every other
-/// contract is invalid, so a request that bypasses the webhook is detected even with `failurePolicy: Ignore`.
+/// Creates 20 contracts per second as dry runs while `work` runs, and asserts that each gets the right response. Half of the
+/// contracts are invalid. If one of those is accepted, the API server has skipped the webhook.
 #[track_caller]
 pub fn none_fails_during(what: &str, work: fn()) {
     no_call_fails_during(what, |client, number| call(client, number.is_multiple_of(2)), work);

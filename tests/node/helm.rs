@@ -69,8 +69,8 @@ fn no_call_fails_while_the_webhook_pods_are_moved() {
         sh("helm -n platform upgrade covenant manifests/chart --set webhook.flags.drain-delay=40s");
         wait_for_rollout("platform");
         none_fails_during("both Pods deleted on a cordoned node", || {
-            // Keep the node cordoned for 15 seconds, which is long enough for the kubelet to mark the terminating Pods as
-            // not ready.
+            // Cordon the node, so that no replacement Pod can start. Wait 15 seconds, so that the kubelet marks the
+            // terminating Pods as not ready.
             sh("kubectl cordon node-1
                 kubectl -n platform delete pods -l app.kubernetes.io/component=webhook --wait=false
                 sleep 15

@@ -14,8 +14,8 @@ use jiff::SignedDuration;
 
 use crate::start;
 
-/// A shell script that creates certificates as the PostgreSQL manual describes. With OpenSSL before 3.2, `x509 -req` without
-/// extensions creates X.509 version 1 certificates.
+/// A shell script that creates certificates as the PostgreSQL manual describes. Some of them are X.509 version 1
+/// certificates if OpenSSL is older than 3.2.
 const RECIPES: &str = r#"
 key="-nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256"
 self_signed() { openssl req -new -x509 -days 9 $key -subj "/CN=$2" -keyout $1.key -out $1.crt; }

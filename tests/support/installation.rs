@@ -1,5 +1,5 @@
-//! A control plane with the shipped manifests and a running webhook. Other tests share a different control plane, so that
-//! this webhook cannot reject their objects.
+//! A control plane with the shipped manifests and a running webhook. It is separate from the default test control plane, so
+//! that the webhook cannot reject the objects of unrelated tests.
 
 use std::path::Path;
 use std::process::Command;

@@ -23,7 +23,8 @@ impl Validator<'_> {
         };
         for (keyword, wanted) in keywords {
             match keyword.as_str() {
-                // `fields` checks the last three of these keywords. The others do not affect validity.
+                // Skip these keywords here. `fields` checks `properties`, `required` and `additionalProperties`, and the
+                // others do not affect validity.
                 "$schema"
                 | "$defs"
                 | "title"

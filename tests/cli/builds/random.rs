@@ -76,7 +76,8 @@ impl Generator {
         json!({"containers": containers, "volumes": volumes, "imagePullSecrets": self.some(&SECRETS, |_, name| json!({"name": name}))})
     }
 
-    /// Generates the base's object number `index`, or a strategic merge patch for that object.
+    /// Generates one of the five objects in the kustomize base; `index` selects which. With `is_patch`, generates a
+    /// strategic merge patch for that object instead.
     fn object(&mut self, index: usize, is_patch: bool) -> Value {
         let template = json!({"template": {"spec": self.pod_spec(is_patch)}});
         let keys = self.some(&["user", "password"], |_, key| json!({"secretKey": key}));

@@ -135,7 +135,7 @@ fn billion_laughs_is_refused() {
     }
 }
 
-/// This test also hangs if finding the fields' line numbers takes quadratic time.
+/// The input has 100,000 unknown fields, so that the test hangs if looking up their line numbers takes quadratic time.
 #[test]
 fn very_many_unknown_fields_are_all_reported() {
     let fields = (0..100_000).map(|field| format!("  k{field}: v\n")).collect::<Vec<_>>().concat();

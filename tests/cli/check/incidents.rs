@@ -1,6 +1,5 @@
-//! Tests that `covenant check` catches the mistakes behind publicly reported incidents. One is a missing key in a workload
-//! that no contract lists. Others are a value that is still encrypted, and a SealedSecret that creates the wrong type of
-//! Secret.
+//! Tests that `covenant check` catches mistakes that caused publicly reported incidents. For example, a workload reads a
+//! missing key, a value is still encrypted, or a SealedSecret creates the wrong type of Secret.
 
 use super::harness::{GOOD, SECRET, check_input};
 

@@ -1,5 +1,7 @@
-//! Tests `covenant check` on kustomizations, which it builds in the same way as `covenant scan`. Unlike `scan`, `check` does
-//! not downgrade errors to warnings when a build step is skipped.
+//! Tests `covenant check` on kustomizations.
+//!
+//! `check` builds them in the same way as `scan`. If the build skips a step, such as a remote base, `scan` downgrades errors
+//! to warnings, but `check` does not.
 
 use super::{Repository, external};
 use crate::check::harness::{GOOD, SECRET};

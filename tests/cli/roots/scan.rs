@@ -36,8 +36,8 @@ fn an_overlay_with_its_own_role_for_creating_secrets_may_leave_a_maker_out() {
     repository.overlay("prod", "", &[("role.yaml", &creator)]);
     assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
     assert_eq!(repository.scan(&["--complete"]), expected(1, "error SecretNotMade base/web.yaml:10 [prod]"));
-    // The warning returns when both overlays have the Role that may create Secrets. The Role then no longer explains why
-    // `prod` lacks the ExternalSecret.
+    // Give `dev` the same Role as `prod`. The scan warns again, because the Role no longer suggests that `prod` creates the
+    // Secret in a different way.
     repository.overlay("dev", "", &[("mail.yaml", &maker), ("role.yaml", &creator)]);
     assert_eq!(repository.scan(&[]), left_out);
 }

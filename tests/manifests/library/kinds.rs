@@ -1,4 +1,5 @@
-//! The types of the four kinds in `api`, with their conditions and phases.
+//! Checks at compile time that the released types in `api` are unchanged: the four custom resources, their conditions and
+//! their phases.
 
 fn api_conditions() {
     use covenant::api::conditions::{

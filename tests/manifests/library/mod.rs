@@ -1,5 +1,5 @@
-//! Every public function, constant, field and variant of the released library, with its type. This module stops compiling
-//! when one is removed or changes its type. Add to it at each release; never edit what it lists.
+//! Lists every public function, constant, field and variant of the released library, with its type. This module stops
+//! compiling if one is removed or changes its type. Add the new items at each release, and never change existing entries.
 #![allow(
     dead_code,
     clippy::type_complexity,
@@ -16,7 +16,7 @@ macro_rules! constants {
     ($type:ty => $($constant:path),+ $(,)?) => { $(let _: Option<$type> = Some($constant);)+ };
 }
 
-// Raw pointers, because a reference would also accept a type that only dereferences to the released one.
+// Checks each field's type through a raw pointer. With a reference, deref coercion could hide a change of type.
 macro_rules! fields {
     ($owner:ty => $($name:ident: $type:ty),+ $(,)?) => {
         let _ = |it: &$owner| { $(let _: *const $type = &raw const it.$name;)+ };

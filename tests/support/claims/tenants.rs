@@ -55,7 +55,8 @@ pub fn cases() -> Vec<Case> {
     ]
 }
 
-/// Cases about names. The database and role names default to the Tenant's name, which PostgreSQL may not allow.
+/// Test cases for names. The database and role names default to the Tenant's name, but not every Kubernetes name is allowed
+/// as a database or role name.
 pub fn names() -> Vec<Case> {
     let kind = Kind::PostgreSQLTenant;
     let named = json!({"provision": {"database": "orders", "loginRole": "orders"}});

@@ -50,11 +50,11 @@ impl fmt::Display for Write {
     }
 }
 
-/// Returns a name for `write`: the step that it performs in binding or releasing a Database. Returns `other` for unrelated
-/// requests.
+/// Returns the name of the step that `write` performs in binding a Database to a Tenant, or in releasing the Database.
+/// Returns `other` for unrelated requests.
 ///
-/// The CamelCase names match the step names in the controller's metrics, except that `BindDatabase` also covers
-/// `CreateDatabase`. The steps `claim-database` and `claim-role` create the Lease that reserves a name.
+/// CamelCase names are the step names from the controller's metrics. The step `CreateDatabase` is reported as `BindDatabase`
+/// here. `claim-database` and `claim-role` create the Lease that reserves a database or role name.
 pub fn point(write: &Write) -> &'static str {
     let phase = write.body.pointer("/status/phase").and_then(Value::as_str);
     let bound = write.body.pointer("/spec/tenantRef").is_some_and(|reference| !reference.is_null());
