@@ -517,9 +517,9 @@ crds/postgresqldatabases.yaml: |
               properties:
                 attempt:
                   description: >-
-                    Marks that provisioning has started. Covenant sets it before its first write to
-                    the server or the credential store. With source Provision, Covenant deletes
-                    nothing from the server or the store unless this field is set.
+                    Set when provisioning starts, before Covenant first writes to the server or the
+                    credential store. With source Provision, Covenant deletes from the server or the
+                    store only if this field is set.
                   properties:
                     startedAt:
                       description: When provisioning started.
@@ -623,8 +623,8 @@ crds/postgresqldatabases.yaml: |
                   type: object
                 instanceUID:
                   description: >-
-                    UID of the Instance that the database was observed on. A new Instance of the
-                    same name is not trusted.
+                    UID of the Instance on which Covenant found or created the database. If that
+                    Instance is recreated with the same name, Covenant does not trust the new one.
                   maxLength: 128
                   type: string
                 lastRelease:
@@ -634,14 +634,14 @@ crds/postgresqldatabases.yaml: |
                   properties:
                     completed:
                       description: >-
-                        Whether the Tenant and the Database both referred to each other when the
-                        release began. Absent if that is not known. If false, and the Database was created for
-                        the Tenant but never provisioned, Covenant removes the Database.
+                        Whether the Tenant was fully bound to the Database when it was deleted, meaning
+                        that each referred to the other. Absent if unknown. If false, Covenant removes a
+                        Database that was created for this Tenant but never provisioned.
                       type: boolean
                     policy:
                       description: >-
-                        The reclaim policy at the time the release began. A later change of the spec
-                        has no effect on the release.
+                        The value of `spec.reclaimPolicy` when Covenant began to release the database
+                        from its Tenant. Later changes to the spec do not affect this release.
                       maxLength: 63
                       type: string
                     releasedAt:
@@ -667,10 +667,10 @@ crds/postgresqldatabases.yaml: |
                   type: object
                 loginWasOpen:
                   description: >-
-                    True if Covenant disabled a working login for a revocation, because the
-                    credential store was failing. Cleared when the new password is verified. Covenant
-                    re-enables the owner's login only if this is true, so it never overrides an
-                    administrator who disabled the login.
+                    True if Covenant disabled a working login during a revocation because the
+                    credential store was failing. Covenant uses this field to enable the login again
+                    later. A login that an administrator disabled stays disabled. Cleared when the new
+                    password is verified.
                   type: boolean
                 observedGeneration:
                   description: >-
@@ -708,14 +708,14 @@ crds/postgresqldatabases.yaml: |
                   properties:
                     completed:
                       description: >-
-                        Whether the Tenant and the Database both referred to each other when the
-                        release began. Absent if that is not known. If false, and the Database was created for
-                        the Tenant but never provisioned, Covenant removes the Database.
+                        Whether the Tenant was fully bound to the Database when it was deleted, meaning
+                        that each referred to the other. Absent if unknown. If false, Covenant removes a
+                        Database that was created for this Tenant but never provisioned.
                       type: boolean
                     policy:
                       description: >-
-                        The reclaim policy at the time the release began. A later change of the spec
-                        has no effect on the release.
+                        The value of `spec.reclaimPolicy` when Covenant began to release the database
+                        from its Tenant. Later changes to the spec do not affect this release.
                       maxLength: 63
                       type: string
                     releasedAt:
@@ -1095,7 +1095,9 @@ crds/postgresqlinstances.yaml: |
                         maxLength: 63
                         type: string
                       trusted:
-                        description: Whether the owner of a database may install it without being a superuser.
+                        description: >-
+                          Whether the owner of a database may install the extension without being a
+                          superuser.
                         type: boolean
                       version:
                         description: The version that would be installed.
@@ -1534,7 +1536,9 @@ crds/postgresqltenants.yaml: |
             status:
               default:
                 observedGeneration: 0
-              description: Observed state of the binding and the delivered Secret. Only Covenant writes it.
+              description: >-
+                Observed state of the Tenant: which Database it is bound to, and which Secret
+                holds its login. Only Covenant writes the status.
               properties:
                 binding:
                   description: >-
@@ -1660,14 +1664,14 @@ crds/postgresqltenants.yaml: |
                       type: string
                     request:
                       description: >-
-                        The last value of the Tenant's annotation `database.ayatori.ddupan.top/rotate`
-                        whose new password is in the Secret.
+                        The last completed value of the Tenant's annotation
+                        `database.ayatori.ddupan.top/rotate`. A request is complete when the new password is in the Secret.
                       maxLength: 256
                       type: string
                     revoked:
                       description: >-
-                        The last value of the Tenant's annotation `database.ayatori.ddupan.top/revoke`
-                        whose new password is in the Secret.
+                        The last completed value of the Tenant's annotation
+                        `database.ayatori.ddupan.top/revoke`. A revocation is complete when the new password is in the Secret.
                       maxLength: 256
                       type: string
                     username:
@@ -1690,9 +1694,9 @@ crds/postgresqltenants.yaml: |
                   type: integer
                 pendingRequests:
                   description: >-
-                    Values of the Tenant's `rotate` and `revoke` annotations whose new password is
-                    not in the Secret yet. Covenant completes these requests even if the annotation
-                    is changed or removed.
+                    The Tenant's `rotate` and `revoke` requests that are not complete yet. A
+                    request is complete when the new password is in the Secret. Covenant completes these
+                    requests even if the annotation is changed or removed.
                   properties:
                     revoke:
                       description: >-
@@ -1942,11 +1946,11 @@ crds/secretcontracts.yaml: |
                     requirePlausibleValues:
                       description: >-
                         Whether a value that is almost certainly a mistake makes KeysValid False, which
-                        also blocks restarts. Such values are SOPS ciphertext, a placeholder such as
-                        `${NAME}` or `CHANGE_ME`, a single line that ends in a line break, a URL whose
-                        password is not percent-encoded, and an expired or mismatched certificate in a TLS
-                        Secret. Applies to the keys in `requiredKeys`, or to all keys if that list is empty.
-                        Omitted: false, and such values only cause a note.
+                        also blocks restarts. Omitted: false, and such values only cause a note.
+                        Covenant detects these mistakes: SOPS ciphertext; a placeholder such as `${NAME}` or
+                        `CHANGE_ME`; a single line that ends in a line break; a URL whose password is not
+                        percent-encoded; an expired or mismatched certificate in a TLS Secret. It checks
+                        the keys in `requiredKeys`, or all keys if that list is empty.
                       type: boolean
                     requireRotationPolicy:
                       description: >-
@@ -1970,11 +1974,11 @@ crds/secretcontracts.yaml: |
                       envName:
                         description: >-
                           The environment variable in which workloads must receive the key. A letter or
-                          `_`, then letters, digits and `_`; at most 253 characters. No two keys may have
-                          the same variable; for this rule, a key without `envName` uses its own name.
-                          Omitted: any variable is accepted, and injection uses the key's name. Affects only
-                          WorkloadsConfigured, and is ignored for a container that satisfies the contract with
-                          a mounted file.
+                          `_`, then letters, digits and `_`; at most 253 characters. Must differ from every
+                          other key's `envName`, or from that key's `name` if it has no `envName`. Omitted:
+                          any variable is accepted, and injection uses the key's name. Affects only
+                          WorkloadsConfigured. Ignored for a container that satisfies the contract with a mounted
+                          file.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -2305,8 +2309,9 @@ crds/secretcontracts.yaml: |
                       type: boolean
                     replacedRevoked:
                       description: >-
-                        Whether the Secret's last change replaced a revoked password, as shown by a new
-                        `revokedTime`. If so, Covenant restarts workloads without the usual delay.
+                        Whether the Secret's last change replaced a revoked password. The controller
+                        detects this by a new value in the Secret's `revoked-at` annotation. If true,
+                        Covenant restarts workloads without the usual delay.
                       type: boolean
                     restarts:
                       description: >-
@@ -2394,9 +2399,9 @@ crds/secretcontracts.yaml: |
                       rule:
                         description: >-
                           The rule that the value breaks: nonEmpty, minLength, maxLength, pattern,
-                          forbiddenPattern, format, minValidity, representation or plausibility. The rule
-                          representation means that the value cannot be an environment variable. The rule
-                          plausibility comes from `policy.requirePlausibleValues`.
+                          forbiddenPattern, format, minValidity, representation or plausibility. `representation`
+                          means that the value cannot be put into an environment variable. `plausibility`
+                          means that the value looks like a mistake; see `policy.requirePlausibleValues`.
                         maxLength: 63
                         type: string
                     type: object

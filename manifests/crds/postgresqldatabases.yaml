@@ -375,9 +375,9 @@ spec:
             properties:
               attempt:
                 description: >-
-                  Marks that provisioning has started. Covenant sets it before its first write to
-                  the server or the credential store. With source Provision, Covenant deletes
-                  nothing from the server or the store unless this field is set.
+                  Set when provisioning starts, before Covenant first writes to the server or the
+                  credential store. With source Provision, Covenant deletes from the server or the
+                  store only if this field is set.
                 properties:
                   startedAt:
                     description: When provisioning started.
@@ -481,8 +481,8 @@ spec:
                 type: object
               instanceUID:
                 description: >-
-                  UID of the Instance that the database was observed on. A new Instance of the
-                  same name is not trusted.
+                  UID of the Instance on which Covenant found or created the database. If that
+                  Instance is recreated with the same name, Covenant does not trust the new one.
                 maxLength: 128
                 type: string
               lastRelease:
@@ -492,14 +492,14 @@ spec:
                 properties:
                   completed:
                     description: >-
-                      Whether the Tenant and the Database both referred to each other when the
-                      release began. Absent if that is not known. If false, and the Database was created for
-                      the Tenant but never provisioned, Covenant removes the Database.
+                      Whether the Tenant was fully bound to the Database when it was deleted, meaning
+                      that each referred to the other. Absent if unknown. If false, Covenant removes a
+                      Database that was created for this Tenant but never provisioned.
                     type: boolean
                   policy:
                     description: >-
-                      The reclaim policy at the time the release began. A later change of the spec
-                      has no effect on the release.
+                      The value of `spec.reclaimPolicy` when Covenant began to release the database
+                      from its Tenant. Later changes to the spec do not affect this release.
                     maxLength: 63
                     type: string
                   releasedAt:
@@ -525,10 +525,10 @@ spec:
                 type: object
               loginWasOpen:
                 description: >-
-                  True if Covenant disabled a working login for a revocation, because the
-                  credential store was failing. Cleared when the new password is verified. Covenant
-                  re-enables the owner's login only if this is true, so it never overrides an
-                  administrator who disabled the login.
+                  True if Covenant disabled a working login during a revocation because the
+                  credential store was failing. Covenant uses this field to enable the login again
+                  later. A login that an administrator disabled stays disabled. Cleared when the new
+                  password is verified.
                 type: boolean
               observedGeneration:
                 description: >-
@@ -566,14 +566,14 @@ spec:
                 properties:
                   completed:
                     description: >-
-                      Whether the Tenant and the Database both referred to each other when the
-                      release began. Absent if that is not known. If false, and the Database was created for
-                      the Tenant but never provisioned, Covenant removes the Database.
+                      Whether the Tenant was fully bound to the Database when it was deleted, meaning
+                      that each referred to the other. Absent if unknown. If false, Covenant removes a
+                      Database that was created for this Tenant but never provisioned.
                     type: boolean
                   policy:
                     description: >-
-                      The reclaim policy at the time the release began. A later change of the spec
-                      has no effect on the release.
+                      The value of `spec.reclaimPolicy` when Covenant began to release the database
+                      from its Tenant. Later changes to the spec do not affect this release.
                     maxLength: 63
                     type: string
                   releasedAt:

@@ -242,7 +242,9 @@ spec:
                       maxLength: 63
                       type: string
                     trusted:
-                      description: Whether the owner of a database may install it without being a superuser.
+                      description: >-
+                        Whether the owner of a database may install the extension without being a
+                        superuser.
                       type: boolean
                     version:
                       description: The version that would be installed.

@@ -339,7 +339,9 @@ spec:
           status:
             default:
               observedGeneration: 0
-            description: Observed state of the binding and the delivered Secret. Only Covenant writes it.
+            description: >-
+              Observed state of the Tenant: which Database it is bound to, and which Secret
+              holds its login. Only Covenant writes the status.
             properties:
               binding:
                 description: >-
@@ -465,14 +467,14 @@ spec:
                     type: string
                   request:
                     description: >-
-                      The last value of the Tenant's annotation `database.ayatori.ddupan.top/rotate`
-                      whose new password is in the Secret.
+                      The last completed value of the Tenant's annotation
+                      `database.ayatori.ddupan.top/rotate`. A request is complete when the new password is in the Secret.
                     maxLength: 256
                     type: string
                   revoked:
                     description: >-
-                      The last value of the Tenant's annotation `database.ayatori.ddupan.top/revoke`
-                      whose new password is in the Secret.
+                      The last completed value of the Tenant's annotation
+                      `database.ayatori.ddupan.top/revoke`. A revocation is complete when the new password is in the Secret.
                     maxLength: 256
                     type: string
                   username:
@@ -495,9 +497,9 @@ spec:
                 type: integer
               pendingRequests:
                 description: >-
-                  Values of the Tenant's `rotate` and `revoke` annotations whose new password is
-                  not in the Secret yet. Covenant completes these requests even if the annotation
-                  is changed or removed.
+                  The Tenant's `rotate` and `revoke` requests that are not complete yet. A
+                  request is complete when the new password is in the Secret. Covenant completes these
+                  requests even if the annotation is changed or removed.
                 properties:
                   revoke:
                     description: >-

@@ -113,11 +113,11 @@ spec:
                   requirePlausibleValues:
                     description: >-
                       Whether a value that is almost certainly a mistake makes KeysValid False, which
-                      also blocks restarts. Such values are SOPS ciphertext, a placeholder such as
-                      `${NAME}` or `CHANGE_ME`, a single line that ends in a line break, a URL whose
-                      password is not percent-encoded, and an expired or mismatched certificate in a TLS
-                      Secret. Applies to the keys in `requiredKeys`, or to all keys if that list is empty.
-                      Omitted: false, and such values only cause a note.
+                      also blocks restarts. Omitted: false, and such values only cause a note.
+                      Covenant detects these mistakes: SOPS ciphertext; a placeholder such as `${NAME}` or
+                      `CHANGE_ME`; a single line that ends in a line break; a URL whose password is not
+                      percent-encoded; an expired or mismatched certificate in a TLS Secret. It checks
+                      the keys in `requiredKeys`, or all keys if that list is empty.
                     type: boolean
                   requireRotationPolicy:
                     description: >-
@@ -141,11 +141,11 @@ spec:
                     envName:
                       description: >-
                         The environment variable in which workloads must receive the key. A letter or
-                        `_`, then letters, digits and `_`; at most 253 characters. No two keys may have
-                        the same variable; for this rule, a key without `envName` uses its own name.
-                        Omitted: any variable is accepted, and injection uses the key's name. Affects only
-                        WorkloadsConfigured, and is ignored for a container that satisfies the contract with
-                        a mounted file.
+                        `_`, then letters, digits and `_`; at most 253 characters. Must differ from every
+                        other key's `envName`, or from that key's `name` if it has no `envName`. Omitted:
+                        any variable is accepted, and injection uses the key's name. Affects only
+                        WorkloadsConfigured. Ignored for a container that satisfies the contract with a mounted
+                        file.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -476,8 +476,9 @@ spec:
                     type: boolean
                   replacedRevoked:
                     description: >-
-                      Whether the Secret's last change replaced a revoked password, as shown by a new
-                      `revokedTime`. If so, Covenant restarts workloads without the usual delay.
+                      Whether the Secret's last change replaced a revoked password. The controller
+                      detects this by a new value in the Secret's `revoked-at` annotation. If true,
+                      Covenant restarts workloads without the usual delay.
                     type: boolean
                   restarts:
                     description: >-
@@ -565,9 +566,9 @@ spec:
                     rule:
                       description: >-
                         The rule that the value breaks: nonEmpty, minLength, maxLength, pattern,
-                        forbiddenPattern, format, minValidity, representation or plausibility. The rule
-                        representation means that the value cannot be an environment variable. The rule
-                        plausibility comes from `policy.requirePlausibleValues`.
+                        forbiddenPattern, format, minValidity, representation or plausibility. `representation`
+                        means that the value cannot be put into an environment variable. `plausibility`
+                        means that the value looks like a mistake; see `policy.requirePlausibleValues`.
                       maxLength: 63
                       type: string
                   type: object

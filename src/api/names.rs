@@ -63,7 +63,7 @@ pub const REVOKE_ANNOTATION: &str = "database.ayatori.ddupan.top/revoke";
 
 /// An administrator sets it on a recreated `PostgreSQLDatabase`, for example after a restore from backup, so that it takes
 /// over the database and role of the earlier object. The value is the earlier object's UID. You can find that UID in the
-/// Conflict message, and in the PostgreSQL comment on the role.
+/// Conflict message, and in the PostgreSQL comment on the role. Setting it requires the RBAC verb `reopen`.
 pub const FORMER_UID_ANNOTATION: &str = "database.ayatori.ddupan.top/former-uid";
 
 /// An administrator sets it on a `PostgreSQLDatabase` to let its deletion finish without dropping the database. Use it when
