@@ -95,7 +95,8 @@ pub const FROZEN_CREDENTIAL: Message = Message::new(
     "cannot be changed once the database was observed on its server or bound",
     "rotate the credential in its place",
 );
-/// Reported when an update changes `reclaimPolicy` after the Database's release from its Tenant has begun.
+/// Reported when an update changes a Database's `reclaimPolicy` while `status.release` is set. The controller sets that
+/// field when the Database's Tenant is deleted.
 pub const FROZEN_POLICY: Message =
     Message::new("cannot be changed while the database is being released", "it can be once it was re-opened");
 /// Reported when another Tenant or Database already uses the database name on the same Instance.
@@ -135,8 +136,8 @@ pub const OWN_DATABASE_IS_TAKEN: Message =
 pub const INSTANCE_OWN_DATABASE: &str =
     "must not be the database that the Instance itself connects to (its endpoint.database)";
 
-/// Reported when the Database that a Tenant requests is missing, unverified, bound or released. All cases share one message,
-/// so that a user cannot find out which Databases exist.
+/// Reported when the Database that a Tenant requests is missing, unverified, assigned to another Tenant, or left over from a
+/// deleted Tenant. All cases share one message, so that a user cannot find out which Databases exist.
 pub const CANNOT_BE_BOUND: Message =
     Message::new("cannot be bound now: it does not exist, is not verified, or is not free", "");
 

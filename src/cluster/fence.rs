@@ -23,12 +23,12 @@ const GRACE: Duration = Duration::from_secs(4);
 pub struct Fence(Arc<Mutex<Option<Instant>>>);
 
 impl Fence {
-    /// A fence that always allows writes, for a process without leader election.
+    /// Creates a `Fence` with no deadline, so it always allows writes. For a process without leader election.
     pub fn open() -> Self {
         Self(Arc::default())
     }
 
-    /// A fence that rejects all writes until [`Self::open_until`] is called.
+    /// Creates a `Fence` whose deadline for writes has passed. It rejects all writes until [`Self::open_until`] is called.
     pub fn closed() -> Self {
         Self(Arc::new(Mutex::new(Some(Instant::now()))))
     }
@@ -40,7 +40,7 @@ impl Fence {
 
     /// Rejects all further writes.
     pub fn close(&self) {
-        // Do not move a deadline that has already passed: that would extend the grace period of writes in flight.
+        // Do not move a deadline that has already passed: that would delay the cancellation of writes in flight.
         if self.is_open() {
             self.open_until(Instant::now());
         }
@@ -55,7 +55,7 @@ impl Fence {
         self.0.lock()
     }
 
-    /// Waits until the grace period has ended. The deadline may be extended meanwhile.
+    /// Waits until [`GRACE`] after the deadline for writes. The deadline may be extended meanwhile.
     async fn grace_expired(self) {
         loop {
             let Some(end) = *self.end() else { return std::future::pending().await };

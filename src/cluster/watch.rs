@@ -235,7 +235,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
             }
         }
         // Stay ready if an optional kind cannot be watched. 403: the permission is missing. 400: the CRD is from an earlier
-        // release, and does not support the field selector.
+        // Covenant version, and does not support the field selector.
         if self.is_optional && matches!(code, Some(400 | 403)) {
             self.check.pass();
         } else if matches!(error, InitialListFailed(_)) {

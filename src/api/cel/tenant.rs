@@ -10,8 +10,8 @@ use crate::api::texts::{self, IDENTIFIER};
 
 use super::{frozen_unless, proposal_from_object_name, reserved_database, reserved_role, rule, rule_saying};
 
-/// CEL that is true while the stored Tenant's phase is empty or Pending, so binding to a Database has not begun. Any other
-/// phase, even an unknown one, means that it has begun.
+/// CEL that is true while the stored Tenant's phase is empty or Pending, so the controller has not begun to assign it a
+/// Database. Any other phase, even an unknown one, means that the assignment has begun.
 const NOT_BEGUN: &str = "oldSelf.?status.?phase.orValue('') in ['', 'Pending']";
 
 /// Forbids setting both `spec.provision` and `spec.databaseRef`.

@@ -28,7 +28,7 @@ pub struct EffectiveDatabase<'a> {
     pub encoding: Option<&'a str>,
     /// `connectionLimit`, if set.
     pub connection_limit: Option<i64>,
-    /// `spec.tenantRef`: the Tenant that the Database is bound to, if any.
+    /// `spec.tenantRef`: the Tenant that the Database is assigned to, if any.
     pub tenant: Option<EffectiveTenantRef<'a>>,
 }
 
@@ -41,7 +41,7 @@ pub struct EffectiveCredential<'a> {
     pub path: Option<&'a str>,
 }
 
-/// `tenantRef`: the identity of the tenant that the Database is bound to.
+/// `tenantRef`: the identity of the Tenant that the Database is assigned to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EffectiveTenantRef<'a> {
     /// The tenant's namespace.

@@ -148,7 +148,7 @@ impl<'a> EffectiveTenant<'a> {
         self.declared_secret_name.map(str::to_owned).or_else(|| self.delivery_name(instance))
     }
 
-    /// Every key that the delivered Secret may have: the [`STANDARD_KEYS`] and those in `delivery.keys`.
+    /// Every key that the Tenant's Secret may have: the [`STANDARD_KEYS`] and those in `delivery.keys`.
     pub fn secret_keys(&self) -> impl Iterator<Item = &'a str> + use<'a> {
         let added = raw::object(self.delivery, "keys").and_then(Value::as_object);
         STANDARD_KEYS.into_iter().chain(added.into_iter().flatten().map(|(key, _)| key.as_str()))

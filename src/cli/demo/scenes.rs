@@ -13,7 +13,7 @@ use crate::cli::layout::{Paint, Style};
 use crate::controlplane::postgresql::PostgreSql;
 use crate::controlplane::{ControlPlane, Error};
 
-/// A command that logs in to PostgreSQL with only the Secret that Covenant delivered, as an application would.
+/// A command that logs in to PostgreSQL as an application would, using only the Secret that Covenant wrote for the Tenant.
 const LOG_IN: &str = "psql \"$(kubectl get secret main-checkout-postgresql -o jsonpath='{.data.uri}' | base64 -d)\" \
     -c 'SELECT current_user, current_database()'";
 

@@ -16,17 +16,18 @@ const SCHEMA: &str =
     "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json";
 /// The SARIF base URI that stands for the repository root.
 const ROOT: &str = "%SRCROOT%";
-/// The key of Covenant's fingerprint in `partialFingerprints`. Its version identifies the fields that are hashed.
+/// The key in SARIF's `partialFingerprints` for the hash that identifies a finding across runs. The version in the key says
+/// which fields are hashed.
 const FINGERPRINT: &str = "covenantFinding/v1";
 
-/// The fingerprint key that GitHub reads. It is omitted in GitHub Actions, where the upload action computes its own value
-/// and warns if ours differs.
+/// The `partialFingerprints` key that GitHub reads to match findings across runs. It is omitted in GitHub Actions, where the
+/// upload action computes its own value and warns if ours differs.
 const GITHUB_FINGERPRINT: &str = "primaryLocationLineHash";
 
 /// The report as a SARIF log.
 pub fn log(entries: &[Entry], files: &FileNames) -> Value {
     let (ids, descriptors): (Vec<_>, Vec<_>) = rules().into_iter().unzip();
-    // How often each fingerprint has occurred.
+    // How often each fingerprint (the hash that identifies a finding) has occurred.
     let mut fingerprints = HashMap::new();
     // GitHub rejects results without a location, so findings about the whole run become notifications instead.
     let (general, located): (Vec<_>, Vec<_>) =
@@ -151,7 +152,8 @@ fn logical(entry: &Entry, finding: &Finding) -> Value {
     }
 }
 
-/// Computes a fingerprint that stays the same when lines move or messages change. A counter tells identical findings apart.
+/// Computes a finding's fingerprint: a hash that stays the same when lines move or messages change. A counter tells
+/// identical findings apart.
 fn fingerprint(
     entry: &Entry,
     finding: &Finding,

@@ -3,12 +3,14 @@
 
 use super::root::Root;
 
-/// A [`Root`] that is not named yet, with the details that distinguish it from other roots of the same folder.
+/// A [`Root`] (a set of objects that are applied together) that is not named yet. The other fields distinguish it from other
+/// builds of the same folder.
 pub struct Draft {
     pub root: Root,
     /// The Flux or Argo CD object that deploys the folder. Empty if there is none.
     pub by: String,
-    /// The first folder in the chain of Flux or Argo CD deployments that leads to this root, such as `clusters/production`.
+    /// The first folder in the chain of Flux or Argo CD deployments that leads to the built folder. An example is
+    /// `clusters/production`.
     pub reached_from: String,
 }
 
@@ -18,7 +20,7 @@ impl Draft {
     }
 }
 
-/// Gives each root a unique id, and the shortest name that is unique.
+/// Gives each root (a set of objects that are applied together) a unique id, and the shortest name that is unique.
 pub fn named(mut drafts: Vec<Draft>) -> Vec<Root> {
     let key = |draft: &Draft| (draft.root.folder.clone(), draft.by.clone(), draft.reached_from.clone());
     drafts.sort_by_cached_key(key);

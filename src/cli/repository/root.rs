@@ -13,7 +13,7 @@ use crate::cli::input::object::Object;
 pub struct Repository {
     /// The sets of objects that are applied together, such as one per overlay. Sorted by id.
     pub roots: Vec<Root>,
-    /// Problems that belong to no single root, such as an unreadable file that nothing includes.
+    /// Problems that belong to no single overlay or other build, such as an unreadable file that nothing includes.
     pub problems: Vec<Problem>,
     /// The Helm charts whose templates were skipped.
     pub charts: Vec<String>,
@@ -46,7 +46,7 @@ pub struct Root {
     /// Maps each generated name with a hash suffix to the name without the suffix.
     pub hashed_names: BTreeMap<String, String>,
     pub(super) resources: Vec<Resource>,
-    /// Objects from files that are next to this root's files, but that no kustomization includes.
+    /// Objects from files that no kustomization includes, but that are next to the files of this build.
     pub(super) unlisted: Vec<Resource>,
     /// A hash of kustomizations and patches, used to detect changes when the build is incomplete. See `Build::inputs`.
     pub(super) inputs: u64,
@@ -58,13 +58,13 @@ impl Root {
         self.resources.iter().map(Resource::to_object)
     }
 
-    /// Returns the objects from files that are next to this root's files, but that no kustomization includes.
+    /// Returns the objects from files that no kustomization includes, but that are next to the files of this build.
     pub fn unlisted_objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.unlisted.iter().map(Resource::to_object)
     }
 
-    /// A hash for detecting whether a partly built root changed between two Git revisions. `None` if the build had no
-    /// problems.
+    /// A hash for detecting whether an incomplete build, for example of an overlay, changed between two Git revisions.
+    /// `None` if the build had no problems.
     pub fn digest(&self) -> Option<u64> {
         self.problems.first()?;
         let mut hasher = DefaultHasher::new();

@@ -47,7 +47,8 @@ enum Origin {
     Deployed(String),
 }
 
-/// A built kustomization, manifest or deployed folder that may become a root.
+/// A built kustomization, manifest or deployed folder. It may be selected as a [`Root`]: a set of objects that are applied
+/// together.
 struct Unit {
     origin: Origin,
     folder: String,

@@ -101,7 +101,7 @@ fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
     let is_reported = conditions(tenant).iter().any(|condition| condition.message.contains(NOT_REVOKED));
     let previous = status.login.and_then(|login| login.previous_username);
     match (pending.revoke, pending.rotate, previous) {
-        // Warn only if the Tenant is bound: an unbound Tenant has no old password to revoke.
+        // Warn only if the Tenant has a Database. Without one, it has no old password to revoke.
         (Some(value), ..) if !is_reported && status.binding.is_some() => {
             notes.push(format!("the revocation {value:?} {NOT_REVOKED}"));
         }

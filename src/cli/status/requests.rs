@@ -29,7 +29,7 @@ pub(super) struct Reading {
     recorded: Requests,
     answered: Requests,
     is_import: bool,
-    /// Whether the `rotate` annotation has an effect. False for a bound Tenant without `spec.rotation`.
+    /// Whether the `rotate` annotation has an effect. False for a Tenant that has a Database but no `spec.rotation`.
     can_rotate: bool,
     /// An error message if the object has a misspelled, misplaced or empty `rotate` or `revoke` annotation.
     mistake: Option<String>,

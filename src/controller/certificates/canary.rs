@@ -21,7 +21,7 @@ pub(super) fn object() -> Value {
     })
 }
 
-/// Whether the webhook itself denied the canary request, which proves that the API server can reach it.
+/// Whether the webhook itself denied the test request, which proves that the API server can reach it.
 pub(super) fn succeeded(answer: &Result<Value, RequestError>) -> bool {
     let denied = format!("admission webhook \"{}\" denied the request", names::CLAIM_ENTRY);
     answer.as_ref().is_err_and(|refusal| refusal.code() == Some(422) && refusal.message.contains(&denied))

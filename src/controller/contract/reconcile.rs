@@ -358,8 +358,8 @@ impl Reconciler for Contracts {
         }
         let outcome = self.reconcile_once(key).await;
         if outcome.as_ref().is_err_and(|error| error.class() == FailureClass::NotFound) {
-            // The contract was deleted. The watch normally releases its restart slot, but this reconcile may have taken the
-            // slot again since.
+            // The contract was deleted, so it must not count against the limit on concurrent restarts. The watch normally
+            // frees its slot, but this reconcile may have taken one again since.
             self.pods.slots.release(key);
         }
         outcome

@@ -20,7 +20,8 @@ const CRDS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 /// The API client of one reconcile.
 pub(super) struct Api<'a> {
     shared: &'a Shared,
-    /// The raw JSON of each object that was read. Updates start from it, so that they keep fields unknown to this release.
+    /// The raw JSON of each object that was read. Updates start from it, so that they keep fields unknown to this version of
+    /// Covenant.
     raw: HashMap<ObjectKey, Value>,
 }
 

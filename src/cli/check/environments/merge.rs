@@ -1,7 +1,8 @@
 //! Merges the `check` reports of several environments, such as kustomize overlays, into one. If several overlays give the
 //! same result, it is listed once with their names.
 //!
-//! The parent module defines *root* and *shared objects*.
+//! A *root* is a set of objects that are applied together, such as one overlay. *Shared objects* are the objects that are
+//! added to every environment.
 
 use std::collections::{HashMap, HashSet};
 

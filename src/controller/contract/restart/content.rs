@@ -33,10 +33,10 @@ pub struct Reading<'a> {
 }
 
 impl Reading<'_> {
-    /// Computes the new `status.content` by comparing the Secret with the fingerprint in the `stored` status.
+    /// Computes the new `status.content` by comparing an HMAC of the Secret's data with the one in the `stored` status.
     pub fn record(&self, stored: &SecretContractStatus, mac: &impl Mac) -> Content {
-        // A fingerprint's prefix identifies the HMAC key, the contract and the Secret's name. Only fingerprints with the
-        // same prefix can be compared.
+        // A fingerprint is a prefix plus an HMAC of the Secret's data. The prefix identifies the HMAC key, the contract and
+        // the Secret's name. Only fingerprints with the same prefix can be compared.
         let prefix = mac.of(&[self.uid.as_bytes(), self.secret.name.as_bytes()]);
         let fingerprint = |content: &Content| format!("{prefix}:{}", self.code(content, mac));
         let written = self.written.map_or(self.now, |written| written.min(self.now));

@@ -17,8 +17,8 @@ pub(super) fn deadline(rollout: &Rollout, time: Timestamp) -> Timestamp {
     after(time, rollout.progress_deadline.map_or(PROGRESS_DEADLINE, SignedDuration::from_secs).min(SLOT_KEPT))
 }
 
-/// Updates the state of a recorded restart from the workload's rollout. Returns `None` if the restart was recorded but the
-/// workload was never patched, so that the restart is planned again.
+/// Updates the state of a restart in the contract's status from the workload's rollout. Returns `None` if the workload was
+/// never patched, so that the restart is planned again.
 pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) -> Option<Restart> {
     if !restart.state.is_unfinished() {
         return Some(restart);

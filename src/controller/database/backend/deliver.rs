@@ -19,7 +19,7 @@ use crate::rules::conditions::time;
 use crate::rules::facts::{Lookup, ReadFailure};
 
 impl PostgresBackend {
-    /// See [`Backend::deliver`](super::Backend::deliver).
+    /// Writes the verified credential to the Tenant's Secret. See [`Backend::deliver`](super::Backend::deliver).
     pub(super) async fn deliver_secret(
         &self,
         tenant: &Tenant,
@@ -165,8 +165,8 @@ fn rotation_status(
     credential: &Credential,
 ) -> (Requests, Option<Box<LoginStatus>>) {
     let rotation = current_rotation(&credential.rotation, database, Some(tenant));
-    // A password reset marks its `rotate` and `revoke` requests as done in the credential as soon as it begins. Until the
-    // reset has finished, report the previous values from the Tenant's status instead.
+    // As soon as a password reset begins, the stored credential lists the values of the `rotate` and `revoke` annotations as
+    // done. Until the reset has finished, report the previous values from the Tenant's status instead.
     let (of_database, of_tenant) = match (&credential.next, rotation.method) {
         (Some(_), Method::Reset { .. }) => (tenant.status.answered_of_database(), tenant.status.answered()),
         _ => (rotation.database.or(&database.status.answered()), rotation.tenant.clone()),

@@ -21,7 +21,7 @@ use crate::rules::facts::{Lookup, ReadFailure};
 const ENTRY: &str = "key";
 const KEY_BYTES: usize = 32;
 const CODE_BYTES: usize = 16;
-/// The pause after a failed attempt to restore the key.
+/// The pause after a failed attempt to restore the Secret that stores the HMAC key.
 const RETRY: Duration = Duration::from_secs(10);
 
 /// Holds the HMAC key, and loads it when the first contract needs it.

@@ -123,7 +123,7 @@ impl Pods {
             }
             workloads.push(workload);
         }
-        // If the Secret cannot be fingerprinted now, keep the stored fingerprint, so that a later change is still detected.
+        // If the Secret's data cannot be hashed now, keep the stored hash, so that a later change is still detected.
         prepared.content = recorded.ok().or_else(|| observed.stored.content.clone());
         prepared.plan =
             plan::plan(workloads, &prepared.content.clone().unwrap_or_default(), self.settings, observed.now);

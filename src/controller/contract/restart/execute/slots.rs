@@ -34,8 +34,8 @@ impl Slots {
         Self { limit, state: Mutex::new(State { unlisted: lists, ..State::default() }) }
     }
 
-    /// Registers a contract that was found at startup. No restart slot is granted until [`Self::read`] has been called for
-    /// it.
+    /// Registers a contract that was found at startup. No workload restart may begin until [`Self::read`] has been called
+    /// for this contract.
     pub(crate) fn expect(&self, contract: &ObjectName) {
         self.change(|state| {
             state.unread.insert(contract.clone());
@@ -47,7 +47,8 @@ impl Slots {
         self.change(|state| state.unlisted = state.unlisted.saturating_sub(1));
     }
 
-    /// Records that the contract was read. `has_slot` says whether its status shows a restart that occupies a slot.
+    /// Records that the contract was read. `has_slot` says whether its status shows a restart that counts against the limit
+    /// on concurrent restarts.
     pub(crate) fn read(&self, contract: &ObjectName, has_slot: bool) {
         self.change(|state| {
             state.unread.remove(contract);
@@ -57,8 +58,8 @@ impl Slots {
         });
     }
 
-    /// Requests a restart slot for the contract, and returns whether it has one now. If not, `waker` enqueues the contract
-    /// when its turn comes.
+    /// Requests a slot (permission to restart a workload) for the contract, and returns whether it has one now. If not,
+    /// `waker` enqueues the contract when its turn comes.
     pub(crate) fn acquire(&self, contract: &ObjectName, waker: &Waker) -> bool {
         self.change(|state| {
             if !state.holders.contains(contract)
@@ -70,7 +71,7 @@ impl Slots {
         self.state.lock().holders.contains(contract)
     }
 
-    /// Releases the contract's slot, or removes it from the queue.
+    /// Gives up the contract's slot (its permission to restart a workload), or its place in the queue for one.
     pub(crate) fn release(&self, contract: &ObjectName) {
         self.change(|state| {
             state.unread.remove(contract);
