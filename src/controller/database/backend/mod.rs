@@ -74,7 +74,7 @@ pub trait Backend: Send + Sync + 'static {
 /// The objects that the backend needs to work on one database.
 #[derive(Clone, Debug)]
 pub struct Job {
-    /// The Database to provision, deliver or drop.
+    /// The Database to provision, to drop, or to write the Tenant's Secret for.
     pub database: Database,
     /// The Instance that the Database is on.
     pub instance: Instance,

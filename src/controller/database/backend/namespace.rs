@@ -1,4 +1,4 @@
-//! Reads from the Tenant's namespace: the delivered Secret, and the Pods that use it.
+//! Reads from the Tenant's namespace: the Secret with the database credentials, and the Pods that use it.
 
 use jiff::Timestamp;
 use serde_json::json;
@@ -72,7 +72,8 @@ impl Worker<'_> {
         let may_be_refused = match reason {
             DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused => false,
             // An outage of the credential store affects all databases at once, so avoid a test login for each. Test only if
-            // a password reset was requested, because nothing else would have invalidated the delivered password.
+            // a password reset was requested, because nothing else would have invalidated the password in the Tenant's
+            // Secret.
             DatabaseReason::CredentialStoreFailed => self.planner(None).wants_reset(),
             _ => true,
         };

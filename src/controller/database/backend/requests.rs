@@ -13,10 +13,10 @@ use crate::controller::database::provision::Found;
 use crate::controller::database::rotation::{ResetPlanner, Rotation};
 use crate::format::rfc3339;
 
-/// Returns a copy of `stored` without a former Tenant's `rotate` and `revoke` values.
+/// Returns a copy of `stored` without the values of a former Tenant's `rotate` and `revoke` annotations.
 ///
-/// The values are kept while the Database is Released, because a recreated Tenant with the same annotations may get the
-/// Database back.
+/// The values are kept while the Database still names its deleted Tenant, because a recreated Tenant with the same
+/// annotations may get the Database back.
 pub(super) fn current_rotation(stored: &Rotation, database: &Database, tenant: Option<&Tenant>) -> Rotation {
     match tenant {
         Some(tenant) => stored

@@ -16,7 +16,7 @@ use super::read::annotation;
 use super::step::{Operation, Step, StepName, delete};
 use crate::api::{Kind, names, raw};
 
-/// The kind of name that a claim reserves.
+/// The kind of PostgreSQL name that a Lease reserves for a Database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum ClaimKind {
     /// The database's name on the Instance.
@@ -43,8 +43,8 @@ impl ClaimKind {
     }
 }
 
-/// The name of a claim's Lease: `covenant-claim-` and the first 40 hex digits of the SHA-256 of `v1\0<kind>\0<Instance
-/// UID>\0<name>`.
+/// The name of the Lease that reserves a database or role name. It is `covenant-claim-` and the first 40 hex digits of the
+/// SHA-256 of `v1\0<kind>\0<Instance UID>\0<name>`.
 pub(super) fn lease_name(kind: ClaimKind, instance_uid: &str, name: &str) -> String {
     const BYTES: usize = 20;
     let digest = Sha256::digest(format!("v1\0{}\0{instance_uid}\0{name}", kind.as_str()));
@@ -117,19 +117,21 @@ pub(super) struct Claim<'a> {
     pub(super) state: ClaimState,
 }
 
-/// A Database needs two claims: one on the database's name and one on the role's.
+/// The number of Leases that a Database needs: one reserves the database name, and one the role name.
 pub(super) const CLAIMS: usize = 2;
 
-/// The claims of one Database.
+/// The database name and the role name of one Database, each with the state of the Lease that reserves it.
 pub(super) type Claims<'a> = [Claim<'a>; CLAIMS];
 
 impl Graph {
-    /// The claims that a Database needs; `None` if its Instance does not exist.
+    /// Looks up the Leases that reserve a Database's database name and role name. Returns `None` if its Instance does not
+    /// exist.
     pub(super) fn database_claims<'a>(&self, database: &'a Database) -> Option<Claims<'a>> {
         self.claims(&database.instance, &database.database, &database.login_role, Some(database))
     }
 
-    /// The claims that a Tenant's Database needs, even if that Database does not exist yet.
+    /// Looks up the Leases that reserve the database and role names for a Tenant's Database. That Database need not exist
+    /// yet.
     pub(super) fn tenant_claims<'a>(&'a self, tenant: &'a Tenant) -> Option<Claims<'a>> {
         let own = self.database_of(tenant);
         match &tenant.target {
@@ -155,8 +157,8 @@ impl Graph {
             let lease = lease_name(kind, instance_uid, name);
             let needs_it = |other: &Database| other.instance == instance && kind.name_of(other) == name;
             let rival = |other: &Database| ClaimState::Taken(Holder::Rival(other.metadata.name.clone()));
-            // Even without a valid Lease, the name stays reserved for a Database that was already bound or verified with it.
-            // A new Database cannot take the name.
+            // Even without a valid Lease, the name stays reserved for a Database that has had a Tenant or was verified on
+            // its server. A new Database cannot take the name.
             let unless_reserved = |state| {
                 if own.is_some_and(Database::keeps_its_names) {
                     return state;
@@ -179,8 +181,8 @@ impl Graph {
     }
 }
 
-/// Plans how to acquire the Leases for both names. Returns `Break` with the next write, `Continue(None)` if both are held,
-/// or `Continue(Some(..))` with a claim that someone else holds.
+/// Plans how to acquire the Leases that reserve the database and role names. Returns `Break` with the next write,
+/// `Continue(None)` if both are held, or `Continue(Some(..))` with a name that someone else has reserved.
 pub(super) fn hold<'a>(
     claims: &'a Claims<'a>,
     database: &Database,
@@ -196,7 +198,7 @@ pub(super) fn hold<'a>(
     Continue(None)
 }
 
-/// Plans the creation of the claim's Lease, in the controller's namespace.
+/// Plans the creation of the Lease that reserves a database or role name. The Lease is in the controller's namespace.
 fn take(claim: &Claim<'_>, database: &Database) -> Step {
     let owner = Kind::PostgreSQLDatabase;
     let body = json!({

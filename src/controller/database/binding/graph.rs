@@ -289,8 +289,8 @@ impl Graph {
         !tenant.records(database) && self.is_recorded_for_another(database, &tenant.metadata.uid)
     }
 
-    /// The Tenant's Database: the Database in `spec.databaseRef`, the Database that was created for this Tenant, or a
-    /// Database that was handed back from a former Tenant of the same name.
+    /// The Tenant's Database. It is the one in `spec.databaseRef`, the one that was created for this Tenant, or one that an
+    /// administrator passed on from a deleted Tenant of the same name.
     pub fn database_of(&self, tenant: &Tenant) -> Option<&Database> {
         let handed_back = || {
             let carrying = self.carrying(&tenant.metadata.uid);

@@ -21,8 +21,8 @@ pub enum Read {
 
 /// Tracks which objects one reconcile has read from the API server. The responses are stored in the [`Graph`].
 ///
-/// The reconciled object is always read first, so the other reads are at least as new. For example, a Tenant never completes
-/// its binding based on a copy of the Database that was read earlier than the Tenant.
+/// The reconciled object is always read first, so the other reads are at least as new. For example, a Tenant's
+/// `status.databaseRef` is never set based on a copy of the Database that was read earlier than the Tenant.
 #[derive(Debug)]
 pub struct LiveReads {
     key: ObjectKey,
@@ -69,8 +69,8 @@ impl LiveReads {
 
     /// Records a successful write. Call this once the response is in the graph.
     ///
-    /// After most writes, all reads must be repeated. The writes that bind a Tenant are an exception, because their
-    /// resourceVersion preconditions already guard against stale reads.
+    /// After most writes, all reads must be repeated. The writes that link a Tenant to its Database are an exception,
+    /// because their resourceVersion preconditions already guard against stale reads.
     pub fn written(&mut self, write: &Write, graph: &Graph) {
         let keeps_reads = match (graph.get(&self.key), write.name) {
             // If a Database's `spec.tenantRef` already names the Tenant, repeat the reads. That Database's `status.release`

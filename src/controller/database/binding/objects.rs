@@ -253,14 +253,14 @@ impl Tenant {
         self.status.database_ref.as_ref().is_some_and(|record| record.uid == database.metadata.uid)
     }
 
-    /// Whether the Tenant may have been bound, even if `status.databaseRef` was cleared. That is the case if it has
-    /// Covenant's finalizer and its phase is neither Pending nor Binding.
+    /// Whether the Tenant may have been bound to a Database, even if `status.databaseRef` was cleared. That is the case if
+    /// it has Covenant's finalizer and its phase is neither Pending nor Binding.
     pub fn may_be_bound(&self) -> bool {
         self.metadata.has_finalizer(names::TENANT_FINALIZER)
             && !matches!(self.phase(), Some(TenantPhase::Pending | TenantPhase::Binding))
     }
 
-    /// Whether the phase shows that the Tenant was bound, but `status.databaseRef` was cleared.
+    /// Whether the phase shows that the Tenant was bound to a Database, but `status.databaseRef` was cleared.
     pub fn has_lost_its_record(&self) -> bool {
         self.may_be_bound() && self.is_frozen() && self.recorded_database().is_none()
     }
@@ -326,8 +326,9 @@ impl Database {
         recorded.is_none() || recorded == uid || self.confirmed_instance.as_deref() == uid
     }
 
-    /// Whether the Database is unbound or being deleted. If so, a reconcile must not rely on the cache to find the Tenants
-    /// that refer to the Database. It must list them from the API server before binding or removing the finalizer.
+    /// Whether the Database has no `spec.tenantRef` or is being deleted. If so, a reconcile must not rely on the cache to
+    /// find the Tenants that refer to the Database. It must list them from the API server before it gives the Database to a
+    /// Tenant or removes the finalizer.
     pub(super) const fn may_change_hands(&self) -> bool {
         self.tenant_ref.is_none() || self.metadata.is_deleting
     }
@@ -338,7 +339,7 @@ impl Database {
     }
 
     /// Whether the Database keeps its database and role names even if the Leases that reserve them are missing. It does if
-    /// it is or was bound, or has been verified on its server.
+    /// it has or had a Tenant, or has been verified on its server.
     pub const fn keeps_its_names(&self) -> bool {
         self.tenant_ref.is_some() || self.status.instance_uid.is_some()
     }
@@ -353,8 +354,8 @@ impl Database {
         self.status.hand_back_pending == Some(true)
     }
 
-    /// Whether this Database could be handed back to `tenant`: it is still bound to a former Tenant with the same namespace
-    /// and name, and it matches the spec of `tenant`.
+    /// Whether an administrator could give this Database to `tenant` with the `hand-back` annotation. The Database must
+    /// still name a former Tenant with the same namespace and name, and must match the spec of `tenant`.
     pub(super) fn is_kept_for(&self, tenant: &Tenant) -> bool {
         let Metadata { namespace, name, uid, .. } = &tenant.metadata;
         let is_former =

@@ -156,7 +156,7 @@ pub enum InstanceObservation {
 pub enum Delivery {
     /// The Secret must be compared with its desired content.
     Due,
-    /// A request failed, so the Secret's state is unknown. The delivery will be retried.
+    /// A request failed, so the Secret's state is unknown. The controller will try again to bring the Secret up to date.
     Unknown,
     /// The database has no verified credential yet.
     #[default]
@@ -167,7 +167,7 @@ pub enum Delivery {
         secret: String,
         /// The credential's URL, if it is stored in OpenBao.
         credential_url: Option<String>,
-        /// The values of the Database's `rotate` and `revoke` annotations that the delivered password already satisfies.
+        /// The values of the Database's `rotate` and `revoke` annotations that the password in the Secret already satisfies.
         answered: Requests,
         /// The Tenant's `status.login`.
         login: Option<Box<LoginStatus>>,

@@ -81,13 +81,13 @@ fn stored_ready(conditions: &[Condition]) -> Option<&Condition> {
 }
 
 impl Tenant {
-    /// The parsed `status.phase`, or `None` if it is missing or unknown to this release.
+    /// The parsed `status.phase`, or `None` if it is missing or unknown to this version of Covenant.
     pub(super) fn phase(&self) -> Option<TenantPhase> {
         TenantPhase::from_word(self.status.phase.as_deref()?)
     }
 
-    /// Whether binding has begun, that is, the phase is set and is not Pending. Admission then rejects changes to the
-    /// database that the Tenant asks for.
+    /// Whether the controller has begun to link the Tenant to a Database, that is, the phase is set and is not Pending.
+    /// Admission then rejects changes to the database that the Tenant asks for.
     pub(super) fn is_frozen(&self) -> bool {
         !matches!(self.status.phase.as_deref(), None | Some("" | "Pending"))
     }
@@ -144,7 +144,7 @@ impl Tenant {
 }
 
 impl Database {
-    /// The parsed `status.phase`, or `None` if it is missing or unknown to this release.
+    /// The parsed `status.phase`, or `None` if it is missing or unknown to this version of Covenant.
     pub(super) fn phase(&self) -> Option<DatabasePhase> {
         DatabasePhase::from_word(self.status.phase.as_deref()?)
     }

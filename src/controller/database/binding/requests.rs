@@ -32,9 +32,10 @@ impl Tenant {
         pending
     }
 
-    /// Whether a `revoke` request is pending and the Tenant's status shows a delivered Secret.
+    /// Whether the `revoke` annotation has not been carried out yet, and the Tenant's status shows that it has received its
+    /// Secret.
     ///
-    /// False for a new or restored Tenant, because its empty status cannot show whether the request was already carried out.
+    /// False for a new or restored Tenant, because its empty status cannot show whether the password was already revoked.
     pub(crate) fn awaits_revocation(&self) -> bool {
         self.status.binding.is_some() && self.pending_requests().revoke.is_some()
     }

@@ -29,8 +29,8 @@ impl Graph {
     /// Whether `database` is an unused duplicate. Covenant creates one if a restore from backup brings back `tenant` before
     /// its original Database. The duplicate reports a Conflict and has provisioned nothing.
     ///
-    /// False if `tenant` is bound to `database` and one of the Database's Leases is missing. An administrator must resolve
-    /// that case.
+    /// False if `tenant` is bound to `database` and the Lease that reserves the database name or the role name is missing.
+    /// An administrator must resolve that case.
     pub(super) fn is_superseded(&self, database: &Database, tenant: &Tenant) -> bool {
         let holds_claims = || self.leases_of(database).count() >= CLAIMS;
         database.is_made_for(&tenant.metadata.uid)

@@ -124,8 +124,8 @@ pub enum Operation {
         /// The `spec.tenantRef` to set on an unbound Database. `None` leaves the field unchanged.
         tenant_ref: Option<TenantRef>,
     },
-    /// PUT of a Database that is being handed back to a recreated Tenant. Changes only `spec.tenantRef` and the `hand-back`
-    /// annotation.
+    /// PUT of a Database that is being passed from its deleted Tenant to a recreated one. Changes only `spec.tenantRef` and
+    /// the `hand-back` annotation.
     HandBack {
         /// The Database to update.
         object: Metadata,

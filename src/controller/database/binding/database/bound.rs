@@ -174,7 +174,7 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     let fields = PostgreSQLDatabaseStatus { release: Some(release), ..fields };
     let step =
         planner.database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, planner.now);
-    // Call the backend for a Released database only if a new password was requested.
+    // This Database's Tenant was deleted, so contact the PostgreSQL server only if a new password was requested.
     let should_rotate =
         holds_claims && planner.wants_rotation() && planner.context.observation == Observation::Due;
     Break(if should_rotate && database.reason() == Some(DatabaseReason::Released) {

@@ -61,7 +61,7 @@ fn blocked(planner: &Planner<'_>) -> Step {
 /// Whether the Tenant is bound to this Database, or may have been bound before its `status.databaseRef` was cleared.
 ///
 /// Do not trust the phase Pending, because it can be forged. A Pending Tenant still counts as bound if the Database holds
-/// both Leases and is not an unused duplicate (see `is_superseded`).
+/// the Leases that reserve its database and role names. The exception is an unused duplicate (see `is_superseded`).
 fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     if tenant.recorded_database().is_some() {
         return tenant.records(planner.database);
@@ -74,8 +74,8 @@ fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     tenant.may_be_bound()
 }
 
-/// Whether the Tenant has stopped binding to this terminating Database. A Tenant in the phase Binding has stopped once it
-/// reports `DatabaseDeleting`. That report changes the Tenant's resourceVersion, so any in-flight write of
+/// Whether the Tenant has stopped trying to link itself to this terminating Database. A Tenant in the phase Binding has
+/// stopped once it reports `DatabaseDeleting`. That report changes the Tenant's resourceVersion, so any in-flight write of
 /// `status.databaseRef` fails.
 ///
 /// A forged Tenant status can pass this check, but cannot cause data loss: once provisioning has begun, the Database stays

@@ -1,11 +1,14 @@
-//! Plans a *hand-back*. An administrator requests it by annotating a Released Database, to return the data to a recreated
-//! Tenant with the same namespace and name as the former one.
+//! Plans a *hand-back*, which returns the Database of a deleted Tenant to a new Tenant with the same namespace and name. An
+//! administrator requests it by annotating the Database.
 //!
 //! `spec.tenantRef` cannot change directly from one Tenant to another, so this takes three writes:
 //!
 //! 1. `BeginHandBack` records the new Tenant in the status. After this write, the other two follow without further checks.
+//!
 //! 2. `ReopenDatabase` removes `spec.tenantRef`. `status.release` stays set, so the Database does not become Available.
-//! 3. `EndHandBack` sets `spec.tenantRef` and removes the annotation. The Tenant then completes the binding as usual.
+//!
+//! 3. `EndHandBack` sets `spec.tenantRef` and removes the annotation. The Tenant then sets its `status.databaseRef` as
+//!    usual.
 
 use super::{Planner, on_record};
 use crate::api::conditions::DatabaseReason;
@@ -37,8 +40,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         let message = texts::handed_back(&tenant);
         return write(StepName::EndHandBack, Some(tenant)).with_event(EventReason::HandedBack, message);
     }
-    // Do not hand back a Database that was never provisioned. It has no role on the server, so the hand-back could adopt
-    // another team's role of the same name.
+    // Do not give a Database to the recreated Tenant if it was never provisioned. It has no role on the server, so it could
+    // adopt another team's role of the same name.
     if let Some(tenant) = waiting_tenant(planner)
         && is_released(planner)
         && !database.was_never_provisioned()
@@ -66,10 +69,11 @@ pub(super) fn waiting_tenant<'a>(planner: &Planner<'a>) -> Option<&'a Tenant> {
     })
 }
 
-/// Whether the Database is Released, and that status was not restored from a backup.
+/// Whether the Database is in the phase Released (its Tenant was deleted), and that status was not restored from a backup.
 ///
-/// The Leases reveal a restored Database: it has a new UID, so it does not hold them. It also cannot acquire them while the
-/// `hand-back` annotation is set. So a Database that is created with the annotation is never handed back.
+/// A restored Database has a new UID, so it does not hold the Leases that reserve its database and role names. It also
+/// cannot acquire them while the `hand-back` annotation is set. So a Database that is created with the annotation is never
+/// given to a recreated Tenant.
 fn is_released(planner: &Planner<'_>) -> bool {
     let (database, claims) = (planner.database, planner.graph.database_claims(planner.database));
     database.phase() == Some(DatabasePhase::Released)
@@ -78,8 +82,8 @@ fn is_released(planner: &Planner<'_>) -> bool {
         && claims.is_some_and(|claims| claims.iter().all(|claim| claim.state == ClaimState::Held))
 }
 
-/// The new Tenant of a hand-back in progress: `BeginHandBack` has recorded it in the status, but `spec.tenantRef` does not
-/// name it yet.
+/// The recreated Tenant that this Database is being returned to. `BeginHandBack` has written that Tenant to the status, but
+/// `spec.tenantRef` does not name it yet.
 fn accepted_tenant(database: &Database) -> Option<TenantRef> {
     let (new, former) = (database.recorded_tenant()?, database.status.release.as_ref()?.tenant_ref.as_ref()?);
     let is_under_way = database.is_being_handed_back()

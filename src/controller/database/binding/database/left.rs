@@ -1,8 +1,8 @@
 //! Handles the deletion of a Tenant whose Database has lost both `spec.tenantRef` and `status.tenantRef`.
 //!
-//! The Tenant's `status.databaseRef` is then the only trace of the binding, and is about to disappear. So the Database's
-//! `status.tenantRef` is restored first. Otherwise other Tenants could bind the Database without an administrator's
-//! approval.
+//! The Tenant's `status.databaseRef` is then the only link between the two objects, and is about to disappear. So the
+//! Database's `status.tenantRef` is restored first. Otherwise other Tenants could take the Database without an
+//! administrator's approval.
 
 use jiff::Timestamp;
 
@@ -32,8 +32,8 @@ pub(crate) fn binding_left(
     }
     let phase = match &database.tenant_ref {
         None => taken_phase(database, DatabasePhase::Bound),
-        // Skip the write if the Database and some Tenant refer to each other, because that binding is intact. If that Tenant
-        // is not `tenant`, then `tenant` has a wrong status.
+        // Skip the write if the Database and some Tenant refer to each other, because that link is intact. If that Tenant is
+        // not `tenant`, then `tenant` has a wrong status.
         Some(bound) if graph.referrers(database).any(|other| other.metadata.uid == bound.uid) => return None,
         Some(_) => contested_phase(database),
     };

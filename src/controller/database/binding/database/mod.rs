@@ -163,8 +163,8 @@ impl<'a> Planner<'a> {
         };
         match (hold(&claims, self.database), self.instance().err()) {
             (_, Some(blocker)) if instance.is_another_server() => Continue(Some(blocker)),
-            // Leave the Leases to the Tenant's reconcile while it is binding. The Tenant's next status write enqueues this
-            // Database again.
+            // While the Tenant is linking itself to this Database, its reconcile creates the Leases that reserve the names.
+            // The Tenant's next status write enqueues this Database again.
             (Break(_), _) if self.is_being_bound() => Break(Step::Idle),
             (Break(step), _) => Break(match self.context.refusal(StepName::TakeClaim) {
                 Some(message) => self.unclaimed(message),
@@ -280,8 +280,8 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// Returns the current phase if it is Bound, Releasing or Released, and `otherwise` if not. This keeps a Database that has
-/// or had a Tenant from being reported as free.
+/// Returns the current phase if it shows that the Database has or had a Tenant (Bound, Releasing or Released), and
+/// `otherwise` if not. This keeps such a Database from being reported as free.
 fn taken_phase(database: &Database, otherwise: DatabasePhase) -> DatabasePhase {
     match database.phase() {
         Some(phase @ (DatabasePhase::Bound | DatabasePhase::Releasing | DatabasePhase::Released)) => phase,
@@ -289,8 +289,10 @@ fn taken_phase(database: &Database, otherwise: DatabasePhase) -> DatabasePhase {
     }
 }
 
-/// The phase to report while it is unclear which Tenant a Database is bound to. It is never Releasing, because in that phase
-/// an administrator cannot remove `spec.tenantRef` to resolve the conflict.
+/// The phase to report while it is unclear which Tenant a Database is bound to.
+///
+/// It is never Releasing, the phase that directly follows a Tenant's deletion. In that phase, an administrator cannot remove
+/// `spec.tenantRef` to resolve the conflict.
 fn contested_phase(database: &Database) -> DatabasePhase {
     match taken_phase(database, DatabasePhase::Bound) {
         DatabasePhase::Released => DatabasePhase::Released,

@@ -124,7 +124,8 @@ fn may_have_completion_in_flight(planner: &Planner<'_>) -> bool {
     asking.any(|tenant| !tenant.metadata.is_deleting && tenant.phase() == Some(TenantPhase::Binding))
 }
 
-/// Handles a Released Database whose `spec.tenantRef` an administrator has removed, to make it available again.
+/// Handles a Database that was retained after its Tenant was deleted. An administrator has now removed its `spec.tenantRef`,
+/// to make it available again.
 ///
 /// The webhook has checked that edit, but its cache may have been stale, so the checks are repeated here.
 /// `status.instanceUID` is kept, so that a recreated Instance is still detected.

@@ -1,5 +1,5 @@
-//! Completes the binding of a Tenant whose UID is in the `spec.tenantRef` of exactly one Database. It takes the *claims*,
-//! the two Leases that reserve the database and role names, and then sets the Tenant's `status.databaseRef`.
+//! Finishes linking a Tenant to its Database, when exactly one Database has the Tenant's UID in `spec.tenantRef`. It takes
+//! the two Leases (*claims*) that reserve the database and role names, and then sets the Tenant's `status.databaseRef`.
 //!
 //! The Database need not be Available, because it is already assigned to this Tenant.
 
@@ -21,7 +21,7 @@ use crate::controller::database::binding::step::{
 };
 use crate::controller::database::binding::texts;
 
-/// The next step towards a complete binding.
+/// Plans the next step in linking the Tenant to `database`.
 pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     let (tenant, metadata) = (planner.tenant, &database.metadata);
     let fields = differences(tenant, database);
@@ -42,8 +42,8 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     refusals(planner)?;
     planner.protected()?;
     let (name, login_role) = (database.database.as_str(), database.login_role.as_str());
-    // If the Tenant was bound and only lost its `status.databaseRef`, skip the phase Binding. That phase would make a
-    // complete binding look incomplete.
+    // If the Tenant already had this Database and only lost its `status.databaseRef`, skip the phase Binding. That phase
+    // would suggest that the two were never fully linked.
     let was_bound = was_bound(planner, database);
     if !was_bound && !has_frozen_names(planner, name, login_role) {
         // If another Database has reserved the database or role name, report a Conflict. Exception: an unprovisioned
@@ -64,8 +64,9 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
 
 /// Whether the Tenant was bound to this Database before its `status.databaseRef` was cleared.
 ///
-/// One sign is enough: the Tenant's phase shows a binding, the Database's `status.tenantRef` names the Tenant, or the
-/// Database has its finalizer and both Leases. Each sign can be forged, so use the result only to preserve a binding.
+/// One sign is enough: the Tenant's phase shows that it had a Database, the Database's `status.tenantRef` names the Tenant,
+/// or the Database has its finalizer and both Leases that reserve its names. Each sign can be forged, so use the result only
+/// to preserve an existing link between the two.
 fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
     let record = database.status.tenant_ref.as_ref();
@@ -100,7 +101,7 @@ pub(super) fn trusted_instance(
         return Break(planner.stay(phase, TenantReason::InstanceNotFound, message));
     };
     // Also check the Database's Ready reason: its reconcile may have found Leases from a previous Instance. The reason is
-    // safe to trust, because forging it could only block the binding.
+    // safe to trust, because forging it could only keep the Tenant from getting the Database.
     let is_untrusted = instance.is_another_server()
         || database.reason() == Some(DatabaseReason::InstanceIdentityChanged)
         || !database.is_on(instance);
@@ -135,10 +136,10 @@ fn is_unprovisioned(planner: &Planner<'_>, database: &Database) -> bool {
 }
 
 /// Reports DatabaseDeleting on a Tenant that has no `status.databaseRef`. This tells the Database's reconcile that the
-/// binding will not be completed.
+/// Tenant has stopped trying to link itself to the Database.
 ///
-/// If the Tenant may have been bound before, `status.databaseRef` is restored too. The Database then stays until the Tenant
-/// is deleted.
+/// If the Tenant may have had this Database before, `status.databaseRef` is restored too. The Database then stays until the
+/// Tenant is deleted.
 fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> Step {
     let message = texts::database_deleting(&database.metadata.name);
     if planner.tenant.may_be_bound() {
@@ -156,8 +157,8 @@ fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> S
     if matches_spec && let Some(claim) = planner.taken_claim() {
         return planner.name_is_taken(claim);
     }
-    // Keep the phase Binding, or else report Pending. Either phase, with the reason DatabaseDeleting, shows that the binding
-    // will not be completed.
+    // Keep the phase Binding, or else report Pending. Either phase, with the reason DatabaseDeleting, shows that the Tenant
+    // will not be linked to this Database.
     let phase = match planner.tenant.phase() {
         Some(TenantPhase::Binding) => TenantPhase::Binding,
         _ => TenantPhase::Pending,
@@ -165,7 +166,7 @@ fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> S
     planner.stay(phase, TenantReason::DatabaseDeleting, message)
 }
 
-/// Completes the binding by writing the Tenant's `status.databaseRef`.
+/// Completes the link between Tenant and Database by writing the Tenant's `status.databaseRef`.
 pub(super) fn complete(planner: &Planner<'_>, database: &Database) -> Step {
     let ready = Ready::no(TenantReason::BindingComplete, texts::binding_complete(&database.metadata.name));
     let message = ready.message.clone();

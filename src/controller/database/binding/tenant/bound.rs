@@ -45,7 +45,7 @@ fn plan_mutual_binding(planner: &Planner<'_>, database: &Database) -> Decided {
     let fields = differences(planner.tenant, database);
     if !fields.is_empty() {
         // The Tenant's spec now asks for another database. Admission allows that edit if someone has cleared `status.phase`.
-        // Keep the binding, but report Pending so that the team can revert the edit.
+        // Keep the Tenant linked to its current Database, but report Pending so that the team can revert the edit.
         return Break(planner.stay(
             TenantPhase::Pending,
             TenantReason::Conflict,
@@ -173,8 +173,8 @@ fn is_replaced(planner: &Planner<'_>, database: &Database) -> bool {
         && (is_revoked || database.status.answered().is_pending(&status.answered_of_database()))
 }
 
-/// Whether this Database error makes the delivered credential useless. Other errors are not reported on a Tenant that
-/// already has its Secret.
+/// Whether this Database error makes the credential in the Tenant's Secret useless. Other errors are not reported on a
+/// Tenant that already has its Secret.
 const fn breaks_credential(reason: DatabaseReason) -> bool {
     matches!(reason, DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused)
 }

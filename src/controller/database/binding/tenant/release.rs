@@ -1,11 +1,12 @@
-//! Plans for a Tenant that is being deleted. It deletes the Tenant's ExternalSecrets, *releases* its Databases by setting
-//! their `status.release`, and removes the finalizer. It never waits for a PostgreSQL server.
+//! Plans for a Tenant that is being deleted. It deletes the Tenant's ExternalSecrets, records the Tenant's deletion in
+//! `status.release` of its Databases, and removes the finalizer. It never waits for a PostgreSQL server.
 //!
-//! If the binding was never completed, the Database that was created for the Tenant has no data and is deleted too. Both
-//! objects' statuses must show the incomplete binding, because one status may have been cleared or forged.
+//! If the Tenant was never fully linked to the Database that was created for it, that Database has no data and is deleted
+//! too. Both objects' statuses must show the incomplete link, because one status may have been cleared or forged.
 //!
-//! Only Databases that name the Tenant in `spec.tenantRef` are released. The Database in the Tenant's `status.databaseRef`
-//! may have lost that reference. In that case its `status.tenantRef` is set, so that no other Tenant can bind it.
+//! Only Databases that name the Tenant in `spec.tenantRef` get a `status.release`. The Database in the Tenant's
+//! `status.databaseRef` may have lost that reference. In that case its `status.tenantRef` is set, so that no other Tenant
+//! can take it.
 
 use super::Planner;
 use crate::api::conditions::TenantReason;
@@ -45,7 +46,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         if database.release_of(&tenant.metadata.uid).is_none() {
             return record(planner, database);
         }
-        // Delete a Database that was never used. If admission or RBAC refuses that, go on and leave it Released.
+        // Delete a Database that was never used. If admission or RBAC refuses that, keep the Database and go on deleting the
+        // Tenant.
         if is_left_by_incomplete_binding(planner, database)
             && context.refusal(StepName::DeleteDatabase).is_none()
         {
@@ -61,7 +63,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
 }
 
 /// Reports that the Tenant is being deleted. The phases Pending and Binding are not overwritten, because later steps use
-/// them to tell that the binding was never completed.
+/// them to tell that the Tenant was never fully linked to a Database.
 fn report_releasing(planner: &Planner<'_>, message: impl Into<String>) -> Step {
     let phase = match planner.tenant.phase() {
         Some(phase @ (TenantPhase::Pending | TenantPhase::Binding)) => phase,
@@ -70,8 +72,8 @@ fn report_releasing(planner: &Planner<'_>, message: impl Into<String>) -> Step {
     planner.stay(phase, TenantReason::Releasing, message)
 }
 
-/// Whether the Database was created for this Tenant and the binding was never completed. The Database's `status.release` and
-/// the Tenant's status must both show that.
+/// Whether the Database was created for this Tenant, but the two were never fully linked. The Database's `status.release`
+/// and the Tenant's status must both show that.
 fn is_left_by_incomplete_binding(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
     database.status.release.as_ref().is_some_and(|release| release.completed == Some(false))
@@ -83,9 +85,9 @@ fn is_left_by_incomplete_binding(planner: &Planner<'_>, database: &Database) -> 
         && !database.metadata.is_deleting
 }
 
-/// Writes the Database's `status.release`, which captures the reclaim policy. The resourceVersion precondition ensures that
-/// the policy has not changed since it was read. If it is unclear whether the Database belongs to this Tenant, the policy is
-/// recorded as Retain and `completed` is left unset.
+/// Records the Tenant's deletion and the current reclaim policy in the Database's `status.release`. The resourceVersion
+/// precondition ensures that the policy has not changed since it was read. If it is unclear whether the Database belongs to
+/// this Tenant, the policy is recorded as Retain and `completed` is left unset.
 fn record(planner: &Planner<'_>, database: &Database) -> Step {
     let is_on_record = planner.tenant.records(database);
     let is_unambiguous =

@@ -1,8 +1,8 @@
-//! Plans for a Tenant that no Database names in `spec.tenantRef`: checks whether it can be bound, then creates a Database or
+//! Plans for a Tenant that no Database names in `spec.tenantRef`: checks whether it can get a Database, then creates one or
 //! sets `spec.tenantRef` on an existing one.
 //!
 //! The finalizer and the phase Binding are written only after all checks have passed, so a waiting Tenant stays editable. If
-//! admission has refused the binding before, it is first retried as a dry run.
+//! admission has refused the write to the Database before, that write is first retried as a dry run.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -22,7 +22,7 @@ use crate::controller::database::binding::texts;
 use crate::rules::id::RuleId;
 use crate::rules::reserved_by;
 
-/// A binding that has passed all checks and can be attempted.
+/// A planned link between a Tenant and a Database that has passed all checks and can be attempted.
 struct Bindable<'a> {
     /// The write that creates the Database or sets its `spec.tenantRef`.
     write: Step,
@@ -173,7 +173,7 @@ fn reports_available(planner: &Planner<'_>, database: &Database, instance: &Inst
         && !instance.is_another_server()
 }
 
-/// Plans the next write of the binding, or reports that the previous attempt failed.
+/// Plans the next write that links the Tenant to a Database, or reports that the previous attempt failed.
 fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     let tenant = planner.tenant;
     let has_begun = tenant.phase() == Some(TenantPhase::Binding);
@@ -206,8 +206,8 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
 
 /// Whether the Tenant is already in the phase Binding with these database and role names.
 ///
-/// False while the Tenant reports DatabaseDeleting, so that the caller clears that reason before it completes the binding.
-/// The Database's reconcile takes that reason to mean that the Tenant will not bind.
+/// False while the Tenant reports DatabaseDeleting, so that the caller clears that reason before it links the Tenant to a
+/// Database. The Database's reconcile takes that reason to mean that the Tenant has given up on the Database.
 pub(super) fn has_frozen_names(planner: &Planner<'_>, name: &str, login_role: &str) -> bool {
     let (tenant, status) = (planner.tenant, &planner.tenant.status);
     tenant.phase() == Some(TenantPhase::Binding)

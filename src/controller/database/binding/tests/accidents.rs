@@ -69,7 +69,8 @@ fn settle(simulation: &mut Simulation) {
 }
 
 /// Binds a Tenant to a Database with the policy Delete, removes the Tenant without running its finalizer, and creates
-/// `successor`. Then requests a hand-back. Returns the simulation and the Database's name.
+/// `successor`. Then sets the `hand-back` annotation, which asks to give the Database to `successor`. Returns the simulation
+/// and the Database's name.
 fn replaced_by(seed: u64, successor: Tenant) -> (Simulation, String) {
     let mut simulation = Simulation::new(seed, CALM);
     simulation.server.create_tenant(tenant());
