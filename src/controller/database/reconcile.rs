@@ -24,7 +24,7 @@ use crate::controller::runtime::retry;
 use crate::rules::facts::ReadFailure;
 
 /// The maximum number of steps (writes and backend calls) in one reconcile. Reaching it means that the planner is looping:
-/// binding a Tenant takes just seven steps.
+/// linking a Tenant to its Database takes just seven steps.
 const MAX_STEPS: usize = 16;
 /// How many write conflicts a reconcile retries without a delay.
 const MAX_CONFLICTS: u32 = 5;
@@ -67,8 +67,8 @@ struct Reconcile<'a> {
     reads: LiveReads,
     /// Planner inputs that are not in the store, such as the outcome of the last write.
     context: Context,
-    /// The result of writing the Tenant's Secret in this reconcile. Needed because the store does not keep failed
-    /// deliveries.
+    /// The result of writing the Tenant's Secret in this reconcile. Needed because the controller's in-memory store does not
+    /// keep the result of a failed attempt.
     delivery: Option<Delivery>,
     /// A write that must not be retried yet, because it failed in this reconcile or is still in backoff from an earlier one.
     failed_write: Option<StepName>,
@@ -195,7 +195,7 @@ impl<'a> Reconcile<'a> {
     fn write_succeeded(&mut self, write: &Write) {
         self.reads.written(write, self.shared.store.lock().graph());
         // Forget the previous write's outcome. Keep a successful dry run, though: the planner needs its outcome until the
-        // Tenant is bound.
+        // Tenant is bound to a Database.
         self.context.tried.take_if(|tried| tried.outcome != Outcome::Admitted);
         // Allow an earlier failed write to be retried, because this write made progress. A status update is not progress: it
         // may only report the failure.

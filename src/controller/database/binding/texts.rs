@@ -99,7 +99,7 @@ pub(super) fn superseded(unused: &str) -> String {
     )
 }
 
-/// The message for a Database that cannot be bound. It is the same for every cause.
+/// The message for a Tenant that cannot be bound to the Database that it asks for. It is the same for every cause.
 pub(super) fn not_bindable(name: &str) -> String {
     format!(
         "{0} cannot be bound now: it does not exist, is not verified, or is not free. Target: {0}. Step: checking whether it \
@@ -127,8 +127,9 @@ pub(super) fn instance_deleting(name: &str) -> String {
     format!("PostgreSQLInstance \"{name}\" is being deleted and takes no new claims; name another one.")
 }
 
-/// The message for a Tenant whose database or role name is reserved by another Database. It names only the Lease, so an
-/// administrator can look up the holder but the team cannot. Choosing another name is suggested only with `spec.provision`.
+/// The message for a Tenant whose database or role name is reserved by another Database. It names only the Lease that
+/// reserves the name, so an administrator can look up the holder but the team cannot. Choosing another name is suggested
+/// only with `spec.provision`.
 pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     let what = claim.kind.as_str();
     let choose = match (target, claim.kind) {
@@ -150,8 +151,8 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     .text()
 }
 
-/// The message for a bound Tenant whose database or role name is now reserved by another Database. A bound Tenant cannot
-/// change these names, so the message refers the team to an administrator.
+/// The message for a Tenant that already has a Database, but whose database or role name is now reserved by another
+/// Database. The Tenant can no longer change these names, so the message refers the team to an administrator.
 pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> String {
     let what = claim.kind.as_str();
     Conflict {
@@ -167,8 +168,8 @@ pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> Strin
     .text()
 }
 
-/// The message for a Tenant whose binding has contradictory references. `recorded` is the Database in its
-/// `status.databaseRef`, and `carrying` lists the Databases whose `spec.tenantRef` names the Tenant.
+/// The message for when the references between a Tenant and its Database contradict each other. `recorded` is the Database
+/// in the Tenant's `status.databaseRef`, and `carrying` lists the Databases whose `spec.tenantRef` names the Tenant.
 pub(super) fn records_of_tenant(recorded: Option<&str>, carrying: Vec<&str>) -> String {
     let recorded = recorded.map_or_else(|| "no PostgreSQLDatabase".to_owned(), database);
     let carrying = match carrying.len() {
@@ -242,7 +243,8 @@ pub(super) fn binding_complete(name: &str) -> String {
     format!("Bound to {}. The database is being created or checked; the Secret follows.", database(name))
 }
 
-/// The message for a bound Tenant whose server cannot be used yet. `message` gives the cause.
+/// The message for a Tenant that is bound to a Database whose PostgreSQL server cannot be used yet. `message` gives the
+/// cause.
 pub(super) fn waits_for_server(message: &str) -> String {
     format!(
         "The binding is complete, and the database is made as soon as its server can be used. {}",

@@ -73,8 +73,9 @@ pub struct Credential {
 }
 
 impl Rotation {
-    /// Serializes the rotation state as two strings. The first is the Database's `rotate` request, stored separately because
-    /// earlier releases expect that. The second is everything else as JSON, or `None` if there is nothing else.
+    /// Serializes the rotation state as two strings. The first is the value of the Database's `rotate` annotation, stored
+    /// separately because earlier versions of Covenant expect that. The second is everything else as JSON, or `None` if
+    /// there is nothing else.
     pub(super) fn to_record(&self) -> (Option<String>, Option<String>) {
         let mut rest = self.clone();
         let request = rest.database.rotate.take();

@@ -64,8 +64,8 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
     let metadata: Metadata<'_> = secret.metadata().ok_or("has metadata that cannot be understood")?;
     let rotated_at = metadata.annotation(names::ROTATED_AT_ANNOTATION);
     let changed_at = rfc3339::parse(rotated_at.as_deref().unwrap_or(&metadata.creation_timestamp));
-    // A partial or malformed server identity is an error. Treating it as absent would skip the check that this is still the
-    // same database.
+    // The system identifier and the two OIDs must be all valid or all absent. Treating a partial or malformed set as absent
+    // would skip the check that this is still the same database.
     let parts =
         [names::SYSTEM_IDENTIFIER_ANNOTATION, names::DATABASE_OID_ANNOTATION, names::ROLE_OID_ANNOTATION];
     let evidence = match parts.map(|name| metadata.annotation(name)) {
@@ -106,7 +106,7 @@ mod tests {
 
     use super::*;
 
-    /// Rotation state in its stored JSON format, which future releases must still be able to parse.
+    /// Rotation state in its stored JSON format, which future versions of Covenant must still be able to parse.
     const STATE: &str = r#"{"database": {"revoke": "1"}, "tenant": {"rotate": "2"}, "method": "overlap", "isReset": true,
         "overlap": {"previous": "_shop", "deliveredAt": "2026-12-24T18:00:01Z"}, "limits": {"min": "PT1H", "max": "PT2H"}}"#;
 

@@ -93,8 +93,8 @@ impl<'a> Delivery<'a> {
         Ok(self.content()?.iter().map(|(key, pieces)| (*key, render(pieces))).collect())
     }
 
-    /// The keys that every delivered Secret has: those of the Service Binding specification, and those that libpq and common
-    /// service binding libraries read.
+    /// The keys that every Tenant's Secret has: those of the Service Binding specification (servicebinding.io), and those
+    /// that libpq and common service binding libraries read.
     fn standard_content(&self) -> Content<'static> {
         let username = &self.credential.username;
         let Endpoint { host, address, port, ssl_mode, authorities } = self.endpoint;

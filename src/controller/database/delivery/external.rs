@@ -91,8 +91,8 @@ impl ExternalSecret<'_> {
         })
     }
 
-    /// Deletes the ExternalSecret. Call this after the credential has moved from OpenBao to the cluster. The delivered
-    /// Secret is not garbage collected if the Tenant already owns it.
+    /// Deletes the ExternalSecret. Call this after the credential has moved from OpenBao to the cluster. The Secret that was
+    /// created from the ExternalSecret is not garbage collected if the Tenant already owns it.
     pub async fn withdraw(&self, client: &Client) -> Result<(), DeliveryError> {
         let found = match self.read(client).await {
             Ok(Some(found)) if self.is_ours(&found) => found,

@@ -1,7 +1,8 @@
 //! Checks that an admission policy restricts what the controller may write.
 //!
-//! The RBAC role for delivering Secrets would let the controller write any Secret. The policy `covenant-secrets` restricts
-//! it to the Secrets that Covenant manages, so nothing is delivered if that policy is found to be missing.
+//! The RBAC role for writing Tenants' Secrets would let the controller write any Secret. The policy `covenant-secrets`
+//! restricts it to the Secrets that Covenant manages, so no Tenant's Secret is written if that policy is found to be
+//! missing.
 
 use kube::Client;
 use serde_json::{Value, json};

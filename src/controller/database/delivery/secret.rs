@@ -14,7 +14,7 @@ use crate::controller::database::credentials::Credential;
 use crate::controller::database::credentials::metadata::Metadata;
 use crate::controller::database::provision::Endpoint;
 
-/// The `type` field of every delivered Secret.
+/// The `type` field of every Secret that gives a Tenant its credentials.
 pub(super) const TYPE: &str = "servicebinding.io/postgresql";
 
 /// The inputs for building a Tenant's Secret: the Tenant, the server's endpoint and the credential.
@@ -125,7 +125,7 @@ impl Delivery<'_> {
         (!labels.is_empty() || !annotations.is_empty()).then(|| json!(record).to_string())
     }
 
-    /// The labels that Covenant uses to find the Secrets and ExternalSecrets that it has delivered.
+    /// The labels that Covenant uses to find the Secrets and ExternalSecrets that it has created for Tenants.
     pub(super) fn own_labels(&self) -> BTreeMap<String, String> {
         let labels = [
             (names::MANAGED_BY_LABEL, names::MANAGED_BY),

@@ -1,5 +1,5 @@
-//! Deletes a Tenant's ExternalSecrets before its database is released. A Secret that the controller wrote directly needs no
-//! such step, because it is garbage collected with the Tenant.
+//! Deletes the ExternalSecrets of a Tenant that is being deleted. A Secret that the controller wrote directly needs no such
+//! step, because it is garbage collected with the Tenant.
 
 use kube::Client;
 use serde_json::Value;

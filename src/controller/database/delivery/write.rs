@@ -27,7 +27,7 @@ pub enum DeliveryError {
     Unavailable(String),
 }
 
-/// Delivers the Secret, or restores it if it was deleted, edited or made immutable.
+/// Writes the Tenant's Secret, or restores it if it was deleted, edited or made immutable.
 pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
     sync(client, delivery).await.map(drop)
 }

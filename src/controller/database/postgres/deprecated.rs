@@ -1,4 +1,4 @@
-//! Functions that Covenant no longer uses, kept for callers of earlier releases.
+//! Functions that Covenant no longer uses, kept for code written against earlier versions of this crate.
 
 use super::{PgError, Session};
 use crate::controller::database::provision::marker;

@@ -34,8 +34,8 @@ impl DropCause {
 /// The next step in dropping a database and its roles. Each step is idempotent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DropAction {
-    /// Disable both login roles (the owner and its twin) and terminate their sessions. This comes first so that the
-    /// passwords cannot be used on other databases while a later step is blocked.
+    /// Disable both login roles (the owner and the second role that rotation uses) and terminate their sessions. This comes
+    /// first so that the passwords cannot be used on other databases while a later step is blocked.
     CloseLogins,
     /// Rename the owner role and its database to `covenant-drop-<uid>`.
     Rename {
@@ -54,14 +54,14 @@ pub enum DropAction {
     Done,
 }
 
-/// A former variant name, kept for compatibility with earlier releases.
+/// A former variant name, kept for compatibility with earlier versions of this crate.
 #[doc(hidden)]
 #[expect(non_upper_case_globals, reason = "it was a variant")]
 impl DropAction {
     pub const CloseTwin: Self = Self::CloseLogins;
 }
 
-/// Returns the roles in `found` whose comment is the marker for `uid`, each with its current name.
+/// Returns the roles in `found` whose comment marks them as belonging to the Database `uid`, each with its current name.
 pub(super) fn marked_roles<'a>(uid: &str, owner: &str, found: &'a Found) -> Vec<(String, &'a FoundRole)> {
     let roles = [
         (owner.to_owned(), &found.role),

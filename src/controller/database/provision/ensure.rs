@@ -62,7 +62,7 @@ pub enum Action {
     RotateLogin,
 }
 
-/// Former variant names, kept for compatibility with earlier releases.
+/// Former variant names, kept for compatibility with earlier versions of this crate.
 #[doc(hidden)]
 #[expect(non_upper_case_globals, reason = "they were variants")]
 impl Action {
@@ -177,7 +177,8 @@ pub fn reassigned(name: &str, role: &str, database: &FoundDatabase) -> String {
     )
 }
 
-/// The advice for a name conflict. A Tenant's database and role names cannot change after binding has begun.
+/// The advice for a name conflict. A Tenant's database and role names cannot change after the controller has begun to link
+/// it to a Database.
 const OTHER_NAMES: &str = "choose other names (a PostgreSQLTenant must be recreated for that)";
 
 impl FoundDatabase {

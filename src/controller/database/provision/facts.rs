@@ -96,8 +96,8 @@ impl Found {
     /// may name the disabled role.
     pub fn is_open(&self, uses_twin: bool) -> bool {
         let is_owner_open = self.role.as_ref().is_some_and(|role| role.can_login);
-        // Return true if the twin was in use but has been dropped. In that case a rotation disabled the owner; no
-        // administrator meant to lock the team out.
+        // Return true if the twin (second login role) was in use but has been dropped. In that case a rotation disabled the
+        // owner; no administrator meant to lock the team out.
         is_owner_open || self.own_twin().map_or(uses_twin, |twin| twin.can_login)
     }
 

@@ -201,7 +201,7 @@ fn logins_are_closed_first_and_the_twin_is_dropped_after_the_database() {
     for (found, next) in [
         (whole(), DropAction::CloseLogins),
         (Found { twin: role("covenant:7"), ..both.clone() }, DropAction::CloseLogins),
-        // An earlier release could leave a renamed role with LOGIN when it failed to drop that role.
+        // An earlier version of Covenant could leave a renamed role with LOGIN when it failed to drop that role.
         (Found { renamed_role: role("covenant:7"), ..Found::default() }, DropAction::CloseLogins),
         (Found { twin: role("covenant:9"), ..both.clone() }, rename.clone()),
         (both, rename),

@@ -1,4 +1,4 @@
-//! Functions that Covenant no longer uses, kept for callers of earlier releases.
+//! Functions that Covenant no longer uses, kept for code written against earlier versions of this crate.
 
 use super::blockers::username_blocker;
 use super::{Consumer, Reset, ResetPlanner, Rotation, RotationPlanner, twin_name};
@@ -10,7 +10,8 @@ impl RotationPlanner<'_> {
         self.reset_planner(true).reset()
     }
 
-    /// The state to store with the new password of a reset. `is_open` is whether either role may log in.
+    /// The rotation state to store with the new password when a password reset begins. `is_open` is whether either of the
+    /// database's two login roles may log in.
     #[deprecated(note = "use `ResetPlanner::begin`")]
     pub fn begin_reset(&self, is_open: bool) -> Rotation {
         self.reset_planner(is_open).begin()

@@ -74,7 +74,7 @@ impl RotationPlanner<'_> {
         Rotation { database: self.database.or(&self.stored.database), ..stored }
     }
 
-    /// Whether rotation with overlap applies: the Tenant has opted in, or a second login is still in use.
+    /// Whether rotation alternates between two login roles: the Tenant has opted in, or a second login is still in use.
     pub const fn is_rotating(&self) -> bool {
         self.policy.is_some() || self.has_two_logins()
     }
@@ -96,7 +96,8 @@ impl RotationPlanner<'_> {
             && found.role.as_ref().is_some_and(|owner| !owner.can_login)
     }
 
-    /// Returns the minimum and maximum overlap from `spec.rotation`, or the last stored limits if that field was removed.
+    /// Returns the minimum and maximum time for which the old and new logins both work. The limits come from
+    /// `spec.rotation`, or from the stored state if that field was removed.
     pub fn limits(&self) -> OverlapLimits {
         self.policy.map_or(self.stored.limits, |policy| policy.overlap)
     }
@@ -106,8 +107,8 @@ impl RotationPlanner<'_> {
         self.policy?.due_time(changed_at)
     }
 
-    /// Decides the next step of a rotation with overlap. New `rotate` requests are deferred until the old login is disabled,
-    /// and then cause a single rotation.
+    /// Decides the next step of a rotation that alternates between two login roles. New values of the `rotate` annotation
+    /// are deferred until the old login is disabled, and then cause a single rotation.
     pub fn overlap_step(&self, changed_at: Timestamp, now: Timestamp) -> OverlapStep {
         let Some(tenant) = self.tenant else { return OverlapStep::Done };
         let is_due = match self.policy {

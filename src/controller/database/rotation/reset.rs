@@ -6,10 +6,10 @@ use super::{Method, Rotation, RotationPlanner};
 /// The progress of a reset, which replaces the owner role's password immediately.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum Reset {
-    /// No reset is needed.
+    /// No password reset is needed.
     #[default]
     NotRequested,
-    /// A reset is needed, and has not started.
+    /// A password reset is needed, and has not started.
     Requested,
     /// The new password is stored, but is not the current password yet.
     Begun,
@@ -20,11 +20,12 @@ pub enum Reset {
 pub struct ResetPlanner<'a> {
     /// The `rotate` and `revoke` requests, and the stored rotation state.
     pub rotation: RotationPlanner<'a>,
-    /// The UID of the Tenant that most recently released the Database.
+    /// The UID of the Database's last Tenant that was deleted. If none is recorded and `spec.tenantRef` is unset, the
+    /// Database's own UID is used instead.
     pub former_tenant: Option<&'a str>,
     /// Whether the twin (second login role) exists on the server, enabled or not.
     pub has_twin: bool,
-    /// Whether the owner or its twin has LOGIN.
+    /// Whether the owner or the second login role has LOGIN.
     pub is_open: bool,
     /// The Database's `status.loginWasOpen`. It is set just before a revocation disables the logins while the credential
     /// store is down, so that the reset can enable the owner role again.
@@ -32,11 +33,12 @@ pub struct ResetPlanner<'a> {
 }
 
 impl ResetPlanner<'_> {
-    /// Returns whether a reset is needed or in progress. A reset takes priority over a rotation with overlap.
+    /// Returns whether an immediate password reset is needed or in progress. It takes priority over a rotation that
+    /// alternates between two login roles.
     pub fn reset(&self) -> Reset {
         match self.rotation.pending() {
-            // On a new revocation, restart any reset in progress: a session with the leaked password may be blocking that
-            // reset.
+            // If the `revoke` annotation has a new value, restart any password reset in progress: a session with the leaked
+            // password may be blocking that reset.
             _ if self.rotation.wants_revocation() => Reset::Requested,
             Some(Method::Reset { .. }) => Reset::Begun,
             _ if self.rotation.wants_reset() || self.is_left_closed() || self.is_reopened() => {
@@ -46,7 +48,7 @@ impl ResetPlanner<'_> {
         }
     }
 
-    /// Returns the rotation state to store with the new password when a reset begins.
+    /// Returns the rotation state to store with the new password when a password reset begins.
     pub fn begin(&self) -> Rotation {
         let rotation = &self.rotation;
         let is_opening = matches!(rotation.pending(), Some(Method::Reset { opens_owner: true, .. }));

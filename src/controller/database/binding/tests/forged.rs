@@ -18,8 +18,8 @@ fn both_emptied() -> TenantWorld {
 #[test]
 fn binding_is_restored_directly_if_both_statuses_were_cleared() {
     assert_eq!(tenant_step(&both_emptied()), "CompleteBinding Bound/BindingComplete");
-    // The Leases are the only sign of the earlier binding. If they cannot be found or are held by another Database, the
-    // Tenant starts again in the phase Binding.
+    // Only the Leases that reserve the database and role names show that the Tenant already had this Database. If they
+    // cannot be found or are held by another Database, the Tenant starts again in the phase Binding.
     let gone = TenantWorld { instance: None, ..both_emptied() };
     assert_eq!(
         tenant_step(&gone),
@@ -63,8 +63,8 @@ fn tenant_with_a_cleared_status_is_treated_as_new() {
     assert_ne!(tenant_step(&owed), "BindDatabase");
 }
 
-/// Someone forges a bound Tenant's phase to Binding while its Database is being deleted. The binding then looks incomplete,
-/// so an unprovisioned Database is deleted. A provisioned Database must stay until the Tenant is deleted.
+/// Someone forges a bound Tenant's phase to Binding while its Database is being deleted. The link between the two then looks
+/// incomplete, so an unprovisioned Database is deleted. A provisioned Database must stay until the Tenant is deleted.
 #[test]
 fn forged_status_can_lose_only_an_unprovisioned_database() {
     let forged = || tenant().binding().phase("Binding", "DatabaseDeleting");
@@ -99,7 +99,7 @@ fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
 }
 
 /// `spec.tenantRef` was edited, bypassing admission, to have the right UID but the wrong name. Looking the Tenant up by name
-/// fails, but the Database must not be released, because the Tenant still exists.
+/// fails, but the Tenant still exists. The Database must not be treated as if its Tenant had been deleted.
 #[test]
 fn tenant_ref_with_a_wrong_name_does_not_release() {
     let mut database = made().on_record("t1");
@@ -113,7 +113,7 @@ fn tenant_ref_with_a_wrong_name_does_not_release() {
             && text.len() < 1024,
         "{text}"
     );
-    // The Conflict message says that deleting the Tenant releases the Database. Check that this is true.
+    // The Conflict message says that deleting the Tenant ends its link to the Database. Check that this is true.
     let terminating = complete().deleting();
     assert!(terminating.metadata.has_finalizer(names::TENANT_FINALIZER));
     let step = plan_tenant(&with(terminating, database), now());

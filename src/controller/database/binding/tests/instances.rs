@@ -101,8 +101,8 @@ fn changed_server_is_not_trusted_until_confirmed() {
         "ReportStatus Pending/InstanceIdentityChanged"
     );
     assert_eq!(shown(&observed(known(Some("7002")), found("7002"))), "ReportStatus Ready/Ready");
-    // InstanceIdentityChanged stays until an inspection finds the recorded server, or one that an administrator has
-    // confirmed.
+    // InstanceIdentityChanged stays until the controller reaches the original PostgreSQL server again, or a replacement that
+    // an administrator has confirmed.
     let stored = |confirmed| {
         let mut instance = known(confirmed);
         instance.status.observed_generation = Some(1);

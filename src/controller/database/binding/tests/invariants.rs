@@ -1,5 +1,5 @@
 //! The invariants that the simulation checks before each controller write. They compare the write with the stored objects,
-//! and with the list of bindings that were completed and not yet released.
+//! and with the simulation's own list of which Database belongs to which Tenant.
 //!
 //! Two more are checked elsewhere: `model` checks that `spec.tenantRef` is never replaced, and `property` checks that the
 //! controllers stop writing.
@@ -10,7 +10,7 @@ use crate::api::refs::DatabaseIdentity;
 use crate::controller::database::binding::{Operation, Resource, Status, StepName};
 
 /// The UID of the Tenant's Database, if that Database is a duplicate: it is unprovisioned, and a former Tenant of the same
-/// name left a retained Database. A controller may undo a completed binding only for a duplicate.
+/// name left a retained Database. Only in this case may a controller undo a completed link between Tenant and Database.
 fn duplicate<'a>(server: &'a Server, tenant_uid: &str) -> Option<&'a str> {
     let tenant = server.tenants.values().find(|tenant| tenant.metadata.uid == tenant_uid)?;
     let own = server.databases.values().find(|database| database.is_made_for(tenant_uid))?;
@@ -105,7 +105,8 @@ impl Simulation {
         }
     }
 
-    /// Updates `owed`, which tracks the Tenant that each Database belongs to from CompleteBinding until its release.
+    /// Updates `owed`, which maps each Database to the Tenant that it belongs to. The step CompleteBinding adds an entry.
+    /// The entry is removed when the Database's status records the Tenant's deletion.
     pub(super) fn note(&mut self, step: StepName, operation: &Operation) {
         let Operation::ReplaceStatus { object, status } = operation else { return };
         match (step, status) {
@@ -129,7 +130,7 @@ impl Simulation {
     }
 
     /// Asserts that the Database `uid` belongs to no Tenant other than `but` (a UID). A Database belongs to its Tenant until
-    /// it is released, even if the two lose their references to each other.
+    /// its status records the Tenant's deletion, even if the two lose their references to each other.
     fn check_no_unreleased_binding(&self, uid: &str, but: Option<&str>) {
         let owed = self.owed.get(uid).map(String::as_str);
         assert!(owed.is_none() || owed == but, "{uid} is still owed to {owed:?}");

@@ -1,4 +1,5 @@
-//! Tests of the binding protocol: scenarios for each planner, and a property test against a model of the API server.
+//! Tests of how Tenants are linked to Databases: scenarios for each planner, and a property test against a model of the API
+//! server.
 
 mod accidents;
 mod build;

@@ -69,8 +69,8 @@ pub(super) struct Simulation {
     pub(super) forged: Vec<String>,
     /// The UIDs of Databases whose finalizers were removed by force.
     pub(super) forced: Vec<String>,
-    /// Maps Database UID to Tenant UID for each binding that was completed and not released. No other Tenant may get these
-    /// Databases, even if the objects lose their references.
+    /// Maps each Database's UID to the UID of the Tenant that it belongs to, until the Database's status records that
+    /// Tenant's deletion. No other Tenant may get these Databases, even if the objects lose their references.
     pub(super) owed: BTreeMap<String, String>,
     /// The UIDs of the Tenants that a controller has seen being deleted.
     pub(super) deleted: BTreeSet<String>,

@@ -155,9 +155,11 @@ fn release_records_policy_and_completion() {
         (&complete, policy(ReclaimPolicy::Delete, made().on_record("t1")), ("Delete", Some(true))),
         (&complete, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", Some(true))),
         (&half, policy(ReclaimPolicy::Delete, made()), ("Delete", Some(false))),
-        // Leave `completed` unset, because the statuses disagree: the Database is Bound, but the Tenant is still in Binding.
+        // Leave `completed` unset, because the statuses disagree on whether the two objects are fully linked. The Database's
+        // phase is Bound, but the Tenant's is still Binding.
         (&half, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", None)),
-        // The Tenant never finished binding this existing Database, so it is retained despite the policy Delete.
+        // The Tenant was never fully linked to this existing Database, so the Database is retained despite the policy
+        // Delete.
         (&half_of_legacy, policy(ReclaimPolicy::Delete, legacy().carrying("t1")), ("Retain", Some(false))),
         // The Tenant's status names a Database with another UID, so ownership is unclear and this one is retained.
         (
@@ -244,7 +246,7 @@ fn unbindable_database_has_one_message_for_every_cause() {
 fn bound_tenant_gets_advice_that_it_can_follow() {
     let taken = role_taken(bound(), ClaimState::Held);
     let lost = message(&plan_tenant(&taken, now()));
-    // A bound Tenant cannot change its role name, so the message must not suggest that.
+    // A Tenant that already has a Database cannot change its role name, so the message must not suggest that.
     assert!(lost.contains("role \"orders\"") && !lost.contains("choose another name"), "{lost}");
     assert!(lost.contains("stays bound") && !lost.contains("d5"), "{lost}");
     let emptied =

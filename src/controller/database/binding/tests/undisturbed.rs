@@ -1,4 +1,5 @@
-//! Simulations without failures: the order of a binding's writes, and competing Tenants.
+//! Simulations without failures. They test the order of the writes that link a Tenant to a Database, and what happens when
+//! Tenants compete.
 
 use super::build::{legacy, tenant, tenant_for_legacy};
 use super::model::{Server, delete};

@@ -113,7 +113,8 @@ impl Simulation {
         self.server.create_database(database);
     }
 
-    /// Removes a released Database's `spec.tenantRef`, if the webhook and the admission policy would allow that.
+    /// Removes `spec.tenantRef` from a Database whose Tenant was deleted, if the webhook and the admission policy would
+    /// allow that.
     fn reopen(&mut self, name: &str) {
         let Some(database) = self.server.databases.get(name) else { return };
         let released = database.status.release.as_ref().and_then(|release| release.tenant_ref.clone());
@@ -169,8 +170,8 @@ impl Simulation {
         })
     }
 
-    /// Stops checking the invariants for this Tenant's binding. Call it when the Tenant loses the status or finalizer that
-    /// protects its Database.
+    /// Stops checking that this Tenant keeps its Database. Call it when the Tenant loses the status or finalizer that
+    /// protects the Database.
     fn forget(&mut self, key: &str) {
         if let Some(tenant) = self.server.tenants.get(key) {
             self.owed.retain(|_, uid| *uid != tenant.metadata.uid);
@@ -208,8 +209,8 @@ impl Simulation {
                 self.server.edit_tenant(key, |tenant| tenant.status = PostgreSQLTenantStatus::default());
             }
             1 => {
-                // Clearing the Database's status may erase the last trace of the binding. If the Tenant's reconcile cannot
-                // notice that in time, stop checking the invariants for this binding.
+                // Clearing the Database's status may erase the last trace of its link to a Tenant. If the Tenant's reconcile
+                // cannot notice that in time, stop checking that the Tenant keeps this Database.
                 if self.owed.get(&uid).is_some_and(|tenant| !self.will_notice(tenant)) {
                     self.owed.remove(&uid);
                 }

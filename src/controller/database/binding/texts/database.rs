@@ -238,7 +238,8 @@ pub(crate) fn releasing(bound: &TenantRef) -> String {
     format!("{} is being deleted; the release is recorded and ends once it is gone.", tenant(bound))
 }
 
-/// The message for a Released Database. `is_awaited` is true if a new Tenant with the former Tenant's name asks for it.
+/// The message for a Database that was kept after its Tenant was deleted (phase Released). `is_awaited` is true if a new
+/// Tenant with the former Tenant's name asks for it.
 ///
 /// Even if the password was replaced, the message warns that the former team may still have access. `status` does not show
 /// whether that team received the new password.

@@ -1,4 +1,4 @@
-//! Tests of the delivered Secret's content, and of how an existing Secret is handled.
+//! Tests of the content of a Tenant's Secret, and of how an existing Secret is handled.
 
 use std::sync::LazyLock;
 
@@ -47,7 +47,7 @@ fn delivery(credential: &Credential) -> Delivery<'_> {
     }
 }
 
-/// Builds the delivered Secret as the API server would return it, after applying `change` to simulate a manual edit.
+/// Builds the Tenant's Secret as the API server would return it, after applying `change` to simulate a manual edit.
 fn stored(delivery: &Delivery<'_>, change: impl FnOnce(&mut Value)) -> StoredSecret {
     let data: BTreeMap<_, _> =
         delivery.data().unwrap().into_iter().map(|(key, value)| (key, STANDARD.encode(&value))).collect();

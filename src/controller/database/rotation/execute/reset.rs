@@ -27,8 +27,9 @@ impl Worker<'_> {
         self.store(stored, Credential { next, rotation, ..stored.credential.clone() }).await
     }
 
-    /// Whether this reset is a revocation. A leaked password must stop working, so a revocation proceeds even if the new
-    /// password cannot be delivered or moved to another credential store.
+    /// Whether this password reset was requested with the `revoke` annotation. A leaked password must stop working, so such
+    /// a reset proceeds even if the new password cannot be written to the Tenant's Secret or moved to another credential
+    /// store.
     fn is_urgent(&self, method: Method) -> bool {
         matches!(method, Method::Reset { ends_sessions: true, .. })
             && (self.planner(None).wants_revocation() || self.is_revoking())
@@ -45,8 +46,8 @@ impl Worker<'_> {
         let Method::Reset { ends_sessions, opens_owner } = method else {
             return Err(StoreError::Conflict.into());
         };
-        // First move the credential to the configured store, unless this is a revocation. If the move is interrupted, the
-        // next reconcile resumes it, because the reset is still pending.
+        // First move the credential to the configured store, unless the password is being revoked. If the move is
+        // interrupted, the next reconcile resumes it, because the password reset is still pending.
         let moved = if self.is_urgent(method) {
             None
         } else {

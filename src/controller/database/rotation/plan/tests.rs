@@ -1,4 +1,4 @@
-//! Tests of the steps that `RotationPlanner` chooses for a rotation with overlap.
+//! Tests of the steps that `RotationPlanner` chooses for a rotation that alternates between two login roles.
 
 use jiff::SignedDuration;
 
