@@ -1,4 +1,4 @@
-//! The paths that the controllers' modules had in earlier releases. The crate root re-exports them, hidden from the docs.
+//! The paths that the controllers' modules had in earlier versions. The crate root re-exports them, hidden from the docs.
 
 #[doc(hidden)]
 pub mod authority {

@@ -14,11 +14,11 @@ use super::{Error, cache};
 pub struct Version {
     /// The minor version. All patches of a minor version have the same API.
     pub minor: u16,
-    /// The patch version to use when the release is built from source.
+    /// The patch version to use when Kubernetes is built from source.
     pub patch: u16,
 }
 
-/// The supported releases. Each has a Go module under `tests/kubernetes/`.
+/// The supported Kubernetes versions. Each has a Go module under `tests/kubernetes/`.
 pub const SUPPORTED: [Version; 4] = [
     Version { minor: 34, patch: 4 },
     Version { minor: 35, patch: 4 },
@@ -26,7 +26,7 @@ pub const SUPPORTED: [Version; 4] = [
     Version { minor: 37, patch: 2 },
 ];
 
-/// The default release, which conda-forge packages.
+/// The default Kubernetes version, which conda-forge packages.
 const DEFAULT: Version = Version { minor: 34, patch: 4 };
 
 impl Version {
@@ -41,7 +41,7 @@ impl Version {
         })
     }
 
-    /// Runs the `kube-apiserver` in `folder` to find its release. `None` if it is missing or the release is not supported.
+    /// Runs the `kube-apiserver` in `folder` to find its version. `None` if it is missing or the version is not supported.
     fn in_folder(folder: &Path) -> Option<Self> {
         let output = Command::new(folder.join("kube-apiserver")).arg("--version").output().ok()?;
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
@@ -72,8 +72,8 @@ pub struct Binaries {
 }
 
 impl Binaries {
-    /// Finds the binaries of the release `asked`, and downloads or builds them if they are missing. The default is the
-    /// release in `KUBEBUILDER_ASSETS`, or else 1.34.
+    /// Finds the binaries of the Kubernetes version `asked`, and downloads or builds them if they are missing. The default
+    /// is the version in `KUBEBUILDER_ASSETS`, or else 1.34.
     pub fn obtain(asked: Option<Version>) -> Result<Self, Error> {
         let assets = cache::variable("KUBEBUILDER_ASSETS");
         let own = assets.as_deref().and_then(Version::in_folder);
@@ -94,7 +94,7 @@ impl Binaries {
     }
 }
 
-/// Returns the cache folder with the binaries of a release. Downloads or builds them on first use.
+/// Returns the cache folder with the binaries of a Kubernetes version. Downloads or builds them on first use.
 fn fetch(version: Version) -> Result<PathBuf, Error> {
     let name = format!("kubernetes-1.{}", version.minor);
     cache::programs(&name, |folder| {

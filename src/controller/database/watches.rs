@@ -1,5 +1,5 @@
 //! The watches that keep the store up to date. They cover Instances, Databases, Tenants, the Leases that reserve database
-//! and role names, and the delivered Secrets.
+//! and role names, and the Secrets that hold the Tenants' credentials.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -63,7 +63,7 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
     }
 }
 
-/// Watches the metadata of delivered Secrets, so that the controller can restore a changed or deleted Secret.
+/// Watches the metadata of the Tenants' credential Secrets, so that the controller can restore a changed or deleted Secret.
 pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>) {
     let (client, secrets) = (shared.controller.client.clone(), ApiResource::erase::<Secret>(&()));
     let api: Api<PartialObjectMeta<DynamicObject>> = match &scope {
@@ -71,7 +71,8 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
         None => Api::all_with(client, &secrets),
     };
     let labels = format!("{}={},{}", names::MANAGED_BY_LABEL, names::MANAGED_BY, names::TENANT_UID_LABEL);
-    // Keep this health check out of `/readyz`: the controller can deliver Secrets without permission to list them.
+    // Keep this health check out of `/readyz`: the controller can write the Tenants' Secrets without permission to list
+    // them.
     let check = Checks::new().register("delivered-secrets", "not listed yet");
     let mut events =
         watch::events(api, Config::default().labels(&labels), "delivered secrets", check).boxed();

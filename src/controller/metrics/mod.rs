@@ -147,7 +147,7 @@ impl Metrics {
         }
     }
 
-    /// Counts a change to a PostgreSQL server or a delivered Secret.
+    /// Counts a change to a PostgreSQL server or to a Tenant's Secret.
     pub(super) fn change(&self, kind: ChangeKind) {
         self.changes.get_or_create(&[("change", kind.as_str())]).inc();
     }

@@ -84,7 +84,8 @@ pub fn instance(object: &Value, world: &dyn World) -> Findings {
     duplicate(rule, field, own, texts::OWN_DATABASE_IS_TAKEN, holders).into_iter().collect()
 }
 
-/// The Tenants with this index key that are not bound yet. A bound Tenant's names are found through its Database instead.
+/// The Tenants with this index key that have no Database yet. The other Tenants' database and role names are found through
+/// their Databases instead.
 fn unbound_tenants<'a>(key: &Key, world: &'a dyn World) -> impl Iterator<Item = &'a Value> {
     world
         .having(Kind::PostgreSQLTenant, key)
@@ -128,8 +129,8 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
         else {
             continue;
         };
-        // Downgrade to a warning if the conflicting Databases are bound to a Tenant with this namespace and name. That
-        // happens after a restore from backup: the Tenant has a new UID, and its old Database may not be released yet.
+        // Downgrade to a warning if the conflicting Databases belong to a Tenant with this namespace and name. That happens
+        // after a restore from backup: the Tenant has a new UID, and its old Database may still be linked to the old UID.
         if holders.iter().all(|holder| stored::names_tenant(holder, object)) {
             finding = finding.as_warning();
             finding.detail = texts::KEPT_FROM_FORMER_TENANT;
@@ -140,8 +141,8 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
     }
 }
 
-/// Reports `value` as a duplicate if any object in `holders` uses it. If all of them are being deleted or released, the
-/// finding is only a warning.
+/// Reports `value` as a duplicate if any object in `holders` uses it. The finding is only a warning if each of them is being
+/// deleted, or is a Database whose Tenant was deleted.
 fn duplicate<'a>(
     rule: RuleId,
     field: &'static str,

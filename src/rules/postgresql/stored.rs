@@ -49,7 +49,8 @@ pub(super) fn recorded_uid<'a>(object: &'a Value, field: &str) -> &'a str {
     raw::text(raw::object(status(object), field), "uid").unwrap_or_default()
 }
 
-/// A Database's `status.release`, which the controller sets when it starts to release the Database from its Tenant.
+/// A Database's `status.release`. The controller sets it when the Database's Tenant is deleted, as it starts to detach
+/// ("release") the Database from that Tenant.
 pub(super) fn release(database: &Value) -> Option<&Value> {
     raw::object(status(database), "release")
 }
@@ -66,15 +67,15 @@ pub(super) fn names_tenant(database: &Value, tenant: &Value) -> bool {
         && raw::text(reference, "name") == Some(name(tenant))
 }
 
-/// Whether the object is being deleted, or is a Database that is being or has been released from its Tenant. If so, another
-/// object may request the same database and role names.
+/// Whether the object is being deleted, or is a Database whose Tenant was deleted. If so, another object may request the
+/// same database and role names.
 pub(super) fn is_leaving(object: &Value) -> bool {
     let leaving = [Releasing.as_str(), Released.as_str(), Deleting.as_str()];
     is_deleting(object) || release(object).is_some() || leaving.contains(&phase(object))
 }
 
-/// Whether a Database's identifying fields are immutable. They become immutable when the Database is bound, or when the
-/// controller has seen it on its server.
+/// Whether a Database's identifying fields are immutable. They become immutable when the Database is linked to a Tenant, or
+/// when the controller has seen it on its server.
 pub(super) fn is_fixed_database(database: &Value) -> bool {
     let was_observed = raw::text(status(database), "instanceUID").is_some_and(|uid| !uid.is_empty());
     was_observed || raw::object(spec(database), "tenantRef").is_some()

@@ -30,8 +30,8 @@ pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
     let mut findings = Findings::new();
     let bound_database = stored::database_of(old, world);
     if stored::has_begun(old) || bound_database.is_some() {
-        // Allow one edit: a Tenant that lost its status may change its spec to match its bound Database. This applies only
-        // while the Tenant's phase is empty or Pending.
+        // Allow one edit: a Tenant that lost its status may change its spec to match the Database that still belongs to it.
+        // This applies only while the Tenant's phase is empty or Pending.
         let is_restored = bound_database.is_some_and(|database| is_target(object, database));
         for path in ["spec.provision", "spec.databaseRef"] {
             if changes(object, old, path) && (stored::has_begun(old) || !is_restored) {
@@ -175,8 +175,9 @@ fn asks_for(tenant: &Value, name: &str) -> bool {
     }
 }
 
-/// Validates an update that removes `spec.tenantRef`. The removal is allowed if the Tenant was deleted and the Database is
-/// Released, or if the field was set by bypassing admission.
+/// Validates an update that removes `spec.tenantRef`, which frees the Database for another Tenant. The removal is allowed if
+/// the Tenant was deleted and the Database's status records that. It is also allowed if the field was set by bypassing
+/// admission.
 fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     let uid = stored::tenant_uid(old);
     let released =

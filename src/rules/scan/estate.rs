@@ -88,7 +88,7 @@ pub struct Estate {
 }
 
 impl Estate {
-    /// Creates an empty estate.
+    /// Creates an `Estate`, the collection of a scan's objects, with nothing in it yet.
     pub fn new(settings: Settings) -> Self {
         Self { settings, ..Self::default() }
     }

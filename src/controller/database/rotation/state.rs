@@ -14,7 +14,7 @@ pub struct Rotation {
     pub database: Requests,
     /// The values of the Tenant's `rotate` and `revoke` annotations that were handled last, or are being handled now.
     pub tenant: Requests,
-    /// The UID of the Tenant that made the requests in `tenant`. Earlier releases did not store it.
+    /// The UID of the Tenant whose annotation values are in `tenant`. Earlier versions of Covenant did not store it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tenant_uid: Option<String>,
     /// The UID of a former Tenant that has lost access because the password was replaced.
@@ -26,7 +26,7 @@ pub struct Rotation {
     pub overlap: Option<Overlap>,
     /// `minOverlap` and `maxOverlap` as of the last switch of logins. They still apply after `spec.rotation` is removed.
     pub limits: OverlapLimits,
-    /// Whether the current password replaced the previous one immediately, without an overlap.
+    /// Whether the current password replaced the previous one immediately, with no period in which both worked.
     pub is_reset: bool,
 }
 
@@ -34,7 +34,7 @@ pub struct Rotation {
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Method {
-    /// Replace the owner role's password immediately, and disable the twin (second login role).
+    /// Replace the owner role's password immediately, and disable the second login role.
     Reset {
         /// Whether to terminate the sessions of both login roles before the password is replaced.
         ends_sessions: bool,
@@ -90,7 +90,7 @@ impl Rotation {
         self.with_answers(Some(uid), answers)
     }
 
-    /// Returns the state to store after a reset has set the new password on the server.
+    /// Returns the state to store after a reset (an immediate password change) has set the new password on the server.
     #[must_use]
     pub fn after_reset(&self) -> Self {
         Self { method: Method::default(), overlap: None, is_reset: true, ..self.clone() }

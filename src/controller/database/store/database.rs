@@ -34,10 +34,11 @@ pub(super) struct DatabaseState {
     pub(super) next_check: Option<Instant>,
     /// The number of consecutive checks that did not end in a verified login.
     failures: u32,
-    /// The last successful delivery of the Secret, with the Tenant's UID and generation at that time. `None` after an
-    /// invalidation.
+    /// The last successful write of the Tenant's Secret, with the Tenant's UID and generation at that time. `None` if the
+    /// Secret must be checked again.
     delivery: Option<(String, i64, Delivery)>,
-    /// Incremented by each invalidation, to detect one that happens while a delivery is in progress.
+    /// Incremented by each call of `invalidate_delivery`, to detect a call that happens while the Tenant's Secret is being
+    /// written.
     epoch: u64,
 }
 
@@ -83,7 +84,7 @@ impl DatabaseState {
             || self.last.as_ref().is_none_or(|(last, _)| last != request)
     }
 
-    /// Forces the Tenant's Secret to be checked again, even if a delivery that is in progress succeeds.
+    /// Forces the Tenant's Secret to be checked again, even if a write of that Secret is in progress and succeeds.
     pub(super) fn invalidate_delivery(&mut self) {
         self.delivery = None;
         self.epoch += 1;
@@ -167,8 +168,8 @@ impl Store {
         }
     }
 
-    /// Turns a successful delivery into a failure if the server's certificate was rejected. The Secret has the same host and
-    /// CA that the controller used, so applications cannot connect either.
+    /// Turns a successful write of the Tenant's Secret into a failure if the server's certificate was rejected. The Secret
+    /// has the same host and CA that the controller used, so applications cannot connect either.
     pub(super) fn unless_untrusted(&self, delivery: Delivery, database: &Database) -> Delivery {
         let server = self.servers.get(&database.instance).filter(|server| server.is_certificate_refused);
         match (&delivery, server.and_then(|server| server.error())) {
@@ -192,8 +193,9 @@ impl Store {
         })
     }
 
-    /// Records the result of [`Backend::deliver`](crate::controller::database::backend::Backend::deliver), and returns the
-    /// delivery state for the Tenant's status.
+    /// Records the result of writing the Tenant's Secret with
+    /// [`Backend::deliver`](crate::controller::database::backend::Backend::deliver). Returns the Secret's state for the
+    /// Tenant's status.
     pub(crate) fn record_delivery(
         &mut self,
         tenant: &Tenant,
@@ -202,7 +204,8 @@ impl Store {
         result: Option<Delivery>,
     ) -> Delivery {
         let Some(delivery) = result else { return delivery_in_status(tenant) };
-        // Do not cache the result if it was invalidated during the delivery. The Secret must then be compared again.
+        // Do not cache the result if `invalidate_delivery` was called while the Secret was being written. The Secret must
+        // then be checked again.
         if let (Delivery::Delivered { .. }, Some(state)) = (&delivery, self.state_of(&job.database))
             && state.epoch == epoch
         {
@@ -251,7 +254,7 @@ fn verify_interval(database: &Database, verification: &Verification) -> Duration
 fn delivery_in_status(tenant: &Tenant) -> Delivery {
     let mut reasons =
         tenant.status.conditions.iter().filter_map(|condition| TenantReason::from_word(&condition.reason));
-    // If the last delivery was pending or had failed, the Secret may still be out of date.
+    // If the last write of the Tenant's Secret was pending or had failed, the Secret may still be out of date.
     if reasons.any(|reason| matches!(reason, TenantReason::DeliveryPending | TenantReason::DeliveryFailed)) {
         return Delivery::Unknown;
     }

@@ -149,8 +149,8 @@ impl Store {
                     ),
                     None => Default::default(),
                 };
-                // Retry a failed delivery on a timer: it may be blocked by someone else's Secret, which the controller does
-                // not watch.
+                // Retry a failed write of the Tenant's Secret on a timer. It may be blocked by someone else's Secret, which
+                // the controller does not watch.
                 let retry = matches!(delivery, Some(Delivery::Failed { .. })).then_some(now + RETRY);
                 (plan_tenant(tenant, graph, context, time), retry)
             }
@@ -171,8 +171,8 @@ impl Store {
             Step::Act(Act::ReadCrds) => Plan::ReadCrds,
             Step::Act(act) => self.action(act, object).map_or(Plan::Wait, |action| Plan::Run(action.into())),
             Step::Wait => Plan::Wait,
-            // Requeue only if the next check is in the future. An overdue check was skipped on purpose: the database is
-            // released, or its server is down.
+            // Requeue only if the next check is in the future. An overdue check was skipped on purpose: the database's
+            // Tenant was deleted, or its server is down.
             Step::Idle => Plan::Done(match next_check {
                 Some(at) if at > now => Next::After(at - now),
                 _ => Next::Change,

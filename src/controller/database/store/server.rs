@@ -58,7 +58,7 @@ impl Store {
         }
     }
 
-    /// Records an inspection, and marks the databases that it affects as due.
+    /// Records the result of checking an Instance's PostgreSQL server, and marks the affected databases as due for a check.
     pub(crate) fn record_inspection(
         &mut self,
         instance: &Instance,

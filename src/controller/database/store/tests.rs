@@ -83,7 +83,7 @@ impl Fixture {
         Self { store, job, tenant: *tenant, now: Instant::now() }
     }
 
-    /// Like `new`, but with the database verified and its Secret delivered.
+    /// Like `new`, but with the database verified and the Tenant's Secret written.
     fn ready() -> Self {
         let mut fixture = Self::new();
         fixture.inspect(5432, Ok(server_with(1)));

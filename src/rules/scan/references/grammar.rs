@@ -148,7 +148,7 @@ pub(super) struct HelmValues {
     pub(super) kind: &'static str,
     /// Patterns that match the field that holds the Helm values.
     pub(super) fields: &'static [&'static str],
-    /// JSON pointer to the namespace of the release.
+    /// JSON pointer to the namespace that the Helm chart is installed in.
     pub(super) namespace: &'static str,
 }
 

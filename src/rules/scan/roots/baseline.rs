@@ -115,13 +115,15 @@ impl Baseline {
         baseline
     }
 
-    /// Matches each current root with its base version, and finds the unused Secrets that the change adds.
+    /// Matches each root (a set of manifests, such as an overlay) with its version in the base revision. Also finds the
+    /// unused Secrets that the change adds.
     pub(super) fn changes<'a>(&'a self, roots: &'a Roots) -> Changes<'a> {
         let current: HashMap<&str, &Root> = roots.iter().map(|root| (root.id.as_str(), root)).collect();
         let gone: Vec<_> = self.roots.iter().filter(|(id, _)| !current.contains_key(id.as_str())).collect();
         let (mut formers, mut new_makers) = (HashMap::new(), HashMap::<_, Vec<_>>::new());
         for root in roots.iter() {
-            // To detect a moved or renamed root, pick the removed root that shares the most objects with it.
+            // This root (such as an overlay) may have been moved or renamed. To find its old version, pick the removed root
+            // that shares the most objects with it.
             let moved = || {
                 let shared =
                     gone.iter().map(|(_, former)| (former.holdings.shared_with(&root.holdings), *former));
@@ -150,11 +152,11 @@ impl Baseline {
 }
 
 /// An index key for pairing a new, broken reference with a new, unused Secret. The two match if they have the same name, or
-/// the same root and namespace.
+/// the same root (such as an overlay) and namespace.
 #[derive(Hash, PartialEq, Eq)]
 enum Near<'a> {
     Name(&'a str),
-    /// The id of the root, and the namespace.
+    /// The id of the root (such as an overlay), and the namespace.
     Namespace(&'a str, String),
 }
 
@@ -163,7 +165,7 @@ pub(super) struct Changes<'a> {
     baseline: &'a Baseline,
     /// The roots (such as overlays) of the current revision, by id.
     current: HashMap<&'a str, &'a Root>,
-    /// The base version of each current root, by the current root's id.
+    /// For each current root (such as an overlay), its scan results in the base revision. The key is the current root's id.
     formers: HashMap<&'a str, &'a BaseRoot>,
     /// The objects that create the new, unused Secrets of this revision.
     new_makers: HashMap<Near<'a>, Vec<&'a Maker>>,
@@ -223,8 +225,8 @@ impl<'a> Changes<'a> {
             return Some(finding);
         }
         if !self.baseline.roots.contains_key(&root.id) {
-            // Only warn if the root is new. Deleting the last overlay of a kustomize base makes that base look like a new
-            // root, although nothing applies it.
+            // Report only a warning if this root (a set of manifests applied together) is new. Deleting the last overlay of
+            // a kustomize base makes that base look like a new root, although nothing applies it.
             finding.severity = Severity::Warning;
         } else if self.current.get(holder.as_str()).is_some_and(|holder| holder.has_skipped(Skipped::Step)) {
             downgrade_to_warning(&mut finding);

@@ -13,7 +13,7 @@ fn revoke(value: &str) -> Requests {
     Requests { rotate: None, revoke: Some(value.to_owned()) }
 }
 
-/// A planner for a bound Database that has no twin (second login role).
+/// A planner for a Database that belongs to a Tenant and has no second login role.
 fn bound<'a>(database: &'a Requests, tenant: &'a Requests, stored: &'a Rotation) -> ResetPlanner<'a> {
     let rotation = RotationPlanner {
         database,
@@ -28,7 +28,8 @@ fn bound<'a>(database: &'a Requests, tenant: &'a Requests, stored: &'a Rotation)
     ResetPlanner { rotation, former_tenant: None, has_twin: false, is_open: true, was_open: false }
 }
 
-/// A planner for a Database that `tenant` has released. Its twin (second login role) exists but is not in use.
+/// A planner for a released Database: its Tenant, with the UID `tenant`, was deleted. The second login role exists but is
+/// not in use.
 fn released<'a>(tenant: &'a str, database: &'a Requests, stored: &'a Rotation) -> ResetPlanner<'a> {
     let mut planner = bound(database, &NONE, stored);
     (planner.rotation.tenant, planner.rotation.tenant_uid) = (None, None);
