@@ -1,5 +1,5 @@
-//! Binding when another client creates the Database before the controller does, or when a mutating webhook changes the
-//! controller's writes.
+//! Tests of binding a Tenant to a Database when something interferes. Another client creates the Database before the
+//! controller does, or a mutating webhook changes the controller's writes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -113,8 +113,8 @@ fn a_database_is_not_bound_if_admission_strips_the_binding() {
     let rule = lab.rig.on(2, Fault::Change(change), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     eventually("it was changed", || (lab.rig.hits(rule) > 0).then_some(()));
-    // The proxy strips `tenantRef` from the first two writes. The binding must not complete until a write gets through
-    // intact.
+    // The proxy strips `tenantRef` from the first two writes to the Database. The Tenant must not become Bound until a write
+    // gets through intact.
     let shop = lab.until_bound("shop");
     lab.check();
     assert!(ready(&shop).is_some());

@@ -135,7 +135,7 @@ fn the_tenant_is_labelled_before_the_completion() {
 }
 
 /// Force-deletes the Tenant just before the controller marks it Bound, and recreates it if `again` is set. Waits until the
-/// Database is Released, and returns the first Tenant's UID.
+/// Database is in phase Released, which shows that its Tenant was deleted. Returns the first Tenant's UID.
 fn force_delete_before_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
     let lab = lab(id, Asks::Existing);
     let vanish = just_before(&lab, move |lab| {
@@ -258,8 +258,8 @@ fn a_restart_over_many_bound_pairs_writes_nothing() {
     for at in ["AddTenantFinalizer", "BeginBinding", "BindDatabase", "RecordBinding", "CompleteBinding"] {
         assert_eq!(writes(at), 50, "{at}");
     }
-    // Count the claim Leases, not the requests to create them. On a busy machine, both the Tenant's and the Database's
-    // reconcile may try to create the same Lease.
+    // Count the Leases that reserve database and role names, not the requests to create them. On a busy machine, both the
+    // Tenant's and the Database's reconcile may try to create the same Lease.
     assert_eq!(lab.claims().len(), 100);
     lab.restart();
     lab.check();
@@ -307,7 +307,7 @@ fn the_tenant_is_deleted_before_the_finalizer() {
 #[test]
 fn two_tenants_race_for_one_name() {
     let lab = lab("name-race", Asks::New);
-    // Delay the creation of the claim Leases, so that both Tenants see the database name as free.
+    // Delay the creation of the Lease that reserves the database name, so that both Tenants see the name as free.
     lab.rig.on(2, Fault::Delay(std::time::Duration::from_millis(1500)), |write| {
         point(write) == "claim-database"
     });
@@ -356,7 +356,8 @@ fn a_claim_whose_holder_is_gone_is_taken_over() {
     let lab = lab("stale-lease", Asks::New);
     ask(&lab, Asks::New);
     lab.until_bound("shop");
-    // Remove the claim Leases' owner references, so that they are not garbage-collected when their Database is deleted.
+    // Remove the owner references from the Leases that reserve the database and role names. The Leases are then not
+    // garbage-collected when their Database is deleted.
     for claim in lab.claims() {
         let name = claim["metadata"]["name"].as_str().unwrap();
         let orphan = json!({"metadata": {"ownerReferences": null}});

@@ -100,7 +100,8 @@ fn a_forged_record_of_release_deletes_nothing() {
     );
 }
 
-/// The Tenant's status is cleared and the Instance is deleted, so the binding is recorded only in the Database.
+/// The Tenant's status is cleared and the Instance is deleted. Only the Database still records that it belongs to the
+/// Tenant.
 #[test]
 #[ignore = "slow"]
 fn database_is_retained_without_tenant_status_and_instance() {
@@ -293,8 +294,8 @@ fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
     lab.until_bound("shop");
 }
 
-/// A forged status makes a bound Tenant look as if its binding never completed. Deleting the Tenant must not
-/// delete the Database.
+/// A forged status makes a Tenant look as if it was never fully bound to its Database. Deleting the Tenant must not delete
+/// the Database.
 #[test]
 #[ignore = "slow"]
 fn database_is_retained_when_its_tenants_status_was_forged() {
@@ -310,8 +311,8 @@ fn database_is_retained_when_its_tenants_status_was_forged() {
     lab.quiet();
 }
 
-/// A claim Lease is edited by hand so that it no longer names its Database. The Database's status reports this and advises
-/// deleting the Lease, which fixes it.
+/// A Lease that reserves a name for a Database is edited by hand, so that it no longer says which Database. The Database's
+/// status reports this and advises deleting the Lease, which fixes it.
 #[test]
 #[ignore = "slow"]
 fn claim_without_database_name_blocks_until_deleted() {

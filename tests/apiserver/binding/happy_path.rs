@@ -1,4 +1,5 @@
-//! Binding without any faults: checks the order and number of the controller's writes, and that it writes nothing when idle.
+//! Tests of binding a Tenant to a Database without any faults. They check the order and number of the controller's writes,
+//! and that it writes nothing when idle.
 //!
 //! `COVENANT_TEST_IDLE_SECONDS` sets how long the idle test waits (600 for a nightly run).
 
@@ -16,7 +17,8 @@ fn a_new_database_is_bound_in_the_order_of_the_protocol() {
     let steps = lab.steps();
     let mut order: Vec<_> =
         steps.iter().filter(|step| *step != "database-status" && !step.starts_with("instance")).collect();
-    // Sort the last writes: after both claim Leases exist, the Tenant and the Database may be reconciled in either order.
+    // Sort the last writes, because their order varies. Once Leases reserve the database and role names, either the Tenant
+    // or the Database may be reconciled first.
     order[5..].sort();
     assert_eq!(
         order,
@@ -61,7 +63,7 @@ fn nothing_is_written_while_nothing_changes() {
     for number in 0..20 {
         lab.until_bound(&format!("shop{number}"));
     }
-    // Add an unbound Tenant and a Released Database, which must not cause writes either.
+    // Add a Tenant without a Database, and a Database whose Tenant was deleted. They must not cause writes either.
     lab.claimant("nobody", "nothing");
     lab.until_reason(TENANT, "nobody", "NotAvailable");
     lab.delete(TENANT, "shop0");

@@ -136,8 +136,8 @@ impl History {
         self.tasks.iter().for_each(JoinHandle::abort);
     }
 
-    /// Declares that the test will forge or clear binding fields such as `status.databaseRef`. The invariants on that field
-    /// then apply only to the controllers' writes.
+    /// Declares that the test will forge or clear fields that link a Tenant and a Database, such as `status.databaseRef`.
+    /// The invariants on that field then apply only to the controllers' writes.
     pub fn forges(&self) {
         self.forges.store(true, Ordering::Relaxed);
     }

@@ -214,14 +214,15 @@ fn a_database_is_dropped_only_with_policy_delete() {
 #[test]
 fn release_is_required_even_if_database_records_are_lost() {
     let taken_off = json!({"spec": {"tenantRef": null}});
-    // The Database's status never recorded the binding, and then its `spec.tenantRef` is removed.
+    // The Database's status never recorded its Tenant, and then its `spec.tenantRef` is removed.
     let lost = || Story::begin().binds("t").completes().database(taken_off.clone(), false).goes();
     lost().ends().breaks(&["verified and free"]);
     let left = json!({"status": {"phase": "Bound", "tenantRef": reference("t")}});
     lost().database(left.clone(), true).ends().breaks(&[]);
     lost().database(left.clone(), true).ends().available().breaks(&["verified and free"]);
-    // Clear the Database's status while its Tenant exists: the Database must still become Released. Then clear it after the
-    // Tenant is deleted: the Database may become Available, because no object shows that it was bound.
+    // Clear the Database's status while its Tenant exists: the Database must still become Released (the phase after its
+    // Tenant is deleted). Then clear it after the Tenant is deleted: the Database may become Available, because no object
+    // shows that it had a Tenant.
     let emptied = json!({"status": {"phase": null, "tenantRef": null}});
     let empty = |story: Story| story.database(emptied.clone(), false);
     empty(Story::begin().binds("t").records().completes())

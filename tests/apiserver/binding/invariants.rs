@@ -9,9 +9,9 @@
 //! | mutual binding | A Tenant gets a `databaseRef` only if that Database has named the Tenant in `spec.tenantRef`. |
 //! | authorized deletion | A Database is deleted only if its reclaim policy allows it, or if it was never used. |
 //! | really gone | An object is treated as deleted only if it really was deleted. |
-//! | verified and free | A Database is Available only if it was verified and its last binding was released. |
+//! | verified and free | A Database is Available only if it was verified and any former Tenant's deletion was recorded. |
 //! | one status writer | Only the controllers write a status. |
-//! | own objects | The controllers write only Covenant's objects, claim Leases and Events. |
+//! | own objects | The controllers write only Covenant's objects, Events, and the Leases that reserve names. |
 //!
 //! The first invariant applies to all writers. So do the next two, unless the test forges or clears `databaseRef`. The
 //! others apply only to the controllers' writes. Tests run these checks through [`Lab::check`].
@@ -88,8 +88,8 @@ struct Checker<'a> {
     now: HashMap<String, Value>,
     /// Every pair of Database UID and `spec.tenantRef.uid` seen so far.
     carried: HashSet<(String, String)>,
-    /// The Databases that the controller must release after their Tenant is deleted. Maps the Database's UID to the Tenant's
-    /// UID.
+    /// The Databases that the controller must move to phase Released after their Tenant is deleted. Maps the Database's UID
+    /// to the Tenant's UID.
     owed: HashMap<String, String>,
     broken: Vec<String>,
 }
@@ -202,8 +202,8 @@ impl<'a> Checker<'a> {
         if !is_own {
             let owed = self.owed.get(uid).is_some_and(|tenant| !self.now.contains_key(tenant));
             if owed && before["status"] != after["status"] {
-                // The Tenant is deleted and the test has overwritten the Database's status. The controller has no trace of
-                // the binding now, so do not expect a release.
+                // The Tenant is deleted and the test has overwritten the Database's status. The controller cannot know that
+                // the Database had a Tenant, so do not expect the phase Released.
                 self.owed.remove(uid);
             }
             return;
@@ -352,7 +352,7 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Checks the write that completes a binding by setting the Tenant's `status.databaseRef`.
+    /// Checks the write that sets the Tenant's `status.databaseRef`, the last step in linking a Tenant to its Database.
     fn completed(&mut self, uid: &str, before: &Value, database: &str) {
         if is_deleting(before) {
             self.wrong(format!("mutual binding: {uid} is bound while it is being deleted"));
@@ -368,8 +368,8 @@ impl<'a> Checker<'a> {
         self.owed.insert(database.to_owned(), uid.to_owned());
     }
 
-    /// Checks that the controller did not remove a Tenant's finalizer too early. The Tenant's Database must already be
-    /// released, or at least name the Tenant in `status.tenantRef`.
+    /// Checks that the controller did not remove a Tenant's finalizer too early. The Tenant's Database must already record
+    /// the Tenant's deletion in `status.release`, or at least name the Tenant in `status.tenantRef`.
     fn released(&mut self, uid: &str) {
         let mut unrecorded = Vec::new();
         for (database, _) in self.owed.iter().filter(|(_, tenant)| *tenant == uid) {
@@ -383,8 +383,8 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Handles a Tenant whose finalizer was removed by force. Stops expecting its Database to become Released if that
-    /// Database no longer names a Tenant: the controller cannot know that it was bound.
+    /// Handles a Tenant whose finalizer was removed by force. If its Database no longer names a Tenant, the controller
+    /// cannot know that it had one. So the Database is no longer expected to record the Tenant's deletion.
     fn forced(&mut self, uid: &str) {
         let now = &self.now;
         let records_binding = |database: &Value| {

@@ -27,8 +27,8 @@ fn with_rival(id: &str) -> (Arc<Lab>, String) {
     (lab, name)
 }
 
-/// Deletes all claim Leases while the controller is down, and restarts it. Delays the requests that recreate the Leases of
-/// the Database `held_up`, to give a competitor the chance to take them.
+/// Deletes all Leases that reserve database and role names while the controller is down, and restarts it. Delays the
+/// requests that recreate the Leases of the Database `held_up`, to give a competitor the chance to take them.
 fn lose_claims(lab: &Lab, held_up: &str) {
     lab.quiet();
     lab.kill();
@@ -86,7 +86,8 @@ fn a_tenant_created_before_the_claims_are_back_is_bound_in_the_end() {
     lab.check();
 }
 
-/// Deleting a Database with `--cascade=orphan` leaves its claim Leases behind. They must not block a waiting Tenant.
+/// Deleting a Database with `--cascade=orphan` leaves behind the Leases that reserve its names. They must not block a Tenant
+/// that is waiting for those names.
 #[test]
 #[ignore = "slow"]
 fn orphaned_claims_go_to_the_waiting_database() {

@@ -1,4 +1,5 @@
-//! Tests of binding with admission outages, several active replicas, forged statuses, and users who lack a permission.
+//! Tests of binding Tenants to Databases under adverse conditions: admission outages, several active replicas, forged
+//! statuses, and users who lack a permission.
 
 use std::sync::Arc;
 

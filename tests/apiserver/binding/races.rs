@@ -1,4 +1,5 @@
-//! Races during binding: Tenants compete for one Database, or an object changes just before the controller's write.
+//! Races while a Tenant is being bound to a Database: Tenants compete for one Database, or an object changes just before the
+//! controller's write.
 
 use std::sync::Arc;
 use std::time::Duration;

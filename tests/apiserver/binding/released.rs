@@ -72,7 +72,8 @@ fn the_reopen_patch_tests_the_tenants_uid() {
 #[test]
 #[ignore = "slow"]
 fn a_live_tenant_keeps_its_database_whatever_was_edited() {
-    // The webhook would reject reopening a Database that is still bound, but these tests run without the webhook.
+    // The webhook would reject removing `spec.tenantRef` from a Database that still has its Tenant, but these tests run
+    // without the webhook.
     let lab = with_orders("reopen-in-use");
     lab.claimant("shop", "orders");
     let shop = lab.until_bound("shop");

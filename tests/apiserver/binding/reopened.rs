@@ -15,7 +15,7 @@ fn bound(id: &str) -> (Arc<Lab>, String) {
     let lab = with_orders(id);
     lab.claimant("shop", "orders");
     let first = uid(&lab.until_bound("shop"));
-    // Wait until the Database's status shows the binding too.
+    // Wait until the Database's status also shows that it is bound to the Tenant.
     lab.until_reason(DATABASE, "orders", "Bound");
     (lab, first)
 }
@@ -56,8 +56,8 @@ fn a_terminating_tenant_keeps_its_database() {
     lab.until(DATABASE, "orders", "Releasing", |database| database["status"]["phase"] == "Releasing");
     let text = denied(lab.reopen("orders", &first));
     assert!(text.contains("covenant-database-reopen") && text.contains("being released"), "{text}");
-    // Forge the phase Released, so that the admission policy allows reopening the Database. The controller must still notice
-    // that the Tenant exists.
+    // Forge the phase Released, which says that the Tenant was deleted. The admission policy then allows removing
+    // `spec.tenantRef`. The controller must still notice that the Tenant exists.
     lab.kill();
     lab.patch_status(DATABASE, "orders", &json!({"phase": "Released"}));
     lab.reopen("orders", &first).unwrap();
@@ -158,8 +158,8 @@ fn many_released_databases_are_not_polled() {
 #[ignore = "slow"]
 fn a_database_is_not_reopened_before_its_release_is_recorded() {
     let (lab, first) = bound("reopen-early");
-    // Force-delete the Tenant and reopen its Database while the controller is down. The webhook would reject the reopening,
-    // but these tests run without it.
+    // While the controller is down, force-delete the Tenant and remove its Database's `spec.tenantRef`. The webhook would
+    // reject that edit, but these tests run without it.
     lab.kill();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(TENANT, "shop");
@@ -172,7 +172,7 @@ fn a_database_is_not_reopened_before_its_release_is_recorded() {
     lab.until_reason(TENANT, "store", "NotAvailable");
     lab.check();
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null(), "nobody gets it");
-    // To recover, restore `tenantRef`. The controller then releases the Database normally.
+    // To recover, restore `tenantRef`. The controller then records the Tenant's deletion in the Database's status, as usual.
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": shop(&lab, &first)}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["release"]["tenantRef"]["uid"], first);

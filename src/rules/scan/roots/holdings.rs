@@ -9,7 +9,8 @@ use serde_json::Value;
 
 use crate::rules::scan::ObjectRef;
 
-/// The set of objects that a root defines. Each object is stored as a hash of its group, kind, namespace and name.
+/// The objects that one set of manifests, such as an overlay, defines. Each object is stored as a hash of its group, kind,
+/// namespace and name.
 #[derive(Clone, Debug, Default)]
 pub struct Holdings(HashSet<u64>);
 
@@ -18,7 +19,7 @@ impl Holdings {
     /// from generated names, because the suffix differs between overlays.
     pub fn insert(&mut self, object: &Value, namespace: &str, hashed_names: &BTreeMap<String, String>) {
         let reference = ObjectRef::new(object, namespace, 0);
-        // Skip Namespace objects: roots that are applied to the same cluster often define the same Namespace.
+        // Skip Namespace objects: different sets of manifests for the same cluster often define the same Namespace.
         if object.pointer("/metadata/name").is_some() && !matches!(reference.kind.as_str(), "" | "Namespace")
         {
             let name = hashed_names.get(&reference.name).unwrap_or(&reference.name);
@@ -28,17 +29,18 @@ impl Holdings {
         }
     }
 
-    /// Whether the two roots define a common object. If they do, they are assumed to target different clusters.
+    /// Whether the two sets of manifests define a common object. If they do, they are assumed to target different clusters.
     pub fn is_alternative_to(&self, other: &Self) -> bool {
         !self.0.is_disjoint(&other.0)
     }
 
-    /// The number of objects that both roots define.
+    /// The number of objects that both sets of manifests define.
     pub(super) fn shared_with(&self, other: &Self) -> usize {
         self.0.intersection(&other.0).count()
     }
 
-    /// Returns one flag per root, which is true if another root defines any of the same objects.
+    /// Returns one flag per root (a set of manifests, such as an overlay). The flag is true if another root defines any of
+    /// the same objects.
     pub fn have_alternatives<'a>(roots: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
         let mut holders: HashMap<u64, usize> = HashMap::new();
         for object in roots.clone().flat_map(|root| &root.0) {

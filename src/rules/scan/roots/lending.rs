@@ -11,7 +11,8 @@ use crate::rules::scan::makers::Role;
 use crate::rules::scan::supply::Borrowed;
 use crate::rules::scan::{ObjectRef, SecretName};
 
-/// An object that creates a Secret, but is defined in a different root than the Secret's user.
+/// An object that creates a Secret, but is in a different root than the Secret's user. A root is a set of manifests, such as
+/// an overlay.
 #[derive(Clone, Debug)]
 pub(super) struct Foreign {
     /// The index of the root that defines the object.
@@ -19,15 +20,15 @@ pub(super) struct Foreign {
     pub object: ObjectRef,
 }
 
-/// Maps a Secret's namespace and name to the indices of the roots that may create it or add keys to it. This avoids
-/// comparing every pair of roots. An empty namespace or name is a wildcard.
+/// Maps a Secret's namespace and name to the indices of the roots (sets of manifests) that may create it or add keys to it.
+/// This avoids comparing every pair of roots. An empty namespace or name is a wildcard.
 type Index = HashMap<SecretName, BTreeSet<usize>>;
 
-/// Indexes all roots by the Secrets that they create or add keys to.
+/// Indexes all roots (sets of manifests, such as overlays) by the Secrets that they create or add keys to.
 pub(super) struct Lenders<'a> {
     roots: &'a [Root],
     creating: Index,
-    /// The roots that only merge keys into a Secret, without creating it.
+    /// The sets of manifests that only merge keys into a Secret, without creating it.
     merging: Index,
 }
 
@@ -45,7 +46,8 @@ impl<'a> Lenders<'a> {
         Self { roots, creating, merging }
     }
 
-    /// Searches the other roots for objects that write the Secrets that `root` references. Returns two maps.
+    /// `root` is a set of manifests, such as an overlay. Searches the other roots for objects that write the Secrets that
+    /// `root` references. Returns two maps.
     ///
     /// The first has the objects that `root` can rely on, because they can be in the same cluster.
     ///
@@ -75,8 +77,8 @@ impl<'a> Lenders<'a> {
         (all, foreign)
     }
 
-    /// Finds the objects in other roots that create `secret`, and returns one of them. Objects that can be in the same
-    /// cluster as `root` are preferred, and are all added to `borrowed`.
+    /// Finds the objects in other roots (sets of manifests) that create `secret`, and returns one of them. Objects that can
+    /// be in the same cluster as `root` are preferred, and are all added to `borrowed`.
     fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<Foreign> {
         let (mut in_reach, mut out_of_reach) = (None, None);
         for (number, holder) in self.holders(&self.creating, secret) {
@@ -96,7 +98,8 @@ impl<'a> Lenders<'a> {
         in_reach.or(out_of_reach)
     }
 
-    /// Looks up `secret` in `index`, including the wildcard entries, and returns the matching roots with their indices.
+    /// Looks up `secret` in `index`, including the wildcard entries. Returns the matching roots (sets of manifests) with
+    /// their indices.
     fn holders(
         &self,
         index: &Index,
@@ -110,14 +113,14 @@ impl<'a> Lenders<'a> {
     }
 }
 
-/// Adds `keys` to `borrowed.keys`. If either set is unknown, the result is unknown too. The keys of all other roots are
-/// combined, because the scan cannot tell which of those roots is really applied.
+/// Adds `keys` to `borrowed.keys`. If either set is unknown, the result is unknown too. Several overlays or folders may
+/// write the same Secret. Their keys are combined, because the scan cannot tell which of them are really applied.
 fn add_keys(borrowed: &mut Borrowed, keys: Option<BTreeSet<String>>) {
     borrowed.keys = borrowed.keys.take().zip(keys).map(|(all, keys)| all.into_iter().chain(keys).collect());
 }
 
-/// Injects environment variables into each root's workloads. A root uses its own SecretContracts, and those of other roots
-/// that can be applied to the same cluster.
+/// Injects environment variables into the workloads of each root (a set of manifests, such as an overlay). A root uses its
+/// own SecretContracts, and those of other roots that can be applied to the same cluster.
 pub(super) fn lend_contracts(roots: &mut [Root]) {
     let mut by_namespace: HashMap<&str, Vec<_>> = HashMap::new();
     for root in roots.iter() {

@@ -29,14 +29,16 @@ pub struct Root {
     pub id: String,
     /// The root's name, as shown in messages.
     pub name: String,
-    /// Whether the root is known to be applied. This decides which other roots may rely on its Secrets.
+    /// Whether these manifests are known to be applied. This decides which other sets of manifests may rely on their
+    /// Secrets.
     pub role: Role,
-    /// The build steps that Covenant skipped for this root. If there are any, the scanned objects may differ from the
-    /// deployed ones.
+    /// The steps that Covenant skipped when it built these manifests. If there are any, the scanned objects may differ from
+    /// the deployed ones.
     pub skipped: Skipped,
-    /// The root's objects that use or create Secrets.
+    /// The objects in these manifests that use or create Secrets.
     pub estate: Estate,
-    /// The identities of all objects in the root, used to detect roots that define the same object.
+    /// The identities of all objects in these manifests, used to detect whether another set of manifests defines the same
+    /// object.
     pub holdings: Holdings,
     /// Maps each name that kustomize generated to the same name without the hash suffix.
     pub hashed_names: BTreeMap<String, String>,
@@ -45,21 +47,22 @@ pub struct Root {
     pub unlisted: Vec<(Maker, String)>,
 }
 
-/// How certain it is that a root's manifests are applied to a cluster.
+/// How certain it is that a set of manifests, such as an overlay, is applied to a cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Role {
-    /// The root is assumed to be applied.
+    /// The manifests are assumed to be applied.
     #[default]
     Applied,
-    /// Nothing in the repository applies the root; it may be just an example. `Applied` roots cannot rely on its Secrets.
+    /// Nothing in the repository applies the manifests; they may be just an example. `Applied` manifests cannot rely on
+    /// their Secrets.
     Stray,
-    /// The root consists of files named on the command line. It may rely on Secrets even from roots that nothing applies
+    /// The manifests are files named on the command line. They may rely on Secrets even from manifests that nothing applies
     /// (`Stray`).
     Named,
 }
 
-/// The build steps that Covenant skipped for a root. Each variant relaxes a check, and also the checks of all earlier
-/// variants. With `--complete`, no check is relaxed.
+/// The steps that Covenant skipped when it built a set of manifests. Each variant relaxes a check, and also the checks of
+/// all earlier variants. With `--complete`, no check is relaxed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Skipped {
     /// No build step was skipped.
@@ -78,8 +81,8 @@ impl Root {
         self.skipped >= skipped && !self.estate.is_complete()
     }
 
-    /// Whether a program in this root may create `secret` at run time, while the alternative root `holder` has a manifest
-    /// for it.
+    /// Whether a program deployed by these manifests may create `secret` at run time. `holder` is a variant of these
+    /// manifests for another cluster, and has an object that creates the Secret.
     ///
     /// For example, an operator issues its own certificate in this overlay, but uses cert-manager in `holder`.
     fn may_create_instead_of(&self, holder: &Self, secret: &SecretName) -> bool {
@@ -100,21 +103,22 @@ impl Root {
     }
 }
 
-/// All roots of a repository, with the Secret references between them resolved.
+/// All roots of a repository, with the Secret references between them resolved. A root is a set of manifests that is applied
+/// as one unit.
 #[derive(Debug, Default)]
 pub struct Roots {
     all: Vec<Root>,
     /// One map per root, in the order of `all`. For each Secret that the root uses but does not create, the map has an
     /// object in another root that creates it.
     foreign: Vec<BTreeMap<SecretName, Foreign>>,
-    /// The Secrets that one root provides and another uses, as (id of the providing object, Secret name).
+    /// The Secrets that one set of manifests provides and another uses, as (id of the providing object, Secret name).
     lent: HashSet<(usize, String)>,
 }
 
-/// The scan result for one root.
+/// The scan result for one set of manifests, such as an overlay.
 #[derive(Debug)]
 pub struct Evaluated<'a> {
-    /// One entry for each Secret that the root uses.
+    /// One entry for each Secret that the manifests use.
     pub rows: Vec<Row<'a>>,
     /// The findings to report.
     pub findings: Vec<Finding>,
@@ -125,7 +129,8 @@ pub struct Evaluated<'a> {
 }
 
 impl Roots {
-    /// Links the roots, so that each can use the Secrets and SecretContracts of the others in the same cluster.
+    /// Links the roots (sets of manifests, such as overlays), so that each can use the Secrets and SecretContracts of the
+    /// others in the same cluster.
     pub fn new(mut roots: Vec<Root>) -> Self {
         lend_contracts(&mut roots);
         let lenders = Lenders::new(&roots);
@@ -139,7 +144,7 @@ impl Roots {
         Self { all: roots, foreign, lent }
     }
 
-    /// Wraps a single root, which is evaluated without looking at any other root.
+    /// Wraps a single set of manifests, which is evaluated in isolation.
     pub fn single(root: Root) -> Self {
         Self { all: vec![root], foreign: vec![BTreeMap::new()], lent: HashSet::new() }
     }
@@ -149,7 +154,8 @@ impl Roots {
         self.all.iter()
     }
 
-    /// Evaluates each root in turn. Findings that also exist in `baseline` are moved to `Evaluated::older`.
+    /// Evaluates each root (a set of manifests) in turn. Findings that also exist in `baseline` are moved to
+    /// `Evaluated::older`.
     pub fn evaluate<'a>(&'a self, baseline: Option<&'a Baseline>) -> impl Iterator<Item = Evaluated<'a>> {
         let changes = baseline.map(|baseline| baseline.changes(self));
         self.all.iter().zip(&self.foreign).map(move |(root, foreign)| {
@@ -167,7 +173,7 @@ impl Roots {
     fn evaluate_root<'a>(&self, root: &'a Root, foreign: &BTreeMap<SecretName, Foreign>) -> Evaluated<'a> {
         let rows = root.estate.rows();
         let mut findings = root.estate.findings(&rows);
-        // Do not suggest a Secret as the fix for a mistyped name if another root already uses that Secret.
+        // Do not suggest a Secret as the fix for a mistyped name if another set of manifests already uses that Secret.
         let lent: HashSet<usize> =
             root.estate.makers.iter().filter(|it| self.is_lent(it)).map(|it| it.object.id).collect();
         findings.retain(|finding| {
@@ -247,8 +253,8 @@ fn not_listed(row: &Row<'_>, root: &Root) -> Option<Finding> {
     Some(unmade(row, reason, "nothing in this environment makes", &remedy)?.related_to(Some(&maker.object)))
 }
 
-/// Reports a Secret that this cluster needs but will not get. Only the root `holder` creates it, and `holder` is not applied
-/// to this cluster.
+/// Reports a Secret that this cluster needs but will not get. Only the manifests in `holder` create it, and they are not
+/// applied to this cluster.
 fn left_out(row: &Row<'_>, maker: &ObjectRef, holder: &Root, is_complete: bool) -> Option<Finding> {
     if holder.role == Role::Stray && !is_complete && is_only_for_flux(row) {
         return None;
@@ -265,7 +271,7 @@ fn left_out(row: &Row<'_>, maker: &ObjectRef, holder: &Root, is_complete: bool) 
     Some(unmade(row, reason, "nothing in this environment makes", &remedy)?.related_to(Some(maker)))
 }
 
-/// Whether the finding reports that nothing creates its Secret. A root has at most one such finding per Secret.
+/// Whether the finding reports that nothing creates its Secret. A set of manifests has at most one such finding per Secret.
 fn is_about_maker(finding: &Finding) -> bool {
     use ScanReason::{MakerLeftOut, MakerRemoved, SecretNotMade, SimilarSecret};
     matches!(finding.reason, SecretNotMade | SimilarSecret | MakerLeftOut | MakerRemoved)

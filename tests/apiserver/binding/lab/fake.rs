@@ -1,5 +1,5 @@
-//! A fake backend for the binding tests. It never connects to PostgreSQL, and returns the results that the test has
-//! configured.
+//! A fake backend for the tests that bind Tenants to Databases. It never connects to PostgreSQL, and returns the results
+//! that the test has configured.
 
 use std::sync::Arc;
 use std::time::Duration;

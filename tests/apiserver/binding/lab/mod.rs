@@ -1,5 +1,5 @@
-//! The environment of the binding tests. A [`Lab`] has a control plane, in-process controllers, and a proxy between the two
-//! that records requests and injects faults (the "rig").
+//! The environment of the tests that bind Tenants to Databases. A [`Lab`] has a control plane, in-process controllers, and a
+//! proxy between the two that records requests and injects faults (the "rig").
 //!
 //! `plane` pools the control planes, `controllers` starts the controllers, `objects` reads and writes objects, `waiting`
 //! polls for conditions, and `definitions` changes CRDs and webhooks.

@@ -177,8 +177,8 @@ impl Lab {
         self.wait(async { api.delete(name, &DeleteParams::default()).await }).expect("it is deleted");
     }
 
-    /// Makes a Released Database available again by removing `spec.tenantRef`, with the JSON patch that its status message
-    /// suggests. The patch fails unless `uid` matches the former Tenant.
+    /// Makes a Database whose Tenant was deleted available again. Removes `spec.tenantRef` with the JSON patch that the
+    /// Database's status message suggests. The patch fails unless `uid` matches the former Tenant.
     pub fn reopen(&self, database: &str, uid: &str) -> Result<(), kube::Error> {
         let edit = json!([
             {"op": "test", "path": "/spec/tenantRef/uid", "value": uid},

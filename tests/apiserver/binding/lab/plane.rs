@@ -1,4 +1,4 @@
-//! A pool of control planes for the binding tests. Each control plane is used by one test at a time.
+//! A pool of control planes for the tests that bind Tenants to Databases. Each control plane is used by one test at a time.
 
 use covenant::controlplane::ControlPlane;
 
