@@ -1,4 +1,4 @@
-//! Every interface of an earlier release still exists. `released.txt` lists them.
+//! Checks that every interface of an earlier Covenant version still exists. `released.txt` lists them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::{Command, Output};
@@ -31,7 +31,7 @@ fn released(sort: &str) -> BTreeMap<&'static str, BTreeSet<&'static str>> {
     sections
 }
 
-/// Fails if a released name is missing from `today`.
+/// Fails if a name that an earlier Covenant version offered, such as a flag, is missing from `today`.
 fn keeps(what: &str, released: &BTreeSet<&str>, today: &BTreeSet<String>) {
     let gone: Vec<_> = released.iter().filter(|word| !today.contains(**word)).collect();
     assert!(gone.is_empty(), "{what} has no {gone:?} any more");

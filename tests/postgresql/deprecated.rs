@@ -1,4 +1,4 @@
-//! Deprecated methods of `Session`, which only callers of earlier releases use.
+//! Deprecated methods of `Session`, used only by code written for earlier versions of this crate.
 #![expect(deprecated, reason = "that is what is tested")]
 
 use covenant::controller::database::provision::marker;

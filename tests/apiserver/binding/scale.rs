@@ -1,4 +1,4 @@
-//! Measures how many API requests each binding needs when many Tenants are created at once.
+//! Measures how many API requests are needed to bind each Tenant to a Database when many Tenants are created at once.
 //!
 //! `COVENANT_TEST_TENANTS` sets the number of Tenants (1,000 for a nightly run). The elapsed time is printed but not
 //! asserted, because machine load, the test proxy and the invariant checker distort it. To time the real binaries, run
@@ -13,8 +13,8 @@ use crate::support::eventually;
 
 /// How many clients create Tenants concurrently.
 const USERS: usize = 16;
-/// The maximum number of reads per binding, excluding watches. A binding normally needs about five, for the Tenant, the
-/// Database, the Instance and the namespace. Some are repeated when a watch lags.
+/// The maximum number of API reads to bind one Tenant to a Database, excluding watches. About five are normal, for the
+/// Tenant, the Database, the Instance and the namespace. Some are repeated when a watch lags.
 const READS: usize = 10;
 
 fn count() -> usize {
@@ -58,7 +58,7 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
         *writes.entry(step).or_default() += 1;
     }
     println!("{reads} reads; writes: {writes:?}");
-    // The limit of six writes does not include claim Leases or Events.
+    // The limit of six writes per Tenant does not include Events, or the Leases that reserve database and role names.
     let objects: usize =
         writes.iter().filter(|(step, _)| !step.starts_with("claim-")).map(|(_, count)| count).sum();
     assert!(objects <= 6 * count, "{objects} writes for {count} Tenants: {writes:?}");

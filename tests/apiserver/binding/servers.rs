@@ -160,7 +160,7 @@ fn with_verified_server(id: &str) -> World {
     world
 }
 
-/// A snapshot of the fields that define each Tenant's and Database's binding. It omits phases and conditions.
+/// A snapshot of the fields that link Tenants to Databases, and Databases to Instances. It omits phases and conditions.
 fn bindings(lab: &Lab) -> Vec<Value> {
     let mut all: Vec<Value> = lab
         .all(DATABASE)
@@ -182,7 +182,7 @@ fn bindings(lab: &Lab) -> Vec<Value> {
 }
 
 /// Asserts the expected state after the Instance's server was replaced. Every object on the Instance reports
-/// InstanceIdentityChanged, existing bindings are unchanged, and new Tenants are not bound.
+/// InstanceIdentityChanged. Existing Tenants keep their Databases, and new Tenants do not get one.
 #[track_caller]
 fn assert_identity_changed(world: &World, before: &[Value]) {
     let lab = &world.lab;
@@ -287,7 +287,7 @@ fn silent_instance_blocks_only_its_own_databases() {
         lab.claimant(&format!("far{number}"), &format!("far{number}"));
     }
     // More Tenants are now waiting for the silent server than the controller has workers. Tenants on the healthy Instance
-    // must still get bound.
+    // must still get their Databases.
     for number in 0..5 {
         let name = format!("near{number}");
         database(lab, "main", &name);

@@ -1,4 +1,4 @@
-//! Tests of deleting a Tenant at each stage of its binding, both normally and by force.
+//! Tests of deleting a Tenant, both normally and by force, at each stage of binding it to a Database.
 
 use std::sync::Arc;
 

@@ -19,7 +19,7 @@ fn bound(id: &str) -> Arc<Lab> {
     lab
 }
 
-/// Binds the Tenant `shop` to the Database `orders`, but blocks the write that records the binding in the Database's status.
+/// Binds the Tenant `shop` to the Database `orders`, but blocks the write that records the Tenant in the Database's status.
 fn bound_before_the_record(id: &str) -> Arc<Lab> {
     let lab = with_orders(id);
     lab.rig.on(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordBinding");
@@ -55,8 +55,8 @@ fn delete_original_tenant(lab: &Lab) {
     assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict");
 }
 
-/// Recovers as the status message advises: restores `spec.tenantRef`, waits for Released, and reopens the Database. Asserts
-/// that the waiting Tenant `thief` then gets it.
+/// Recovers as the status message advises: restores the Database's `spec.tenantRef` and waits for the phase Released, which
+/// means that its Tenant was deleted. Then removes the field, and asserts that the waiting Tenant `thief` gets the Database.
 fn restore_and_reopen(lab: &Lab) {
     let record = lab.get(DATABASE, "orders")["status"]["tenantRef"].clone();
     set_tenant_ref(lab, &record);
@@ -161,8 +161,8 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
     set_tenant_ref(&lab, &Value::Null);
     lab.patch_status(DATABASE, "orders", &Value::Null);
     lab.delete(TENANT, "shop");
-    // The binding is now recorded only in the Tenant's status. To survive a crash, the controller must copy the binding to
-    // the Database's status before removing the Tenant's finalizer.
+    // The link between Tenant and Database is now recorded only in the Tenant's status. To survive a crash, the controller
+    // must copy the link to the Database's status before removing the Tenant's finalizer.
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RecordBinding");
     lab.start();
     eventually("it is killed", || (!lab.is_running()).then_some(()));
@@ -223,7 +223,8 @@ fn restore_to_shop(lab: &Lab) {
     assert!(lab.get(TENANT, "thief")["status"]["databaseRef"].is_null());
 }
 
-/// Resolves the conflict in favour of the new Tenant `thief`: deletes `shop`, then releases and reopens the Database.
+/// Resolves the conflict in favour of the new Tenant `thief`: deletes the Tenant `shop`, then makes its Database available
+/// to other Tenants.
 fn delete_shop_and_reopen(lab: &Lab) {
     let (shop, thief) = (lab.get(TENANT, "shop"), lab.get(TENANT, "thief"));
     lab.delete(TENANT, "shop");

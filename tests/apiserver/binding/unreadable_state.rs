@@ -50,8 +50,8 @@ fn a_tenant_that_cannot_be_read_is_not_gone() {
     lab.until_bound("shop");
     lab.check();
     let shops = |read: &Write| read.resource() == ["postgresqltenants", "shop"];
-    // Delete the Tenant while the controller is down. The controller must not release the Database until a read confirms
-    // that the Tenant is gone.
+    // Delete the Tenant while the controller is down. The controller must not move the Database to the phase Released until
+    // a read confirms that the Tenant is gone.
     lab.kill();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(TENANT, "shop");

@@ -9,7 +9,8 @@ use sha2::{Digest as _, Sha256};
 use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid, with_orders};
 use crate::support::eventually;
 
-/// The resourceVersion of every Tenant, Database, Instance and claim Lease, keyed by namespace, name and UID.
+/// The resourceVersion of every Tenant, Database and Instance, and of every Lease that reserves a database or role name. The
+/// map is keyed by namespace, name and UID.
 fn versions(lab: &Lab) -> BTreeMap<String, Value> {
     let ours = [TENANT, DATABASE, INSTANCE].into_iter().flat_map(|kind| lab.all(kind));
     ours.chain(lab.claims())
@@ -55,7 +56,7 @@ fn clock_skew_changes_nothing() {
         lab.restart();
         lab.check();
         assert_eq!(versions(&lab), before, "nothing is put right, again or for ever");
-        // The skewed timestamps must not delay later binding or deletion either.
+        // The skewed timestamps must not delay binding a Tenant to a Database, or deleting a Tenant.
         lab.reopen("orders", &first).unwrap();
         lab.until_bound("waits");
         lab.delete(TENANT, "bound");
@@ -65,8 +66,8 @@ fn clock_skew_changes_nothing() {
     }
 }
 
-/// Computes the name of a claim Lease without using the production code, so that a change to the naming scheme fails the
-/// test.
+/// Computes the name of the Lease that reserves ("claims") a database or role name. Does not use the production code, so
+/// that a change to the naming scheme fails the test.
 fn claim_name(what: &str, instance: &str, name: &str) -> String {
     let digest = Sha256::digest(format!("v1\0{what}\0{instance}\0{name}"));
     let hex: String = digest.iter().take(20).fold(String::new(), |hex, byte| hex + &format!("{byte:02x}"));

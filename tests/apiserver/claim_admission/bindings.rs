@@ -1,5 +1,5 @@
-//! Tests that admission validates a Database's `spec.tenantRef` even for a cluster administrator, and that a Tenant cannot
-//! change its database or Secret name once binding has begun.
+//! Tests that admission validates a Database's `spec.tenantRef` even for a cluster administrator. Also tests that a Tenant
+//! cannot change its database or Secret name once the controller has begun to bind it to a Database.
 
 use serde_json::{Value, json};
 
@@ -163,8 +163,8 @@ fn targets_are_frozen_from_phase_binding_on() {
             assert!(printed.contains(field) && printed.contains(words), "{phase}: {printed}");
         }
     }
-    // Binding has also begun if a Database's `spec.tenantRef` names the Tenant, even if the Tenant has no status yet. Only
-    // the webhook can reject the edit then, because CEL rules cannot see the Database.
+    // The Tenant's database and Secret name are also immutable once a Database's `spec.tenantRef` names it, even if it has
+    // no status yet. Only the webhook can reject the edit then, because CEL rules cannot see the Database.
     let legacy = database("legacy", "main", "old", "owner");
     cluster.create(&legacy).success();
     let asks = existing(&shop, "asks", "legacy");

@@ -1,4 +1,4 @@
-//! Binding tests that run the webhook and the controller together.
+//! Tests of binding Tenants to Databases, with the webhook and the controller running together.
 
 use std::sync::Arc;
 
@@ -115,7 +115,8 @@ fn a_terminating_tenant_still_keeps_its_database() {
         cluster.until(&of_database, "is Releasing", |database| database["status"]["phase"] == "Releasing");
     let printed = reopen(&cluster, &name).failure();
     assert!(printed.contains("covenant-database-reopen") && printed.contains("being released"), "{printed}");
-    // Forge the phase Released. The webhook must still reject the removal of `tenantRef`, because the Tenant exists.
+    // Forge the Database's phase Released, which means that its Tenant is gone. The webhook must still reject the removal of
+    // `tenantRef`, because the Tenant exists.
     drop(controller);
     cluster.set_status(&releasing, &json!({"phase": "Released"}));
     let text = not_reopened(&name, "cannot be removed while the tenant still exists; wait until it is gone");
@@ -153,8 +154,9 @@ fn reopening_is_refused_before_the_release_is_recorded() {
     assert_eq!(opened["status"]["lastRelease"]["tenantRef"]["uid"], name.trim_start_matches("tenant-"));
 }
 
-/// The webhook rejects the binding because the Tenant is not in its cache yet. The controller must treat that as temporary:
-/// it keeps the phase Binding, and reports an error only after the third attempt.
+/// The webhook rejects the write that sets the Database's `spec.tenantRef`, because the Tenant is not in its cache yet. The
+/// controller must treat that as temporary: it keeps the Tenant in the phase Binding, and reports an error only after the
+/// third attempt.
 #[test]
 #[ignore = "slow"]
 fn a_webhook_that_lags_behind_is_waited_for() {
@@ -226,8 +228,8 @@ fn a_credential_location_belongs_to_one_database() {
     cluster.patch(&owner, &json!({"metadata": {"labels": {"a": "b"}}}), &[]).success();
     cluster.patch(&owner, &json!({"spec": {"reclaimPolicy": "Delete"}}), &[]).success();
     cluster.rehearse(&import("path-other", "secret", "team/orders")).success();
-    // A duplicate path is only a warning if `spec.tenantRef` names a Tenant that no longer exists, as after a restore from a
-    // backup. Such a Database will become Released.
+    // A duplicate credential path is only a warning if `spec.tenantRef` names a Tenant that no longer exists, as after a
+    // restore from a backup. The controller will treat such a Database like any other whose Tenant was deleted.
     let gone = dynamic(&shop, "gone", "main");
     let mut restored = import("path-restored", "kv", "team/orders");
     restored["spec"]["tenantRef"] = tenant_ref(&gone, "00000000-0000-4000-8000-000000000000");

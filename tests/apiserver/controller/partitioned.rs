@@ -163,8 +163,8 @@ fn mark_for_deletion(plane: &ControlPlane, tenants: &[String]) {
     }
 }
 
-/// Waits until exactly `tenants` Tenants are bound and `released` Databases are Released. Each Database must have two
-/// Leases, which reserve its database and role names.
+/// Waits until exactly `tenants` Tenants are bound, and `released` Databases are in the phase Released (their Tenant was
+/// deleted). Each Database must have two Leases, which reserve its database and role names.
 #[track_caller]
 fn until_settled(plane: &ControlPlane, tenants: usize, released: usize) {
     let last = std::cell::RefCell::new(String::new());
@@ -220,7 +220,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         next.until_waiting();
         let (kept, dropped) = to_go.split_at(to_go.len().min(4));
         mark_for_deletion(plane, dropped);
-        // Partition the leader while it is binding Tenants, then create and delete more Tenants.
+        // Partition the leader while it is binding Tenants to Databases, then create and delete more Tenants.
         create_tenants(plane, &named(&format!("before{round}"), 12));
         leader.cut(way);
         let cut: Timestamp = covenant::process::clock::now();
@@ -256,8 +256,8 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
 }
 
 /// The network may deliver the old leader's requests after it has exited and a new leader has taken over. That must be
-/// harmless. Stale updates fail on their resourceVersion, repeated creations fail on their fixed names, and a Database that
-/// is created for a deleted Tenant becomes Released.
+/// harmless. Stale updates fail on their resourceVersion, and repeated creations fail on their fixed names. A Database that
+/// is created for a deleted Tenant moves to the phase Released, like any Database whose Tenant is gone.
 #[test]
 #[ignore = "slow"]
 fn delayed_requests_of_a_partitioned_leader_are_harmless() {

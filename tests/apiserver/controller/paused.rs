@@ -59,7 +59,7 @@ fn tenants(round: usize) -> String {
     json!({"apiVersion": "v1", "kind": "List", "items": items.collect::<Vec<_>>()}).to_string()
 }
 
-/// Waits until `count` Tenants are bound. On timeout, prints the unbound ones and the leader's log.
+/// Waits until `count` Tenants are bound to a Database. On timeout, prints the unbound ones and the leader's log.
 #[track_caller]
 fn until_bound(plane: &ControlPlane, count: usize, leader: &Controller) {
     let read = || -> Value {

@@ -28,8 +28,8 @@ const STATEMENTS: [(&str, usize); 8] = [
     ("NOLOGIN PASSWORD NULL", 0),
     (" LOGIN PASSWORD NULL", 0),
 ];
-/// How often a rotation writes the stored credential: to save the next password, to make it current, to record when it was
-/// delivered, and to forget the previous login.
+/// How often a rotation writes the stored credential: to save the next password, to make it current, to record when it
+/// reached the Tenant's Secret, and to forget the previous login.
 const STORE_WRITES: usize = 4;
 
 /// Runs one rotation, restarting the controllers whenever a fault kills them.

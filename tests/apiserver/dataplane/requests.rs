@@ -35,7 +35,8 @@ impl World {
             .until(kind, name, "recorded", |object| object["status"]["pendingRequests"][annotation] == value);
     }
 
-    /// Deletes a Tenant, and returns its UID once its Database is Released.
+    /// Deletes a Tenant, and waits until its Database reports the deletion with the reason Released. Returns the Tenant's
+    /// UID.
     fn release(&self, tenant: &str) -> String {
         let (database, uid) = (self.database_of(tenant), uid(&self.lab.get(TENANT, tenant)));
         self.lab.delete(TENANT, tenant);

@@ -36,7 +36,8 @@ fn the_retired_owner_has_login_without_a_password_unless_the_team_is_locked_out(
     assert!(owner(&world) == "t|f" && !world.logs_in(&first));
     assert_eq!(world.sql_as(&twin, "SELECT usename FROM pg_user WHERE usename = current_user"), "shop");
 
-    // Earlier releases left the owner role with NOLOGIN. The controller must restore LOGIN even while a rotation is blocked.
+    // Earlier Covenant versions left the owner role with NOLOGIN. The controller must restore LOGIN even while a rotation is
+    // blocked.
     world.kill();
     world.sql("postgres", "ALTER ROLE shop NOLOGIN PASSWORD 'set by the team'");
     world.pod("chart", &["password"]);

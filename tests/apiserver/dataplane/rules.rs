@@ -247,7 +247,7 @@ fn a_rotation_delivers_a_verified_password() {
         world.start();
         world.lab.quiet();
         assert_eq!(world.secret("shop"), after);
-        // A Released database keeps its password until a rotation is requested.
+        // After its Tenant is deleted, a database keeps its password until a rotation is requested.
         let database = world.database_of("shop");
         world.lab.delete(TENANT, "shop");
         let released = world.lab.until_reason(DATABASE, &database, "Released");

@@ -5,7 +5,7 @@ use covenant::controlplane::Output;
 use super::{Cluster, shared_cluster, tenant};
 use crate::support::Finished as _;
 
-/// Installs a chart with one Tenant. Release, namespace and Tenant are all called `name`.
+/// Installs a chart with one Tenant. The Helm release, the namespace and the Tenant are all called `name`.
 fn install(cluster: &Cluster, name: &str, instance: &str, timeout: &str) -> Output {
     let chart = cluster.plane.folder().join(name);
     std::fs::create_dir_all(chart.join("templates")).unwrap();

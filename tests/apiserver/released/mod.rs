@@ -1,5 +1,5 @@
-//! Upgrade tests. Each loads an etcd dump from an earlier release, and checks that the current manifests and controller work
-//! with those objects. A *row* is one key and value of such a dump.
+//! Upgrade tests. Each loads an etcd dump from an earlier Covenant version, and checks that the current manifests and
+//! controller work with those objects. A *row* is one key and value of such a dump.
 
 mod rotations;
 mod store;
@@ -20,7 +20,7 @@ use crate::support::installation::shipped;
 use crate::support::{Finished as _, OwnControlPlane, eventually};
 use store::Row;
 
-/// A control plane whose etcd was loaded with the objects that an earlier release stored.
+/// A control plane whose etcd was loaded with the objects that an earlier Covenant version stored.
 struct Cluster {
     own: OwnControlPlane,
     rows: Vec<Row>,
@@ -94,8 +94,8 @@ impl Cluster {
         assert_eq!(addresses, vec!["127.0.0.1"; servers.len()].join(" "));
     }
 
-    /// Loads the earlier release's SQL dump into the test server. Then annotates the Instance `main` to accept that server,
-    /// whose system identifier differs from the recorded one.
+    /// Loads the SQL dump from an earlier Covenant version into the test server. Then annotates the Instance `main` to
+    /// accept that server, whose system identifier differs from the recorded one.
     fn load(&self, dump: &str, main: &PostgreSql) {
         main.psql("postgres", &dump.replace("platform_admin", &main.administrator)).success();
         let identifier = main.psql("postgres", "SELECT system_identifier FROM pg_control_system()").success();
@@ -118,8 +118,8 @@ impl Cluster {
     }
 }
 
-/// Asserts that an object still references the same Tenant, Database and Instance as in the dump. Contracts and Released
-/// Databases must also keep their conditions and `status.release`.
+/// Asserts that an object still references the same Tenant, Database and Instance as in the dump. Contracts, and Databases
+/// whose Tenant was deleted, must also keep their conditions and `status.release`.
 #[track_caller]
 fn assert_unchanged(stored: &Value, now: &Value) {
     let bindings = ["/spec/tenantRef", "/status/tenantRef", "/status/databaseRef", "/status/instanceUID"];
@@ -129,7 +129,7 @@ fn assert_unchanged(stored: &Value, now: &Value) {
     if stored["kind"] == "SecretContract" || stored["status"]["phase"] == "Released" {
         let verdicts = |object: &Value| -> Vec<[Value; 3]> {
             let conditions = object["status"]["conditions"].as_array().into_iter().flatten();
-            // Ignore the PodsCurrent condition. The old release did not have it, and it does not affect Ready.
+            // Ignore the PodsCurrent condition. The old Covenant version did not have it, and it does not affect Ready.
             let conditions = conditions.filter(|one| one["type"] != "PodsCurrent");
             conditions.map(|one| ["type", "status", "reason"].map(|field| one[field].clone())).collect()
         };

@@ -50,8 +50,8 @@ impl Cluster {
     }
 }
 
-/// Runs the controller until it has verified every Bound Database on the test server. Asserts that no binding or password
-/// changed.
+/// Runs the controller until it has verified every Bound Database on the test server. Asserts that no password changed, and
+/// that every Tenant keeps its Database.
 fn assert_loads_unchanged(cluster: &Cluster, main: &PostgreSql) {
     let verifiers = "SELECT rolname, rolpassword FROM pg_authid WHERE rolpassword IS NOT NULL ORDER BY 1";
     let (secrets, passwords) = (cluster.secrets(), main.psql("postgres", verifiers).success());

@@ -64,8 +64,8 @@ impl Fixture {
         text.replace(self.path("").to_str().unwrap(), "")
     }
 
-    /// Summarizes a repository for assertions. Each root gets one line with its objects and problems. Each problem that
-    /// belongs to no root gets a separate line.
+    /// Summarizes a repository for assertions. Each root (a set of objects that are applied together) gets one line with its
+    /// objects and problems. Each problem that belongs to no root gets a separate line.
     fn outline(&self, repository: &Repository) -> Vec<String> {
         let problem =
             |Problem { kind, place, .. }: &Problem| format!("{kind:?} at {}:{}", place.file, place.line);

@@ -1,4 +1,4 @@
-//! Deprecated items, which only callers of earlier releases use.
+//! Deprecated items, used only by code written for earlier versions of this crate.
 #![expect(deprecated, reason = "that is what is tested")]
 
 use covenant::api::conditions::{ConditionStatus, ContractCondition, ContractReason};

@@ -1,5 +1,5 @@
-//! Checks at compile time that the released types in `api` are unchanged: the four custom resources, their conditions and
-//! their phases.
+//! Checks at compile time that the public types in `api` are unchanged since earlier Covenant versions: the four custom
+//! resources, their conditions and their phases.
 
 fn api_conditions() {
     use covenant::api::conditions::{

@@ -50,8 +50,8 @@ impl fmt::Display for Write {
     }
 }
 
-/// Returns the name of the step that `write` performs in binding a Database to a Tenant, or in releasing the Database.
-/// Returns `other` for unrelated requests.
+/// Returns the name of the step that `write` performs in binding a Database to a Tenant, or in handling that Tenant's
+/// deletion. Returns `other` for unrelated requests.
 ///
 /// CamelCase names are the step names from the controller's metrics. The step `CreateDatabase` is reported as `BindDatabase`
 /// here. `claim-database` and `claim-role` create the Lease that reserves a database or role name.

@@ -28,11 +28,11 @@ use crate::binding::lab::{DATABASE, TENANT};
 use run::Run;
 use steps::Step;
 
-/// The default seeds. With the current weights in `draw`, most reproduce a bug of release 54e7fb5:
+/// The default seeds. With the current weights in `draw`, most reproduce a bug that Covenant had at commit 54e7fb5:
 ///
 /// - 1: a `rotate` or `revoke` annotation is removed before it is carried out.
 /// - 2: a Tenant reuses an annotation value of a former Tenant.
-/// - 5: a Database is reopened while its second login role is unused.
+/// - 5: a deleted Tenant's Database is made available again while its second login role is unused.
 /// - 6: a password is revoked while the credential store is down.
 /// - 13: a grant blocks a drop.
 ///

@@ -180,8 +180,8 @@ impl Run {
         }
     }
 
-    /// Asserts that the team is not locked out. The most recently delivered login must work, even while the Database is
-    /// Released. So must the logins and sessions of running Pods.
+    /// Asserts that the team is not locked out. The latest login written to the Tenant's Secret must work, even after the
+    /// Tenant was deleted. So must the logins and sessions of running Pods.
     fn check_no_lock_out(&mut self, name: Name, latest: Option<&Login>, catalog: &Catalog) {
         let (record, clients) = (&self.records[name as usize], &mut self.clients);
         if let Some(latest) = latest.filter(|_| !record.may_lock_out)

@@ -12,7 +12,7 @@ use super::steps::Annotation;
 pub enum Effect {
     /// The Tenant's Secret contains a password that it never contained before.
     NewPassword,
-    /// PostgreSQL refuses all passwords that were delivered before the step.
+    /// PostgreSQL refuses all passwords that the Tenant's Secret contained before the step.
     PasswordsEnd,
     /// PostgreSQL refuses all earlier passwords, and the sessions opened before the step are terminated.
     AccessEnds,
