@@ -25,8 +25,8 @@ use covenant::rules::schema;
 const CONTRACTS: usize = 10_000;
 /// The number of times each measurement is repeated. The fastest run is reported.
 const ROUNDS: usize = 5;
-/// The number of output bytes to leave unread while sampling the child process's memory. This is more than the pipe and the
-/// child's buffer hold, so the child blocks and cannot exit yet.
+/// How many bytes of the child process's output to leave unread, so that the child is still running when its memory is
+/// measured. The pipe and the child's buffer cannot hold this much, so the child blocks.
 const UNREAD_BYTES: u64 = 256 << 10;
 /// The benchmark fails if peak memory exceeds this multiple of the input size.
 const MAX_MEMORY_RATIO: f64 = 40.0;

@@ -104,8 +104,10 @@ fn seconds(mut command: Command) -> f64 {
     started.elapsed().as_secs_f64()
 }
 
-/// Returns the peak memory of a scan in MiB. Memory is sampled after the first byte of output: by then the scan has built
-/// its whole report, and it cannot exit because the pipe is full.
+/// Returns the peak memory of a scan in MiB.
+///
+/// The peak is read from `/proc`, so the process must still be running. Reading only one byte of its output ensures that:
+/// the scan has built its whole report, but blocks on the full pipe.
 fn peak(folder: &Path) -> f64 {
     let mut child = scan(folder).stdout(Stdio::piped()).spawn().expect("it starts");
     let mut stdout = child.stdout.take().expect("piped");

@@ -40,40 +40,41 @@ pub const CLAIM_LABEL: &str = "database.ayatori.ddupan.top/claim";
 pub const CLAIM_DATABASE: &str = "database";
 /// Value of [`CLAIM_LABEL`] on a Lease that reserves a role name.
 pub const CLAIM_ROLE: &str = "role";
-/// Covenant sets it on stored credentials, and on the Leases that reserve database and role names. The value is the name of
-/// the `PostgreSQLDatabase` that they belong to. It is used for lookup only; ownership is decided by UID.
+/// Covenant sets it to the name of the `PostgreSQLDatabase` that an object belongs to. It appears on stored credentials, and
+/// on the Leases that reserve database and role names. Covenant uses the name only to find the Database; it checks ownership
+/// by UID.
 pub const DATABASE_NAME_ANNOTATION: &str = "database.ayatori.ddupan.top/database-name";
 
 /// An administrator sets it on a `PostgreSQLInstance` to accept a different server at the endpoint (reason
 /// InstanceIdentityChanged). The value is the new server's system identifier.
 pub const CONFIRMED_SERVER_ANNOTATION: &str = "database.ayatori.ddupan.top/confirmed-system-identifier";
 
-/// An administrator sets it on a `PostgreSQLDatabase` after its `PostgreSQLInstance` was deleted and recreated, to confirm
-/// that the new Instance is the database's server. The value is the new Instance's UID.
+/// An administrator sets it on a `PostgreSQLDatabase` to accept a `PostgreSQLInstance` that was deleted and recreated. This
+/// confirms that the database is on the new Instance's server. The value is the new Instance's UID.
 pub const CONFIRMED_INSTANCE_ANNOTATION: &str = "database.ayatori.ddupan.top/confirmed-instance-uid";
 
-/// You set it to request a new password. Any value that differs from the last completed request starts a new one, even a
-/// value that was used before. On a `PostgreSQLTenant` it needs `spec.rotation`, and the old login keeps working for an
-/// overlap period. On a `PostgreSQLDatabase` the old password stops working at once.
+/// You set it to request a new password. Any value works, even an older one, except the value of the last completed request.
+/// On a `PostgreSQLTenant`, it needs `spec.rotation`, and the old login keeps working for an overlap period. On a
+/// `PostgreSQLDatabase`, the old password stops working at once.
 pub const ROTATE_ANNOTATION: &str = "database.ayatori.ddupan.top/rotate";
 
 /// You set it on a `PostgreSQLTenant` or `PostgreSQLDatabase` when a password has leaked. If the value differs from the last
 /// completed request, Covenant replaces the password at once and ends all sessions.
 pub const REVOKE_ANNOTATION: &str = "database.ayatori.ddupan.top/revoke";
 
-/// An administrator sets it on a recreated `PostgreSQLDatabase`, for example after a restore from backup, so that it takes
-/// over the database and role of the earlier object. The value is the earlier object's UID. You can find that UID in the
-/// Conflict message, and in the PostgreSQL comment on the role. Setting it requires the RBAC verb `reopen`.
+/// An administrator sets it to let a recreated `PostgreSQLDatabase` take over the existing database and role, for example
+/// after a restore from backup. The value is the UID of the original `PostgreSQLDatabase`. The Conflict message shows that
+/// UID, and so does the role's comment in PostgreSQL. Setting the annotation requires the RBAC verb `reopen`.
 pub const FORMER_UID_ANNOTATION: &str = "database.ayatori.ddupan.top/former-uid";
 
-/// An administrator sets it on a `PostgreSQLDatabase` to let its deletion finish without dropping the database. Use it when
-/// the drop is blocked or the server is permanently gone. Setting it needs the RBAC verb `reopen`. The value is ignored, so
-/// a typo in it cannot cause a drop.
+/// An administrator sets it on a `PostgreSQLDatabase` to let the object's deletion finish without dropping the database on
+/// the server. Use it when the drop is blocked or the server is permanently gone. Setting it needs the RBAC verb `reopen`.
+/// Any value works, so that a mistyped value cannot cause a drop.
 pub const ABANDON_ANNOTATION: &str = "database.ayatori.ddupan.top/abandon";
 
-/// An administrator sets it on a Released `PostgreSQLDatabase` to give a team its data back after its Tenant was deleted and
-/// created again. The new Tenant must have the same namespace and name, and gets the database with its password. Setting it
-/// needs the RBAC verb `reopen`. The value is ignored, and Covenant removes the annotation.
+/// An administrator sets it on a Released `PostgreSQLDatabase` to give the database and its password to a recreated Tenant.
+/// The new Tenant must have the namespace and name of the deleted Tenant. Setting the annotation needs the RBAC verb
+/// `reopen`. Any value works, and Covenant removes the annotation.
 pub const HAND_BACK_ANNOTATION: &str = "database.ayatori.ddupan.top/hand-back";
 
 /// An administrator sets it on an imported `PostgreSQLDatabase` to accept a database that was recreated on the server, for
@@ -110,9 +111,10 @@ pub const DELIVERY_SUFFIX: &str = "postgresql";
 /// measured from this time, unless the contract names another annotation. Covenant sets it on the Secrets that it creates
 /// for Tenants.
 pub const ROTATED_AT_ANNOTATION: &str = "secrets.codepop.tech/rotated-at";
-/// Covenant sets it on a Tenant's Secret after a `revoke`, or after a `rotate` on the Database. The value is the time when
-/// the previous password stopped working. Because running Pods can no longer log in, a contract with `restartOnChange`
-/// restarts them without the usual delay. You can set it on your own Secrets for the same effect.
+/// Covenant sets it on a Tenant's Secret to the time when the previous password stopped working. That happens after a
+/// `revoke`, or after a `rotate` on the Database. Running Pods can then no longer log in, so a contract with
+/// `restartOnChange` restarts them without the usual delay. You can set the annotation on your own Secrets for the same
+/// effect.
 pub const REVOKED_AT_ANNOTATION: &str = "secrets.codepop.tech/revoked-at";
 /// Covenant sets it on a pod template to restart the workload (`rotation.restartOnChange`). The value is the time when
 /// the Secret changed.
@@ -129,7 +131,8 @@ pub const FINGERPRINT_SECRET: &str = "covenant-fingerprint";
 /// A custom RBAC verb on `postgresqldatabases`. It permits setting `spec.tenantRef` on an unbound Database.
 #[deprecated(note = "the admission policies check this verb; write \"bind\"")]
 pub const BIND_VERB: &str = "bind";
-/// A custom RBAC verb on `postgresqldatabases`. It permits removing `spec.tenantRef` from a Released Database.
+/// A custom RBAC verb on `postgresqldatabases`. It lets a user make a Database available again after its Tenant was deleted,
+/// by removing `spec.tenantRef`.
 #[deprecated(note = "the admission policies check this verb; write \"reopen\"")]
 pub const REOPEN_VERB: &str = "reopen";
 
@@ -139,7 +142,8 @@ pub const SYSTEM_IDENTIFIER_ANNOTATION: &str = "database.ayatori.ddupan.top/syst
 pub const DATABASE_OID_ANNOTATION: &str = "database.ayatori.ddupan.top/database-oid";
 /// Covenant sets it on a stored credential: the OID of the login role.
 pub const ROLE_OID_ANNOTATION: &str = "database.ayatori.ddupan.top/role-oid";
-/// Covenant sets it on a stored credential: the latest request for a new password, whether complete or in progress.
+/// Covenant sets it on a stored credential: the latest value of the Database's `rotate` annotation that Covenant has acted
+/// on. That password change may still be in progress.
 pub const ROTATION_REQUEST_ANNOTATION: &str = "database.ayatori.ddupan.top/rotation-request";
 /// Covenant sets it on a stored credential: its internal rotation state, as JSON.
 pub const ROTATION_STATE_ANNOTATION: &str = "database.ayatori.ddupan.top/rotation-state";

@@ -90,10 +90,11 @@ pub fn import_forbids(name: &str) -> Rule {
         .reason(Reason::FieldValueForbidden)
 }
 
-/// Makes `spec.reclaimPolicy` immutable while `status.release` is set. The controller sets it when the Tenant is deleted.
+/// Makes `spec.reclaimPolicy` immutable while `status.release` is set. The controller sets `status.release` when the
+/// Database's Tenant is deleted.
 ///
-/// A separate admission policy makes the field immutable while the Database itself is being deleted. This rule cannot do
-/// that, because a CRD's CEL rules cannot read `deletionTimestamp`.
+/// `spec.reclaimPolicy` must also be immutable while the Database itself is being deleted. A separate admission policy
+/// enforces that, because a CRD's CEL rules cannot read `deletionTimestamp`.
 pub fn policy_is_frozen() -> Rule {
     frozen_unless("!oldSelf.?status.?release.hasValue()", "reclaimPolicy", texts::FROZEN_POLICY)
 }

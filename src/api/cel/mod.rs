@@ -35,11 +35,11 @@ fn list(words: &[&str]) -> String {
     format!("['{}']", words.join("', '"))
 }
 
-/// Returns CEL that rewrites `name` into a suggestion for an error message. It truncates the name to 58 characters, applies
-/// `fold` (a method call, or empty), and replaces `-` and `.` with `_`.
+/// Returns CEL that turns `name` into a name to suggest in an error message. The CEL truncates the name to 58 characters,
+/// and replaces `-` and `.` with `_`. `fold` is an extra method call to apply, such as `.lowerAscii()`, or is empty.
 ///
 /// Keep this expression and its callers minimal: on Kubernetes 1.34, even one redundant string operation exceeds the CEL
-/// cost limit. A list of computed strings always exceeds the limit, so write out each candidate name separately.
+/// cost limit. So does any CEL list of computed strings. To try several names, write a separate expression for each.
 fn sanitize(name: &str, fold: &str) -> String {
     format!(
         "(size({name}) > 58 ? {name}.substring(0, 58) : {name}){fold}.replace('-', '_').replace('.', '_')"
@@ -64,8 +64,11 @@ fn suggestion(prefix: &str) -> String {
     )
 }
 
-/// Like [`suggestion`], but derives the suggested name from an object's `metadata.name`. Adds `prefix` if the suggested name
-/// would start with a digit or be reserved. No other check is needed, because `metadata.name` is a DNS subdomain.
+/// Returns CEL for a message suffix that suggests a database or role name, such as `, for example 'orders_db'`.
+///
+/// The suggestion is derived from `name`, the CEL expression for an object's `metadata.name`. It gets `prefix` if it would
+/// otherwise start with a digit or be reserved. Invalid characters cannot remain: the only punctuation in an object's name
+/// is `-` and `.`, and both become `_`.
 fn proposal_from_object_name(name: &str, prefix: &str, reserved: impl Fn(&str) -> String) -> String {
     let sanitized = sanitize(name, "");
     format!(
@@ -122,11 +125,11 @@ pub fn role_not_reserved() -> Rule {
     rule(format!("!({})", reserved_role("self")), texts::role_not_reserved())
 }
 
-/// Builds a rule that lets `spec.<name>` change only while the CEL expression `free` is true. Attach it to the root of the
-/// schema.
+/// Builds a rule that makes `spec.<name>` immutable unless the CEL expression `free` is true. Attach the rule to the root of
+/// the schema.
 ///
-/// The rule tests for absent fields with `has` instead of `.?`. The API server cannot estimate the size of a `.?` result, so
-/// comparing two of them would exceed the CEL cost limit.
+/// Do not shorten the rule by comparing the old and new values with `.?`. That would exceed the CEL cost limit, because the
+/// API server cannot estimate the size of a `.?` result.
 fn frozen_unless(free: &str, name: &str, message: impl Into<String>) -> Rule {
     let (new, old) = (format!("self.spec.{name}"), format!("oldSelf.spec.{name}"));
     rule(

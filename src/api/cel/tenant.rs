@@ -10,8 +10,8 @@ use crate::api::texts::{self, IDENTIFIER};
 
 use super::{frozen_unless, proposal_from_object_name, reserved_database, reserved_role, rule, rule_saying};
 
-/// CEL that is true while the stored Tenant's phase is empty or Pending, so the controller has not begun to assign it a
-/// Database. Any other phase, even an unknown one, means that the assignment has begun.
+/// CEL that is true if the controller has not begun to assign a Database to the Tenant. That is the case only while the
+/// stored `status.phase` is empty or Pending.
 const NOT_BEGUN: &str = "oldSelf.?status.?phase.orValue('') in ['', 'Pending']";
 
 /// Forbids setting both `spec.provision` and `spec.databaseRef`.
@@ -100,8 +100,8 @@ pub fn secret_name_is_frozen() -> Rule {
 
 /// Forbids removing an installed extension from `spec.extensions`.
 ///
-/// The rule checks only the extensions in the old `spec`. A user may have removed an extension just before its installation
-/// finished, and that must not block all later updates.
+/// The rule ignores an installed extension that is already missing from the old `spec`. That happens if a user removes the
+/// extension just before its installation finishes. Without this exception, the rule would reject later updates.
 pub fn installed_extensions_stay() -> Rule {
     const INSTALLED: &str = "e in oldSelf.status.installedExtensions";
     const WANTED: &str = "has(self.spec) && has(self.spec.extensions) && e in self.spec.extensions";
@@ -125,7 +125,7 @@ pub fn extensions_are_names(list: &mut Schema) {
     let items = list.get_mut("items").and_then(|items| <&mut Schema>::try_from(items).ok());
     let Some(items) = items else { return };
     let is_name = rule("self.matches('^[A-Za-z0-9_]+(-[A-Za-z0-9_]+)*$')", texts::EXTENSION_NAME);
-    // The result can be ignored: `validate` fails only if the rule cannot be serialized, which does not happen. A missing
-    // rule would also fail the test that triggers every CEL rule.
+    // Ignore the error: `validate` fails only if it cannot serialize the rule, which never happens. If it did, the test that
+    // triggers every CEL rule would notice.
     drop(validate(items, is_name));
 }

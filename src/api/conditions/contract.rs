@@ -4,8 +4,8 @@ use super::health::ready_reasons;
 use crate::api::words::closed_words;
 
 closed_words! {
-    /// The conditions of a contract: five checks, and Ready, which summarises them. If several checks fail, Ready takes its
-    /// reason from the first in this list.
+    /// The condition types of a contract: five checks, and Ready, which summarises them. If several checks fail, Ready
+    /// reports the reason of the failed check that is declared first here.
     pub enum ContractCondition {
         /// True: the Secret named by `spec.secretRef` was read. False: it does not exist. Unknown: it could not be read, or
         /// was not evaluated yet. Always affects Ready.
@@ -14,15 +14,16 @@ closed_words! {
         /// required key is missing, or a value breaks a rule. Unknown: there is no Secret, or its content could not be
         /// evaluated. Always affects Ready.
         KeysValid,
-        /// True: the ExternalSecret is ready and produces this Secret, or the contract names no ExternalSecret
-        /// (NotConfigured). False: the ExternalSecret is missing, being deleted, not ready, or produces another Secret; or
-        /// the Secret is missing or not owned by the ExternalSecret. Unknown: one of the two objects cannot be read, or the
-        /// ExternalSecret's status is missing or out of date. Affects Ready only with `policy.requireExternalSecretReady`.
+        /// True: the ExternalSecret is ready and produces this Secret. Also True if the contract names no ExternalSecret
+        /// (NotConfigured). False: the ExternalSecret is missing, being deleted, not ready, or produces another Secret. Also
+        /// False if the Secret is missing, or the ExternalSecret does not own it. Unknown: the Secret or the ExternalSecret
+        /// cannot be read, or the ExternalSecret's status is missing or out of date. Affects Ready only with
+        /// `policy.requireExternalSecretReady`.
         ExternalSecretReady,
-        /// True: in every workload of `spec.workloadRefs`, each selected container references all required keys, or the
-        /// contract names no workload (NotConfigured). This does not mean that the Pods are running. False: a workload is
-        /// missing, is being deleted, lacks a reference, or cannot start its containers with this Secret. Unknown: a
-        /// workload cannot be read. Affects Ready only with `policy.requireWorkloadReference`.
+        /// True: the selected containers of all workloads in `spec.workloadRefs` reference every required key. Their Pods
+        /// need not be running. Also True if the contract names no workload (NotConfigured). False: a workload is missing,
+        /// is being deleted, lacks a reference, or cannot start its containers with this Secret. Unknown: a workload cannot
+        /// be read. Affects Ready only with `policy.requireWorkloadReference`.
         WorkloadsConfigured,
         /// True: the time in the Secret's rotation annotation is no older than `rotation.maxAge`, or the contract sets no
         /// limit (NotConfigured). False: that time is too old, missing, malformed, or in the future. Unknown: there is no
@@ -49,13 +50,13 @@ impl ContractCondition {
 ready_reasons! {
     /// All reasons that a contract's conditions can have, except those of PodsCurrent.
     pub enum ContractReason {
-        /// Unknown: the check has not been evaluated for this generation yet, or the ExternalSecret has not reported
-        /// whether it is ready.
+        /// Unknown: there is no result yet. Either Covenant has not checked the contract's current spec, or the
+        /// ExternalSecret has not reported whether it is ready.
         Pending: Progressing => "wait a moment; if this persists, check that the controller is running",
         /// True: the contract does not configure this optional check, so it cannot fail.
         NotConfigured: Healthy,
-        /// Ready False, the other conditions Unknown: the stored spec is invalid, and admission would refuse it today.
-        /// Nothing is checked until the spec is fixed.
+        /// Ready False: the contract's spec is invalid, although the API server has stored it. Admission would refuse it
+        /// today. Nothing is checked until the spec is fixed, so the other conditions are Unknown.
         InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
         /// Unknown: the spec uses a value that this version of Covenant does not support, for example a newer format.
@@ -84,8 +85,9 @@ ready_reasons! {
         /// KeysValid False: required keys are missing, or values break a rule. `status.missingKeys` and `status.violations`
         /// list the keys.
         KeysInvalid: Degraded => "correct the Secret where it is made, or the rules",
-        /// KeysValid Unknown: a value is too large or a pattern too expensive to evaluate, and no other rule fails.
-        /// WorkloadsConfigured Unknown: a pod template has so many entries that evaluating it would delay other contracts.
+        /// Unknown: a check would take too much work, so Covenant did not complete it. On KeysValid: a value is too large or
+        /// a pattern too expensive, and no other rule fails. On WorkloadsConfigured: a pod template has too many entries,
+        /// and checking them would delay other contracts.
         EvaluationLimitExceeded: Degraded => "simplify the patterns or shorten the values",
         /// KeysValid Unknown: Covenant is configured not to evaluate Secrets of this type, for example service account
         /// tokens.
@@ -103,8 +105,8 @@ ready_reasons! {
         /// ExternalSecretReady False: the ExternalSecret is being deleted.
         ExternalSecretTerminating: Progressing
             => "create it again when it is gone, or correct spec.externalSecretRef.name",
-        /// ExternalSecretReady Unknown: the ExternalSecret's status is for an older generation, is overdue, or cannot be
-        /// parsed.
+        /// ExternalSecretReady Unknown: Covenant cannot rely on the ExternalSecret's status. The status describes an older
+        /// generation, shows that a refresh is overdue, or cannot be parsed.
         ExternalSecretStale: Progressing => "check that the External Secrets Operator is running and supported",
         /// ExternalSecretReady False: the ExternalSecret is configured to produce a different Secret, or no Secret at all.
         TargetMismatch: Degraded
@@ -167,8 +169,9 @@ closed_words! {
         Pattern = "pattern",
         /// `policy.requirePlausibleValues`: the value is almost certainly a mistake, such as a placeholder.
         Plausibility = "plausibility",
-        /// A workload in `spec.workloadRefs` uses the key as an environment variable, but the value cannot be stored in one:
-        /// it contains a zero byte, or name and value together exceed 128 KiB. This check is always on.
+        /// The value cannot be passed as an environment variable, but a workload in `spec.workloadRefs` uses it as one.
+        /// Either the value contains a zero byte, or the variable's name and value together exceed 128 KiB. This check is
+        /// always on.
         Representation = "representation",
     }
 }
@@ -227,24 +230,25 @@ closed_words! {
         /// A container cannot start, because a `secretKeyRef` or the `items` of a volume name a key that the Secret does not
         /// have.
         KeyNotInSecret => "add the key to the Secret, correct the reference, or mark it as optional",
-        /// The contract marks a key as optional, but the pod template requires it, so the Pod cannot start without the
-        /// key.
+        /// The Pod cannot start without a key that the contract marks as optional, because the pod template's reference to
+        /// that key is not optional.
         MandatoryReference => "mark the reference as optional, or require the key",
         /// A container cannot start because its mounts or volume paths conflict, or a `subPathExpr` uses an undefined
         /// variable.
         MountFails => "correct the volumes and volumeMounts of the pod template",
         /// The workload pulls images with the Secret, but the kubelet ignores a pull Secret of this type.
         NotAPullSecret => "delete the Secret and create it with the type kubernetes.io/dockerconfigjson; an ExternalSecret sets that in spec.target.template.type",
-        /// The contract has `injection.mode: EnvVars`, but the workload's Pods do not get its variables: the webhook rejects
-        /// the Pods, or is not called for them. The message says why, and what to change.
+        /// The workload's Pods do not get the variables that the contract should inject (`injection.mode: EnvVars`). Either
+        /// the webhook rejects the Pods, or the API server does not send them to the webhook. The message says why, and what
+        /// to change.
         NotInjected,
         /// The contract requires a key, but the container marks every reference to it as optional. The container would
         /// therefore start without the key.
         OptionalReference
             => "remove optional: true, or list only the containers that need the Secret in \
                 spec.workloadRefs[].containers",
-        /// The container does not receive a required key. With `consumption: ImagePull`: the pod template does not list
-        /// the Secret in `imagePullSecrets`.
+        /// The container does not receive a required key. If the workload has `consumption: ImagePull`, this reason means
+        /// that the Secret is missing from the pod template's `imagePullSecrets`.
         ReferenceMissing
             => "bring it there with secretKeyRef, envFrom or a volume, or list only the containers that need the \
                 Secret in spec.workloadRefs[].containers",

@@ -11,8 +11,8 @@ closed_words! {
         /// True when the credential was verified and delivered in a Secret. False: the reason names the problem. Unknown:
         /// the state could not be determined.
         Ready,
-        /// On a Tenant: False while the PostgreSQL server is unreachable. During that time, Ready keeps its last verified
-        /// value.
+        /// On a Tenant: False while the PostgreSQL server is unreachable. The outage does not change the Ready condition, so
+        /// a Tenant that was Ready stays Ready.
         ServerReachable,
         /// On a Tenant with `spec.rotation`: True when no rotation is due, and only the login in the Tenant's Secret is
         /// enabled. False: the reason says what the rotation is waiting for. Does not affect Ready.
@@ -111,18 +111,19 @@ ready_reasons! {
         /// False: the Database's Tenant is being deleted. Covenant has begun to release the database from the Tenant, but
         /// has not finished.
         Releasing: Progressing => "wait until its Tenant is gone",
-        /// False: the Tenant was deleted and the database was retained. It is not bound again until an administrator either
-        /// hands it back to a new Tenant of the same name, or re-opens it so that any Tenant can request it. The message
-        /// prints the command.
+        /// False: the Tenant was deleted and the database was retained. No Tenant can get the database until an
+        /// administrator allows it. The administrator can hand it back to a new Tenant of the same name, or re-open it for
+        /// any Tenant. The message prints the command.
         Released: Degraded
             => "hand it back or re-open it with the command in the message (needs the verb reopen), or delete it; with \
                 reclaimPolicy Retain, its data and names stay on the server",
-        /// False: the database or role also belongs to another owner, or the binding to the Tenant was changed while
-        /// admission checks were bypassed. An administrator must resolve this; the message has the details.
+        /// False: it is unclear who owns the database. Either the database or its role also belongs to another owner, or the
+        /// Database's link to its Tenant was changed without admission checks. An administrator must resolve this; the
+        /// message has the details.
         Conflict: Degraded
             => "decide who the database belongs to; the message says what is known and what to check",
-        /// False: Covenant has stopped dropping the database, because what it finds on the server does not match the
-        /// identity that it recorded earlier.
+        /// False: Covenant has stopped dropping the database, because it might drop the wrong one. The database or role on
+        /// the server does not match the identity that Covenant recorded earlier.
         ConflictOnDelete: Degraded
             => "compare what the message says with the server; nothing more is dropped until they match",
         /// False: Covenant has begun to drop the database and its role, but the server refuses the next step, for example
@@ -136,8 +137,8 @@ ready_reasons! {
         DeletionBlocked: Degraded => "first delete what the message names",
         /// False: the Instance that `spec.instanceRef` names does not exist.
         InstanceNotFound: Progressing => "create the Instance that spec.instanceRef names, or correct the name",
-        /// False: the Instance was recreated, or points to a different server than before. Covenant does not use it
-        /// until an administrator confirms it.
+        /// False: the Instance was recreated, or now points to a different server. Covenant does not use the Instance until
+        /// an administrator confirms the change.
         InstanceIdentityChanged: Degraded
             => "find out which server this is; the message, or that of the Instance, says how to confirm it",
         /// False: the stored spec is invalid, and admission would refuse it today. The object is not reconciled until the
@@ -164,9 +165,9 @@ ready_reasons! {
             => "correct the name of the Instance in spec, or ask the platform team to create it",
         /// False: the Instance that the tenant asks for is being deleted.
         InstanceDeleting: Degraded => "choose another Instance, or ask the platform team",
-        /// False: the requested Database is bound to another Tenant; or the requested database or role name is taken,
-        /// possibly by a Database retained from a deleted Tenant; or the Tenant and the Database disagree about whether they
-        /// are bound to each other.
+        /// False: the Tenant cannot get the database that it requests. There are three possible causes. The requested
+        /// Database is bound to another Tenant. The database name or role name is taken, possibly by the retained Database
+        /// of a deleted Tenant. Or the Tenant and the Database disagree about whether they are bound to each other.
         Conflict: Degraded
             => "choose another database, or ask the platform team to resolve the conflict; the message says what is known",
         /// False: the Database that the Tenant asks for cannot be bound now: it does not exist, has not been verified, or is
@@ -195,8 +196,8 @@ ready_reasons! {
         /// False: an extension of `spec.extensions` is not installed on the server, or may not be used.
         ExtensionNotAvailable: Degraded
             => "take the extension out of spec.extensions, or ask the platform team to install it on the server",
-        /// False: a Secret with the target name already exists and was not created for this Tenant. Covenant does not
-        /// modify it.
+        /// False: the name of the Tenant's Secret is taken by a Secret that was not created for this Tenant. Covenant does
+        /// not modify that Secret.
         SecretNameTaken: Degraded => "delete or rename the Secret that is in the way, if nobody needs it",
         /// False: the External Secrets Operator has not written the current credential into the Secret yet.
         DeliveryPending: Progressing => "wait a moment; if this persists, ask the platform team whether the operator runs",
@@ -205,8 +206,8 @@ ready_reasons! {
             => "correct what the message names, such as a quota; the controller retries automatically",
         /// False: the Instance of the bound Database was recreated, or points to a different server than before.
         InstanceIdentityChanged: Degraded => "ask the platform team to confirm the Instance",
-        /// False: a quota, an admission policy or the webhook denied a write that was needed to bind the Tenant to a
-        /// Database. The Tenant's spec can be edited again.
+        /// False: Covenant cannot bind the Tenant to a Database, because a quota, an admission policy or the webhook denied
+        /// one of Covenant's writes. The Tenant's spec can be edited again.
         AdmissionDenied: Degraded => "change what the message names; the spec can be edited again",
         /// False: binding is delayed because an admission webhook did not respond. The controller retries.
         AdmissionUnavailable: Progressing

@@ -14,8 +14,8 @@ pub enum Health {
     Degraded,
 }
 
-/// Defines an enum of reasons for a Ready condition. The syntax is that of `closed_words!`, except that each variant also
-/// declares its [`Health`] after a colon.
+/// Defines an enum of reasons for a Ready condition, with a `health` method. Write each variant as `Name: Health =>
+/// "remedy"`; the remedy is optional. The `closed_words!` macro generates the enum itself and its string conversions.
 macro_rules! ready_reasons {
     ($(#[$attribute:meta])* $vis:vis enum $name:ident {
         $($(#[doc = $doc:literal])+ $variant:ident: $health:ident $(=> $next_step:literal)?,)+

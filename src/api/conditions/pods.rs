@@ -6,7 +6,8 @@ use super::ConditionStatus;
 use crate::api::words::closed_words;
 
 closed_words! {
-    /// A contract has this condition only if it names at least one workload that can be restarted.
+    /// The condition type that says whether Pods use the Secret's current content. A contract has this condition only if it
+    /// names at least one workload that can be restarted.
     pub enum PodsCondition {
         /// True: no Pod of the declared workloads runs with outdated Secret content. False: some do, or a restart has
         /// not finished. Unknown: Covenant cannot tell. Does not affect Ready.
@@ -15,14 +16,14 @@ closed_words! {
 }
 
 closed_words! {
-    /// The reasons for the `PodsCurrent` condition and for the entries of `status.workloads`, in order of precedence. If the
-    /// workloads have different reasons, the condition gets the earliest in this list.
+    /// The reasons for the `PodsCurrent` condition. Each workload has its own reason in `status.workloads`. If those reasons
+    /// differ, the condition reports the reason that is declared first here.
     pub enum PodsReason {
         /// False: the rollout that Covenant started is not making progress. The contract's other workloads are not restarted
         /// until this rollout finishes or the Secret changes again.
         RolloutStuck => "find out why Pods are not available; if the new content is the cause, correct the Secret",
-        /// False: the annotation that Covenant set to restart the workload was removed from the pod template before all Pods
-        /// were replaced. Covenant does not try again until the Secret changes again.
+        /// False: Covenant's restart of the workload was undone before all Pods were replaced: the restart annotation was
+        /// removed from the pod template. Covenant does not retry until the Secret changes again.
         RestartReverted => "restart the workload yourself",
         /// False: Pods are outdated, and a restart is not possible or would do harm. The message says why, and what to do.
         RestartBlocked,
@@ -43,10 +44,11 @@ closed_words! {
         /// Unknown: the controller cannot read or store the HMAC key that it uses to detect changes to Secrets.
         FingerprintKeyUnavailable
             => "an administrator can apply Covenant's manifests again, which have the Secret covenant-fingerprint",
-        /// Unknown: some Pods started before the last write to the Secret, and Covenant does not know whether that write
-        /// changed the content.
+        /// Unknown: Covenant cannot tell whether some Pods are outdated. They started before the Secret was last written,
+        /// but that write may not have changed the content.
         NoRecord => "the next rollout resolves this; to be sure now, restart the workload",
-        /// Unknown: the spec is invalid, or the Secret or a workload is missing or cannot be evaluated.
+        /// Unknown: the Pods were not checked. Either the contract's spec is invalid, or Covenant could not find or evaluate
+        /// the Secret or a workload.
         NotEvaluated => "see the other conditions",
         /// True: no Pod runs with outdated Secret content.
         AllPodsCurrent,

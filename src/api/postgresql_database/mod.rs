@@ -107,9 +107,9 @@ pub struct PostgreSQLDatabaseSpec {
     /// The Instance that the database is on. Required and immutable.
     #[x_kube(validation = rules::instance_is_immutable())]
     pub instance_ref: InstanceRef,
-    /// Name of the database on the server. Required; a lower-case letter, then up to 62 lower-case letters, digits and `_`;
-    /// not postgres, template0 or template1. Immutable once Covenant has observed the database on its server or bound it to
-    /// a Tenant.
+    /// Name of the database on the server. Required. The name is a lower-case letter, then up to 62 lower-case letters,
+    /// digits and `_`. It must not be postgres, template0 or template1. Immutable once Covenant has observed the database on
+    /// its server or bound it to a Tenant.
     #[schemars(length(min = 1, max = 63))]
     #[x_kube(validation = cel::identifier(), validation = cel::database_not_reserved())]
     pub database: String,
@@ -120,8 +120,9 @@ pub struct PostgreSQLDatabaseSpec {
     #[x_kube(validation = cel::identifier(), validation = cel::role_not_reserved())]
     pub login_role: String,
     /// Where the database comes from. Provision: Covenant creates the database, the role and the credential. Import: all
-    /// three already exist, and Covenant only verifies them. Required, so that an existing database of the same name is
-    /// never adopted by accident. Immutable once Covenant has observed the database on its server or bound it to a Tenant.
+    /// three already exist, and Covenant only verifies them. Required: you must choose, so that Covenant never takes over an
+    /// existing database by accident. Immutable once Covenant has observed the database on its server or bound it to a
+    /// Tenant.
     #[schemars(extend("enum" = Source::VALUES))]
     pub source: String,
     /// Where the credential of an imported database is stored. Required with source Import, forbidden with Provision.
@@ -169,8 +170,8 @@ pub struct CredentialRef {
     #[schemars(length(min = 1, max = 128))]
     #[x_kube(validation = rules::segments_are_plain(), validation = rules::characters_are_plain())]
     pub mount: String,
-    /// The credential's path in the store, or the name of the Secret if mount is `kubernetes`. No leading or trailing slash,
-    /// and no `data/` prefix. Required; at most 512 characters.
+    /// The credential's path in OpenBao or Vault, without a leading or trailing slash and without the `data/` prefix. If
+    /// mount is `kubernetes`, give the name of the Secret instead. Required; at most 512 characters.
     #[schemars(length(min = 1, max = 512))]
     #[x_kube(
         validation = rules::segments_are_plain(),
@@ -208,8 +209,8 @@ pub struct PostgreSQLDatabaseStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 317))]
     pub tenant: Option<String>,
-    /// Set when provisioning starts, before Covenant first writes to the server or the credential store. With source
-    /// Provision, Covenant deletes from the server or the store only if this field is set.
+    /// Records that provisioning has started. Covenant sets this field before it first writes to the server or the
+    /// credential store. If source is Provision and this field is absent, Covenant deletes nothing from either place.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempt: Option<Attempt>,
     /// The system identifier and OIDs that identify the database on its server, recorded when it was first verified.
@@ -228,13 +229,13 @@ pub struct PostgreSQLDatabaseStatus {
     /// removed.
     #[serde(skip_serializing_if = "Requests::is_empty")]
     pub pending_requests: Requests,
-    /// True if Covenant disabled a working login during a revocation because the credential store was failing. Covenant uses
-    /// this field to enable the login again later. A login that an administrator disabled stays disabled. Cleared when the
-    /// new password is verified.
+    /// True if Covenant has disabled a working login, and must enable it again later. This happens when a password is
+    /// revoked while the credential store is failing, so that no new password can be saved. A login that an administrator
+    /// disabled stays disabled. Covenant clears this field when the new password is verified.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub login_was_open: bool,
-    /// Name of the second login role, which alternates with the owner when the Tenant has `spec.rotation`. Absent until a
-    /// rotation has created it.
+    /// Name of the second login role. If the Tenant has `spec.rotation`, each rotation switches the Tenant's Secret between
+    /// this role and the role that owns the database. Absent until a rotation has created the role.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub twin_role: Option<String>,
@@ -246,15 +247,17 @@ pub struct PostgreSQLDatabaseStatus {
     #[serde(rename = "credentialURL", skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 2048))]
     pub credential_url: Option<String>,
-    /// Set when Covenant begins to release the database from its Tenant. It stays until an administrator re-opens the
-    /// database for other Tenants.
+    /// Records that the database's Tenant was deleted. Covenant sets this field when it begins to release the database. The
+    /// field stays until an administrator lets another Tenant have the database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub release: Option<Release>,
-    /// The previous value of `status.release`, saved when an administrator re-opened the database.
+    /// Records the deletion of the database's previous Tenant. Covenant moves `status.release` here when an administrator
+    /// lets another Tenant have the database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_release: Option<Release>,
-    /// True while a Released database is being returned to a recreated Tenant. Covenant sets it when it accepts the
-    /// `hand-back` annotation, and clears it after verifying the database for that Tenant.
+    /// True while Covenant is giving the database of a deleted Tenant to a new Tenant of the same name. An administrator
+    /// requests this with the `hand-back` annotation. Covenant clears this field after verifying the database for the new
+    /// Tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hand_back_pending: Option<bool>,
     /// The Ready condition says whether the database was verified, and is either available or bound to a Tenant.
@@ -297,8 +300,8 @@ pub struct ServerIdentity {
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Release {
-    /// The value of `spec.reclaimPolicy` when Covenant began to release the database from its Tenant. Later changes to the
-    /// spec do not affect this release.
+    /// The reclaim policy that Covenant applies now that the Tenant is deleted. Normally this is the value that
+    /// `spec.reclaimPolicy` had when the release began. Later changes to the spec have no effect on it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub policy: Option<String>,
@@ -309,8 +312,9 @@ pub struct Release {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub released_at: Option<String>,
-    /// Whether the Tenant was fully bound to the Database when it was deleted, meaning that each referred to the other.
-    /// Absent if unknown. If false, Covenant removes a Database that was created for this Tenant but never provisioned.
+    /// Whether binding had finished when the Tenant was deleted. Binding is finished when the Tenant and the Database refer
+    /// to each other. Absent if unknown. If false, Covenant deletes the Database, provided that it was created for this
+    /// Tenant and provisioning never started.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub completed: Option<bool>,
 }

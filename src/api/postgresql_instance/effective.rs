@@ -13,7 +13,7 @@ pub const DEFAULT_DATABASE: &str = "postgres";
 pub const DEFAULT_USERNAME_KEY: &str = "username";
 /// The default for `spec.adminCredentialRef.passwordKey`.
 pub const DEFAULT_PASSWORD_KEY: &str = "password";
-/// The default for `spec.adminCredentialRef.caKey`. When the default applies, the Secret does not have to contain this key.
+/// The default for `spec.adminCredentialRef.caKey`. If `caKey` is omitted, the administrator's Secret may lack `ca.crt`.
 pub const DEFAULT_CA_KEY: &str = "ca.crt";
 
 /// An Instance's `spec` with every default filled in.

@@ -1,6 +1,7 @@
-//! A Tenant's `spec.delivery`, which customises the *delivered Secret*: the Secret with the database login that Covenant
-//! writes into the Tenant's namespace. Also defines that Secret's standard keys, and the `${name}` placeholders for
-//! additional keys.
+//! A Tenant's `spec.delivery`, which customises the Tenant's Secret.
+//!
+//! Covenant writes the database login into this Secret, in the Tenant's namespace. This module also defines the Secret's
+//! standard keys, and the `${name}` placeholders that users can put in the values of additional keys.
 
 use std::collections::BTreeMap;
 
@@ -37,15 +38,16 @@ pub const OWNER: &str = "owner";
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DeliverySpec {
-    /// Absolute path of the file `ca.crt` in the application's container, such as `/bindings/db/ca.crt`. If the Instance
-    /// has a CA, the path is added to `uri` and `jdbc-url` as sslrootcert. At most 1024 characters.
+    /// Where the application's container mounts the Secret's `ca.crt`: an absolute path such as `/bindings/db/ca.crt`. If
+    /// the Instance has a CA, Covenant adds this path to the Secret's `uri` and `jdbc-url` as the parameter sslrootcert. At
+    /// most 1024 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 1024))]
     pub ca_path: Option<String>,
-    /// Additional keys for the Secret, at most 32. Values can contain placeholders: `${uri}`, `${password}` and so on become
-    /// the value of that standard key, `${username-encoded}` and `${password-encoded}` become the percent-encoded user name
-    /// and password, and `${owner}` becomes the role that owns the database. All other text is copied. A value has at most
-    /// 4096 characters.
+    /// Additional keys for the Secret, at most 32. Each value is a template of at most 4096 characters. A placeholder such
+    /// as `${uri}` or `${password}` inserts the value of that standard key of the Secret. `${username-encoded}` and
+    /// `${password-encoded}` insert the percent-encoded user name and password. `${owner}` inserts the role that owns the
+    /// database. All other text is copied.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 32, "additionalProperties" = {"type": "string", "maxLength": 4096}))]
     pub keys: BTreeMap<String, String>,

@@ -119,14 +119,14 @@ impl<'a> EffectiveTenant<'a> {
         }
     }
 
-    /// The name of the database to create, by default the Tenant's name. `None` if `spec.provision` is not set, or if
-    /// neither name is set.
+    /// The name of the database to create: `spec.provision.database`, or else the Tenant's name. `None` if the Tenant has no
+    /// `spec.provision`, or lacks both names.
     pub fn database(&self) -> Option<&'a str> {
         self.source.provision()?.database.or(self.name)
     }
 
-    /// The name of the role to create, by default the Tenant's name. `None` if `spec.provision` is not set, or if neither
-    /// name is set.
+    /// The name of the role to create: `spec.provision.loginRole`, or else the Tenant's name. `None` if the Tenant has no
+    /// `spec.provision`, or lacks both names.
     pub fn login_role(&self) -> Option<&'a str> {
         self.source.provision()?.login_role.or(self.name)
     }

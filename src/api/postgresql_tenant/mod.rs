@@ -106,7 +106,7 @@ pub struct PostgreSQLTenantSpec {
 #[serde(rename_all = "camelCase")]
 pub struct Provision {
     /// The Instance to create the database on. Required. The names of the Instance and the Tenant may have at most 241
-    /// characters together.
+    /// characters together, because both are part of the Secret's default name.
     pub instance_ref: InstanceRef,
     /// Name of the database on the server; a lower-case letter, then up to 62 lower-case letters, digits and `_`; not
     /// postgres, template0 or template1. Omitted: the Tenant's name, unchanged, which must then meet these rules.
@@ -151,7 +151,7 @@ pub struct PostgreSQLTenantStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub database: Option<String>,
-    /// Name of the login role on the server, recorded when binding began.
+    /// Name of the login role on the server. Covenant records it when it begins to bind the Tenant to a Database.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub login_role: Option<String>,
@@ -170,13 +170,13 @@ pub struct PostgreSQLTenantStatus {
     #[serde(rename = "credentialURL", skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 2048))]
     pub credential_url: Option<String>,
-    /// A copy of the PostgreSQLDatabase's `status.rotation`, updated when the password from that rotation is in the Tenant's
-    /// Secret.
+    /// Shows that a rotation requested on the PostgreSQLDatabase has reached the Tenant's Secret. Covenant copies the
+    /// Database's `status.rotation` here once the Secret has the new password.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub rotation: Option<String>,
-    /// A copy of the PostgreSQLDatabase's `status.revocation`, updated when the password from that revocation is in the
-    /// Tenant's Secret.
+    /// Shows that a revocation requested on the PostgreSQLDatabase has reached the Tenant's Secret. Covenant copies the
+    /// Database's `status.revocation` here once the Secret has the new password.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub revocation: Option<String>,

@@ -10,8 +10,8 @@ use super::rotation::Requests;
 use crate::api::names;
 use crate::format::shell::quote;
 
-/// The field manager in the `kubectl annotate` commands that Covenant suggests. With kubectl's default field manager, Flux
-/// would remove the annotation.
+/// The field manager in the `kubectl annotate` commands that Covenant suggests to users. The commands need their own field
+/// manager, because Flux removes annotations that were set with kubectl's default one.
 const FIELD_MANAGER: &str = "covenant-request";
 
 /// The kind of request for a new password: the `rotate` or the `revoke` annotation.
@@ -70,11 +70,13 @@ impl Requests {
         }
     }
 
-    /// Returns the `rotate` and `revoke` values that the controller should act on. It combines the object's annotations, the
-    /// pending requests from its status (`recorded`), and the last completed requests (`answered`).
+    /// Returns the object's current requests for a new password. For each of `rotate` and `revoke`, the first match wins:
     ///
-    /// A new annotation value replaces a pending request, because one new password satisfies both. Removing the annotation,
-    /// or resetting it to the completed value, does not cancel a pending request.
+    /// 1. The annotation, if it differs from the last completed request in `answered`. One new password also satisfies any
+    ///    older request.
+    /// 2. The unfinished request in `recorded`, which is `status.pendingRequests`. So removing or reverting the annotation
+    ///    does not cancel a request.
+    /// 3. The annotation, although its request is already complete.
     pub(crate) fn in_force(object: &Value, recorded: &Self, answered: &Self) -> Self {
         let annotated = Self::of_object(object);
         annotated.unanswered(answered).or(&recorded.unanswered(answered)).or(&annotated)
@@ -82,8 +84,8 @@ impl Requests {
 }
 
 impl super::PostgreSQLTenantStatus {
-    /// Returns the Tenant's `rotate` and `revoke` values to act on, from its annotations and `status.pendingRequests`.
-    /// Removing `spec.rotation` cancels a `rotate` in `status.pendingRequests`.
+    /// Returns the Tenant's current requests for a new password, from its `rotate` and `revoke` annotations and
+    /// `status.pendingRequests`. A pending `rotate` in the status is ignored if the Tenant no longer has `spec.rotation`.
     pub(crate) fn requests(&self, tenant: &Value) -> Requests {
         let mut recorded = self.pending_requests.clone();
         recorded.rotate.take_if(|_| tenant.pointer("/spec/rotation").is_none());
@@ -92,7 +94,8 @@ impl super::PostgreSQLTenantStatus {
 }
 
 impl crate::api::postgresql_database::PostgreSQLDatabaseStatus {
-    /// Returns the Database's `rotate` and `revoke` values to act on, from its annotations and `status.pendingRequests`.
+    /// Returns the Database's current requests for a new password, from its `rotate` and `revoke` annotations and
+    /// `status.pendingRequests`.
     pub(crate) fn requests(&self, database: &Value) -> Requests {
         Requests::in_force(database, &self.pending_requests, &self.answered())
     }

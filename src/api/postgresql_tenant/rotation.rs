@@ -62,8 +62,8 @@ pub struct LoginStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub next_rotation_time: Option<String>,
-    /// The last completed value of the Tenant's annotation `database.ayatori.ddupan.top/rotate`. A request is complete when
-    /// the new password is in the Secret.
+    /// The value of the Tenant's annotation `database.ayatori.ddupan.top/rotate` for which Covenant last wrote a new
+    /// password to the Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub request: Option<String>,
@@ -89,8 +89,8 @@ impl Default for OverlapLimits {
     }
 }
 
-/// A Tenant's `spec.rotation`, parsed and with defaults applied. Malformed or too short durations are treated as omitted, so
-/// that they cannot disable a login early.
+/// A Tenant's `spec.rotation`, parsed and with defaults applied. A duration that is malformed or too short is treated as
+/// omitted. Otherwise, an invalid value could make Covenant disable a login too early.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct RotationPolicy {
     /// The interval between rotations (`spec.rotation.every`). `None` means that the password is rotated only on request.
@@ -163,10 +163,10 @@ impl Requests {
         self.wants_rotation(answered) || self.wants_revocation(answered)
     }
 
-    /// Returns a copy in which absent values are taken from `earlier`.
+    /// Fills in a missing `rotate` or `revoke` value from `earlier`, and returns the result.
     ///
-    /// The controller uses this to remember a completed request after its annotation is removed. Otherwise, restoring the
-    /// annotation with a Git revert would look like a new request.
+    /// This lets the controller remember a completed request after the user removes its annotation. Otherwise, a Git revert
+    /// that restores the annotation would look like a new request.
     #[must_use]
     pub fn or(&self, earlier: &Self) -> Self {
         Self {
@@ -184,16 +184,16 @@ impl super::PostgreSQLTenantStatus {
         Requests { rotate: login.request, revoke: login.revoked }
     }
 
-    /// The values of the Database's `rotate` and `revoke` annotations that were last completed for this Tenant. A request is
-    /// complete when its new password is in the Tenant's Secret.
+    /// Returns the last `rotate` and `revoke` requests on the Database whose new password has reached this Tenant's Secret.
+    /// A request is identified by the value of its annotation.
     pub fn answered_of_database(&self) -> Requests {
         Requests { rotate: self.rotation.clone(), revoke: self.revocation.clone() }
     }
 }
 
 impl crate::api::postgresql_database::PostgreSQLDatabaseStatus {
-    /// The last completed values of the Database's `rotate` and `revoke` annotations. A request is complete when its new
-    /// password has been verified.
+    /// Returns the last `rotate` and `revoke` requests on the Database for which Covenant has set and verified a new
+    /// password. A request is identified by the value of its annotation.
     pub fn answered(&self) -> Requests {
         Requests { rotate: self.rotation.clone(), revoke: self.revocation.clone() }
     }

@@ -263,8 +263,9 @@ impl<'a> EffectiveKey<'a> {
 }
 
 impl<'a> EffectiveWorkload<'a> {
-    /// Whether the workload needs a restart to pick up a changed Secret. False for Jobs, CronJobs and `consumption:
-    /// ImagePull`. Restarts and the PodsCurrent condition ignore those workloads.
+    /// Whether the workload needs a restart to pick up a changed Secret. Jobs and CronJobs do not, and neither does a
+    /// workload that uses the Secret only to pull images. Covenant never restarts those workloads, and leaves them out of
+    /// the PodsCurrent condition.
     pub fn is_restartable(&self) -> bool {
         !self.kind.is_some_and(WorkloadKind::is_batch) && self.consumption != Consumption::ImagePull
     }
