@@ -95,8 +95,8 @@ pub const FROZEN_CREDENTIAL: Message = Message::new(
     "cannot be changed once the database was observed on its server or bound",
     "rotate the credential in its place",
 );
-/// Reported when an update changes a Database's `reclaimPolicy` while `status.release` is set. The controller sets that
-/// field when the Database's Tenant is deleted.
+/// Reported when an update changes a Database's `reclaimPolicy` after its Tenant was deleted. The controller records that
+/// deletion in the Database's `status.release`.
 pub const FROZEN_POLICY: Message =
     Message::new("cannot be changed while the database is being released", "it can be once it was re-opened");
 /// Reported when another Tenant or Database already uses the database name on the same Instance.
@@ -108,14 +108,16 @@ pub const DATABASE_IS_TAKEN: Message =
 /// Reported when another Tenant or Database already uses the role name on the same Instance.
 pub const ROLE_IS_TAKEN: Message =
     Message::new("is taken on this Instance by another claim", "choose another role");
-/// Reported when a deleted or terminating Tenant or Database still reserves the database name.
+/// Reported when the database name is not free yet. The name belongs to a Tenant or Database that is being deleted, or to a
+/// Database whose Tenant was deleted.
 pub const DATABASE_IS_STILL_HELD: Message =
     Message::new("is still held by a former claim", "choose another name or have that one deleted");
-/// Reported when a deleted or terminating Tenant or Database still reserves the role name.
+/// Reported when the role name is not free yet. The name belongs to a Tenant or Database that is being deleted, or to a
+/// Database whose Tenant was deleted.
 pub const ROLE_IS_STILL_HELD: Message =
     Message::new("is still held by a former claim", "choose another role or have that one deleted");
-/// Reported when a database or role name still belongs to a Database from an earlier Tenant. That Tenant had the same
-/// namespace and name as the new one.
+/// Reported when a Tenant was recreated, and its old Database still uses the requested database name or role name. This
+/// happens, for example, after a restore from backup.
 pub const KEPT_FROM_FORMER_TENANT: Message = Message::new(
     "belongs to the PostgreSQLDatabase of a former tenant of this name",
     "the tenant's status will show how to get the database back or to free the name",

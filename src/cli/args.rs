@@ -27,12 +27,14 @@ pub struct Arguments {
 /// The subcommands. Their doc comments are their help text.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Find references to Secrets and keys that nothing makes, in manifests or in a cluster. It needs no contract.
+    /// Find references to missing Secrets and keys, in manifests or in a cluster. It needs no contract.
     ///
-    /// Compares what Pod templates, Ingresses and Gateways take with what Secrets, ExternalSecrets, SealedSecrets,
-    /// Certificates and others make. No value is printed. Nothing is sent anywhere, unless --server asks your cluster.
+    /// Checks that the Secrets and keys used by Pod templates, Ingresses and Gateways will exist. They can come from
+    /// Secrets, ExternalSecrets, SealedSecrets, Certificates and other kinds. No value is printed. Nothing is sent anywhere,
+    /// unless --server asks your cluster.
     ///
-    /// Examples: covenant scan .; covenant scan . --base origin/main; helm template . | covenant scan -; covenant scan --server -A; covenant scan deploy --contracts
+    /// Examples: covenant scan .; covenant scan . --base origin/main; helm template . | covenant scan -; covenant scan
+    /// --server -A; covenant scan deploy --contracts
     ///
     /// Flags that belong to a repository can be kept in its .covenant.yaml.
     ///
@@ -116,8 +118,8 @@ fn command_name(program: Option<&OsString>) -> &'static str {
     }
 }
 
-/// Removes the `--` in `covenant demo -- --once`. `cargo demo -- --once` produces that command line, because the Cargo alias
-/// already contains a `--`. Removing it is safe, because `demo` has no positional arguments.
+/// Makes `cargo demo -- --once` work. The Cargo alias already contains a `--`, so the program receives `demo -- --once`.
+/// This function removes that extra `--`, which is safe because `demo` has no positional arguments.
 fn without_separator(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let mut arguments: Vec<_> = arguments.into_iter().collect();
     if arguments.get(1).is_some_and(|command| command == "demo")

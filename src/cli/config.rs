@@ -28,8 +28,8 @@ const KEYS: [(&str, &[&str]); 2] = [
 pub struct Config {
     /// The absolute path of the folder that contains `.covenant.yaml`.
     pub folder: PathBuf,
-    /// Whether `folder` itself was given on the command line. If it was not, unused patterns in `.covenant.yaml` are not
-    /// reported.
+    /// Whether the command was given the whole of `folder`, not just a part of it. Only then are unused patterns in
+    /// `.covenant.yaml` reported, because a pattern may match in another part.
     pub is_whole: bool,
     /// Patterns of files to skip, as for `--exclude`.
     pub exclude: Vec<Listed<String>>,
@@ -86,8 +86,10 @@ impl Config {
     }
 }
 
-/// Finds the nearest `.covenant.yaml` in or above the folder of `path`. The search stops at the top of the Git repository.
-/// Outside a repository, it stops at the working directory. The returned path is relative to `Location::top`.
+/// Finds the `.covenant.yaml` for `path` by searching upwards from its folder. The search stops at the top of the Git
+/// repository or, without a repository, at the working directory.
+///
+/// Returns the file's path, relative to the `top` folder of the returned `Location`.
 fn find(path: &Path) -> Option<(String, Location)> {
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let location = Location::of(if path.is_dir() && path.as_os_str() != "-" { path } else { parent }).ok()?;

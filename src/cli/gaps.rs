@@ -33,8 +33,9 @@ pub enum Effect {
 }
 
 impl Effect {
-    /// Classifies a problem. `root` is the build that hit it, if any. If `is_strict` is set, every problem counts as
-    /// unreadable input, except for unsupported kustomize features.
+    /// Decides how `problem` affects the command's result. `root` is the build, such as an overlay, in which it occurred.
+    ///
+    /// Unsupported kustomize features are always just skipped. With `is_strict`, every other problem is `Unreadable`.
     pub fn of(problem: &Problem, root: Option<&Root>, is_strict: bool) -> Self {
         use ProblemKind::{Chart, Plugin, Remote, Replacements, Syntax};
         match (problem.kind, root) {
@@ -49,7 +50,8 @@ impl Effect {
     }
 }
 
-/// Build problems, grouped by effect. Each has the names of the build roots (such as overlays) that hit it.
+/// The problems found while reading and building a repository, grouped by their effect on the result. Each problem maps to
+/// the names of the builds, such as overlays, in which it occurred.
 #[derive(Default)]
 pub struct Gaps(BTreeMap<Effect, BTreeMap<Problem, Vec<String>>>);
 
@@ -80,8 +82,10 @@ impl Gaps {
         })
     }
 
-    /// Summarizes the problems that are not errors, in one note for each [`Effect`]. If `is_lowered` is set, the note about
-    /// skipped build steps adds that errors in those builds are only warnings.
+    /// Summarizes the problems that are not errors, in one note for each [`Effect`].
+    ///
+    /// Set `is_lowered` if the caller downgrades errors to warnings in incomplete builds; the note then mentions this. Set
+    /// `names_all` to list every problem instead of a few.
     pub fn notes(&self, is_lowered: bool, names_all: bool) -> Vec<Finding> {
         let note = |(effect, problems): (&Effect, &BTreeMap<Problem, Vec<String>>)| {
             let roots = counted(problems.values().flatten().collect::<BTreeSet<_>>().len(), "root");
@@ -128,7 +132,8 @@ fn note(reason: ScanReason, headline: &str, problems: Vec<&Problem>, names_all: 
     note
 }
 
-/// Wraps a note in a report entry at the position of the first problem that it lists. `check` needs a file for every entry.
+/// Turns a note that lists several problems into a report entry. Every entry of `check` needs a file, so this uses the file
+/// and line of the first problem.
 pub fn at_first_cause(note: Finding) -> Entry {
     let first = note.related().first();
     let file = first.and_then(|part| part.file.as_deref()).unwrap_or_default().to_owned();
@@ -136,8 +141,8 @@ pub fn at_first_cause(note: Finding) -> Entry {
     Entry { file, document: 1, line, findings: vec![note], ..Entry::default() }
 }
 
-/// Returns a note for each exclude pattern that matched nothing in any folder. `folders` yields each folder's unused
-/// patterns.
+/// Returns a note for each exclude pattern that matched no file at all. `folders` has one list per input folder, with the
+/// patterns that matched nothing there. A pattern is reported only if it is in every list.
 pub fn unused_excludes<'a>(mut folders: impl Iterator<Item = &'a [String]>, config: &Config) -> Vec<Entry> {
     let mut unused = folders.next().unwrap_or_default().to_vec();
     folders.for_each(|also_unused| unused.retain(|pattern| also_unused.contains(pattern)));

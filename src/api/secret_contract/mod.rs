@@ -1,8 +1,10 @@
 //! `SecretContract`: what a Secret must contain, which workloads must use it, and how old it may be.
 //!
-//! The CRD's schema is generated from these types. Enum fields are plain strings, so that objects from a later version still
-//! parse. The schema checks only types, required fields, enums, bounds and list keys. It has no CEL rules or patterns, so
-//! that the webhook can report all other errors in one response. It has no defaults either: [`effective`] applies them.
+//! The CRD's schema is generated from these types. Enum fields are plain strings, so that values added by a later version
+//! still parse. Defaults are applied by [`effective`], not by the schema.
+//!
+//! The schema checks only types, required fields, enums, bounds and list keys. The webhook checks the rest, so that it can
+//! report those errors together. A failed CEL rule or pattern would reject the object before the webhook sees it.
 
 pub mod effective;
 mod pods;
@@ -99,12 +101,13 @@ pub struct SecretContractSpec {
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"])
     )]
     pub required_keys: Vec<RequiredKey>,
-    /// The ExternalSecret that produces the Secret. Omitted: ExternalSecretReady is True with reason NotConfigured. Affects
-    /// Ready only with `policy.requireExternalSecretReady`.
+    /// The ExternalSecret that produces the Secret. The ExternalSecretReady condition reports its state, and affects Ready
+    /// only if `policy.requireExternalSecretReady` is true. Omitted: ExternalSecretReady is True with reason NotConfigured.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external_secret_ref: Option<ExternalSecretRef>,
-    /// The workloads that must consume the Secret: at most 16, without duplicates. Omitted or empty: WorkloadsConfigured is
-    /// True with reason NotConfigured. Affects Ready only with `policy.requireWorkloadReference`.
+    /// The workloads that must consume the Secret: at most 16, without duplicates. The WorkloadsConfigured condition reports
+    /// the result, and affects Ready only if `policy.requireWorkloadReference` is true. Omitted or empty:
+    /// WorkloadsConfigured is True with reason NotConfigured.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = limits::WORKLOADS),
@@ -118,8 +121,9 @@ pub struct SecretContractSpec {
     /// The WorkloadsConfigured condition reports problems with injection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub injection: Option<Injection>,
-    /// How old the Secret's content may be, and whether a change restarts workloads. Omitted: RotationPolicySatisfied is
-    /// True with reason NotConfigured. Affects Ready only with `policy.requireRotationPolicy`.
+    /// How old the Secret's content may be, and whether a change restarts workloads. The RotationPolicySatisfied condition
+    /// reports the age check, and affects Ready only if `policy.requireRotationPolicy` is true. Omitted:
+    /// RotationPolicySatisfied is True with reason NotConfigured.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rotation: Option<Rotation>,
     /// Which of the optional checks affect Ready. Omitted: none. Each check reports its own condition even if it does not
@@ -147,8 +151,8 @@ pub struct SecretRef {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RequiredKey {
-    /// The key in the Secret's data. Required and unique in the list; letters, digits, `-`, `_` and `.`, at most 253
-    /// characters, neither `.` nor beginning with `..`.
+    /// The name of the key in the Secret's data. Required, and must be unique in the list. It may have up to 253 letters,
+    /// digits, `-`, `_` and `.`. It must not be `.` or begin with `..`.
     #[schemars(length(min = 1, max = limits::KEY_NAME_BYTES))]
     pub name: String,
     /// Whether the key must be present. Omitted: true. If true, a missing key makes KeysValid False. If false, the key may
@@ -165,8 +169,8 @@ pub struct RequiredKey {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = limits::VALUE_BYTES))]
     pub min_length: Option<i64>,
-    /// Maximum length of the decoded value in bytes, 0 to 1048576 and no less than `minLength`; 0 needs `nonEmpty: false`. Omitted:
-    /// no upper bound. A longer value makes KeysValid False.
+    /// Maximum length of the decoded value in bytes, from 0 to 1048576. Omitted: no upper bound. A longer value makes
+    /// KeysValid False. The maximum must not be less than `minLength`. To set it to 0, also set `nonEmpty: false`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = limits::VALUE_BYTES))]
     pub max_length: Option<i64>,
@@ -196,9 +200,9 @@ pub struct RequiredKey {
     #[schemars(length(min = 1, max = 64))]
     pub min_validity: Option<String>,
     /// The environment variable in which workloads must receive the key. A letter or `_`, then letters, digits and `_`; at
-    /// most 253 characters. Must differ from every other key's `envName`, or from that key's `name` if it has no `envName`.
-    /// Omitted: any variable is accepted, and injection uses the key's name. Affects only WorkloadsConfigured. Ignored for a
-    /// container that satisfies the contract with a mounted file.
+    /// most 253 characters. Omitted: any variable is accepted, and injection uses the key's name. No two keys may use the
+    /// same variable; for this rule, a key without `envName` uses its `name`. This field affects only the
+    /// WorkloadsConfigured condition. It is ignored for a container that satisfies the contract with a mounted file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = limits::ENV_NAME_BYTES))]
     pub env_name: Option<String>,
@@ -229,9 +233,8 @@ pub struct WorkloadRef {
     /// Jobs, but never restarts them.
     #[schemars(extend("enum" = WorkloadKind::VALUES))]
     pub kind: String,
-    /// Name of the workload in the contract's namespace. Required; a DNS subdomain of at most 253 characters. If the
-    /// workload does not exist, WorkloadsConfigured is False. A Job may be missing, because finished Jobs are usually
-    /// deleted.
+    /// Name of the workload in the contract's namespace. Required; a DNS subdomain of at most 253 characters. A missing
+    /// workload makes WorkloadsConfigured False. Jobs are an exception, because finished Jobs are usually deleted.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
     /// The containers that must receive every required key: 1 to 32 names, without duplicates. Omitted: every regular
@@ -243,8 +246,9 @@ pub struct WorkloadRef {
         extend("x-kubernetes-list-type" = "set")
     )]
     pub containers: Vec<String>,
-    /// Whether init containers, including native sidecars, are checked too. If `containers` is set, only the listed ones are
-    /// checked. Omitted: false. If this is false and `containers` lists an init container, WorkloadsConfigured is False.
+    /// Whether init containers, including native sidecars, are checked too. Omitted: false. If `containers` is set, an init
+    /// container must also be listed there to be checked. Listing an init container without setting this field to true makes
+    /// WorkloadsConfigured False.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub include_init_containers: Option<bool>,
     /// How the workload must consume the Secret: EnvVars (environment variables), Volume (mounted files), Any (a variable or
@@ -260,10 +264,11 @@ pub struct WorkloadRef {
 #[serde(rename_all = "camelCase")]
 pub struct Injection {
     /// Disabled or EnvVars. Omitted: Disabled. With EnvVars, the containers listed in `workloadRefs` get a `secretKeyRef`
-    /// for each key. Their pod template must have the label `secrets.codepop.tech/inject: "true"`, and must name this
-    /// contract in the annotation `secrets.codepop.tech/contracts`. EnvVars also requires that every entry of `workloadRefs`
-    /// sets `containers`, that you have permission to patch these workloads, and that Covenant's injection component is
-    /// installed. The WorkloadsConfigured condition reports problems with injection.
+    /// for each key. The WorkloadsConfigured condition reports problems with injection.
+    ///
+    /// To use EnvVars, Covenant's injection component must be installed, and you need permission to patch the workloads. Set
+    /// `containers` in every entry of `workloadRefs`. Give each pod template the label `secrets.codepop.tech/inject:
+    /// "true"`, and name this contract in the template's annotation `secrets.codepop.tech/contracts`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     pub mode: Option<String>,

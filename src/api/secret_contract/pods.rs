@@ -18,19 +18,20 @@ pub struct Content {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub keys: Vec<String>,
-    /// An HMAC of the Secret's content, computed with the controller's fingerprint key. Without that key it reveals nothing
-    /// about the values, not even whether two contracts or two versions of the Secret have the same values.
+    /// An HMAC of the Secret's content, used to detect changes. Without the controller's fingerprint key, it reveals nothing
+    /// about the values. Equal values give different fingerprints in another contract or after another change.
     #[schemars(length(max = 128))]
     pub fingerprint: String,
-    /// The Secret's content is known to be unchanged since this time.
+    /// The time since which the controller knows that the Secret's content has not changed. Pods that started later have the
+    /// current content.
     #[schemars(with = "String", extend("format" = "date-time"))]
     pub known_since: Timestamp,
     /// When the content last changed. Absent until the controller sees a change.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>", extend("format" = "date-time"))]
     pub changed_time: Option<Timestamp>,
-    /// Whether the Secret's last change triggers a restart of the workloads. True only if `rotation.restartOnChange` has
-    /// been enabled ever since that change.
+    /// Whether Covenant should restart the workloads for the Secret's last change. True only if `rotation.restartOnChange`
+    /// was enabled when the Secret changed, and has stayed enabled.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub restarts: bool,
     /// Whether the Secret is immutable.
@@ -113,7 +114,8 @@ pub enum RestartState {
     Stuck,
     /// Covenant's restart annotation was removed from the pod template before the rollout finished.
     Reverted,
-    /// All Pods are new and available. Unknown states are also read as Done, which triggers no action.
+    /// All Pods are new and available. An unrecognized state is also parsed as `Done`, so that the controller does not act
+    /// on it.
     #[default]
     #[serde(other)]
     Done,

@@ -22,8 +22,11 @@ use crate::rules::text::listed;
 /// The maximum number of Secret keys that a note lists by name.
 const KEYS: usize = 20;
 
-/// Lists the cluster's contracts that refer to an object in the input. Contracts that the input redefines are left out. Each
-/// contract gets the file and line of the object it refers to, so that CI shows its findings on the changed file.
+/// Finds the contracts in the cluster that refer to an object in the input, such as a Secret. Skips contracts that are also
+/// in the input.
+///
+/// A contract from the cluster has no file, so it borrows the file and line of that input object. CI then shows the
+/// contract's findings on the changed file.
 pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Object>, Failure> {
     let mut affected = Vec::new();
     for namespace in inventory.facts.namespaces() {
@@ -48,8 +51,8 @@ pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Objec
     Ok(affected)
 }
 
-/// Returns the position of an input object that the cluster's contract `stored` refers to. Returns `None` if there is no
-/// such object, or if the input also defines that contract.
+/// Finds the input object, such as a Secret, that affects `stored`, a contract from the cluster. Returns that object's
+/// position. Returns `None` if the contract refers to nothing in the input, or is itself in the input.
 fn trigger<'a>(inventory: &'a Inventory, stored: &Value, namespace: &str) -> Option<&'a Place> {
     let own = key(Kind::SecretContract.as_str(), namespace, text_at(stored, "/metadata/name"));
     if inventory.place_of(&own).is_some() {

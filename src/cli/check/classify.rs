@@ -57,8 +57,8 @@ fn misspelled(object: &Object) -> Option<Finding> {
     let (api_version, kind) = (object.api_version(), object.kind());
     let named = Kind::ALL.into_iter().find(|known| known.as_str() == kind);
     let group = api_version.split('/').next().unwrap_or_default();
-    // The object may have one of Covenant's kind names in the wrong API group. Assume a typo if the group is missing or
-    // resembles Covenant's; otherwise the kind belongs to another project.
+    // Tell a wrong `apiVersion` from another project's kind that has the same name as one of ours. Assume a mistake only if
+    // the API group is missing or resembles Covenant's group.
     let is_meant = |named: &Kind| !api_version.contains('/') || is_near(group, named.group());
     let (meant, field, given, supported) = if let Some(meant) = named.filter(is_meant) {
         (meant, "apiVersion", api_version, vec![meant.api_version()])

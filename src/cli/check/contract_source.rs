@@ -1,5 +1,5 @@
-//! Adds file positions to the results of evaluating a SecretContract. Each problem points at the contract line that states
-//! the requirement, and its remedy points at the manifest to fix.
+//! Adds files and lines to the problems found in a SecretContract. A problem is reported at the contract's rule, such as a
+//! required key. The suggested fix names the manifest to change, such as the Secret.
 
 use serde_json::Value;
 
@@ -61,8 +61,8 @@ impl<'a> ContractSource<'a> {
         if parts.is_empty() { vec![self.condition(condition, verdict)] } else { parts }
     }
 
-    /// Lists what could not be evaluated: Unknown conditions that affect Ready, and unreadable workloads. Duplicates are
-    /// removed.
+    /// Lists the checks that could not be evaluated, without duplicates. The list covers workloads that could not be read.
+    /// It also covers each Unknown condition that affects Ready.
     pub fn unknowns(self, report: &Report) -> Vec<Part> {
         let mut unknowns: Vec<Part> = Vec::new();
         for (condition, verdict) in &report.conditions {
@@ -105,8 +105,8 @@ impl<'a> ContractSource<'a> {
         unread.collect()
     }
 
-    /// Reports that the user lacks permission to read an object. The default message is not used, because it says that the
-    /// controller lacks the permission.
+    /// Reports that the CLI user may not read an object. This replaces the usual message, which would wrongly blame the
+    /// controller's permissions.
     fn forbidden(self, at: &Place, kind: &str, name: &str) -> Part {
         let message = format!("you may not read {kind} \"{name}\" in namespace {}", self.namespace);
         Part::at(at, &message, FORBIDDEN)
@@ -180,7 +180,8 @@ impl<'a> ContractSource<'a> {
         let is_rotation = condition == ContractCondition::RotationPolicySatisfied;
         let (kind, place) = (object.kind(), self.place(object, if is_rotation { &annotation } else { &[] }));
         if !is_readable {
-            // For an ExternalSecret, `is_readable` is false only if its API version is not supported.
+            // An ExternalSecret is unreadable for only one reason: an unsupported API version. So the message can name that
+            // cause.
             let (problem, remedy) = if condition == ContractCondition::ExternalSecretReady {
                 ("has an API version that Covenant does not read", OTHER_VERSION)
             } else {

@@ -135,8 +135,10 @@ impl Evaluator {
         findings
     }
 
-    /// Computes a contract's conditions as a controller with default settings would. `shape` holds the errors in the spec.
-    /// Every such error affects Ready, even an existing error that the webhook would tolerate in an update.
+    /// Computes a contract's conditions as a controller with default settings would.
+    ///
+    /// `shape` holds the spec's validation errors, all of which affect Ready. This includes errors that the previous version
+    /// already had, although the webhook admits an update with those.
     fn contract(&self, entry: &mut Entry, object: &Object, shape: &Findings) {
         let contract = &EffectiveContract::of_object(&object.value);
         let namespace = self.inventory.namespace_of(object);
@@ -162,15 +164,16 @@ impl Evaluator {
         let mut facts = given.of_contract(contract, namespace);
         if let Some(server) = &self.server {
             let mut stored = server.facts(namespace, contract, installation);
-            // The input will remove a required key from the Secret. Ignore the cluster's copy, which still has the key.
+            // With `--affected`, ignore the Secret in the cluster if applying the input will remove a required key. The
+            // cluster's Secret may still have that key, which would hide the problem.
             if self.is_preview && lacks_required_key(contract, &facts) {
                 stored.secret = Lookup::NotInInput;
             }
             lookup::complete(&mut facts, stored);
         }
         self.injecting.complete(&mut facts, contract, namespace, &self.inventory, self.server.as_ref());
-        // The contract names the Secret without the hash suffix that kustomize added. No Secret will ever have that name, so
-        // treat it as absent.
+        // Treat the Secret as absent if kustomize added a hash suffix to its name but not to the contract's reference. The
+        // contract then refers to a name that will not exist.
         let is_unseen =
             matches!(facts.secret, Lookup::NotInInput | Lookup::Absent) && facts.sealed_keys.is_none();
         if is_unseen
@@ -200,7 +203,8 @@ impl Evaluator {
         }
     }
 
-    /// Returns a hint with the position of the object that already holds a conflicting name, if that object is in the input.
+    /// For a name conflict, returns a hint that says which object already uses the name, and at which file and line. Returns
+    /// `None` if that object is not in the input.
     fn holder_hint(&self, Holder { kind, namespace, name }: &Holder, file: &str) -> Option<String> {
         let place = self.inventory.place_of(&key(kind, namespace, name))?;
         let title = if namespace.is_empty() { name.clone() } else { format!("{namespace}/{name}") };
@@ -215,7 +219,8 @@ fn lacks_required_key(contract: &EffectiveContract<'_>, facts: &ContractFacts) -
     future.is_some_and(|keys| required.any(|name| !keys.contains(name)))
 }
 
-/// Returns a note if the contract's Secret holds SOPS ciphertext but has no `sops` field, so it may never be decrypted.
+/// Warns, as a note, that the contract's Secret may be applied while still encrypted. That is the case if its values are
+/// SOPS ciphertext but the `sops` field, which decryption needs, is missing.
 fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
     /// The maximum number of keys that the note lists by name.
     const KEYS: usize = 5;
@@ -231,8 +236,8 @@ fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
     )
 }
 
-/// Returns `manifest` as the API server would store it. Adds the namespace, and the UID and status of the `previous`
-/// version.
+/// Returns `manifest` as the API server would store it, with its namespace set. If the manifest has no UID or no status,
+/// that field is copied from `previous`, the object's earlier version.
 fn as_stored(kind: Kind, manifest: &Value, previous: Option<&Value>, namespace: &str) -> Value {
     let mut object = manifest.as_object().cloned().unwrap_or_default();
     let recorded = raw::field(Some(manifest), "status").filter(|status| **status != crd::default_status());

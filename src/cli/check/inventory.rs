@@ -23,8 +23,8 @@ pub struct Inventory {
     pub installation: Installation,
     /// The default namespace for objects without `metadata.namespace`.
     namespace: String,
-    /// The report's entries, in input order. Entries about a Secret or workload come with that object's `Key`. They are
-    /// reported only if a contract refers to the object.
+    /// The report's entries, in input order. An entry with a `Key` is conditional: it is reported only if a contract refers
+    /// to the Secret or workload with that key.
     pub entries: Vec<(Entry, Option<Key>)>,
     /// The Covenant objects to validate, keyed by their index in `entries`.
     pub objects: BTreeMap<usize, (Kind, Object)>,
@@ -106,8 +106,8 @@ impl Inventory {
         }
     }
 
-    /// Adds a Covenant object. If it was already defined, this definition wins, and the earlier entry is emptied so that the
-    /// report omits it.
+    /// Adds an object of one of Covenant's kinds. If the input defines the object twice, only the later definition is
+    /// checked and reported, with a warning about the duplicate.
     fn add_ours(&mut self, kind: Kind, object: Object) {
         let index = self.entries.len();
         let mut entry = self.entry(&object, Vec::new());

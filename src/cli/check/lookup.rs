@@ -5,7 +5,8 @@ use crate::cli::server::Server;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure};
 use crate::rules::world::Objects;
 
-/// Fills in the objects that `facts` marks as `NotInInput`. `stored` holds the objects that were read from the cluster.
+/// Completes `facts` with objects from the cluster. Each object that the input lacks (`NotInInput`) is taken from `stored`,
+/// the result of the cluster lookup.
 pub fn complete(facts: &mut ContractFacts, stored: ContractFacts) {
     if matches!(facts.secret, Lookup::NotInInput) {
         facts.secret = stored.secret;

@@ -47,9 +47,9 @@ use output::Output;
 #[derive(Clone, Debug, clap::Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub struct Flags {
-    /// File, folder, or - for standard input. YAML or JSON, any number of documents, lists too. In a folder,
-    /// kustomizations are built and all other *.yaml, *.yml and *.json files are read. By default standard input, if
-    /// something is piped in.
+    /// File, folder, or - for standard input. The default is standard input, if it is piped. A file may hold any number of
+    /// YAML or JSON documents, including lists of objects. In a folder, kustomizations are built and all other *.yaml, *.yml
+    /// and *.json files are read.
     #[arg(value_name = "PATH")]
     pub paths: Vec<PathBuf>,
 
@@ -86,8 +86,9 @@ pub struct Flags {
     #[command(flatten)]
     pub rules: RuleFlags,
 
-    /// Read what the input lacks from your cluster, with your own permissions: Secrets, ExternalSecrets, workloads, other
-    /// PostgreSQL objects, and the current versions of the input's objects. Nothing is written.
+    /// Look up objects in your cluster if they are not in the input: Secrets, ExternalSecrets, workloads and other
+    /// PostgreSQL objects. Also read the current versions of the input's objects. Uses your own permissions, and writes
+    /// nothing.
     #[arg(long)]
     pub server: bool,
 

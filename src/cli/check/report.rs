@@ -18,13 +18,14 @@ pub struct Report {
     /// Version of the report format.
     #[schemars(extend("const" = API_VERSION))]
     api_version: &'static str,
-    /// The results. First comes one entry for each Covenant object, unreadable document, and duplicate Secret or workload,
-    /// in input order. Next come the contracts that `--affected` found in the cluster; these have no verdict. Findings about
-    /// Secrets and workloads come last.
+    /// The results, in three groups. The first group follows the order of the input. It has an entry for each Covenant
+    /// object, each unreadable document and each duplicate Secret or workload. The second group has the contracts that
+    /// `--affected` found in the cluster; these have no verdict. The last group has findings about Secrets and workloads.
     pub results: Vec<Entry>,
     /// Totals over all entries.
     pub summary: Summary,
-    /// Whether to suggest `--affected`: it was not given, and the cluster's contracts may refer to objects in the input.
+    /// Whether to suggest the `--affected` flag to the user. True if the flag is not set and the input has an object, such
+    /// as a Secret, that a contract in the cluster might refer to.
     #[serde(skip)]
     pub suggests_affected: bool,
 }
@@ -72,7 +73,7 @@ pub struct Summary {
     pub warnings: usize,
     /// Number of contracts whose Ready status is Unknown.
     pub unknown: usize,
-    /// Number of skipped objects: those that are not of Covenant's kinds and that no contract can refer to.
+    /// Number of objects that were skipped because the check does not need them, such as Services.
     pub skipped: usize,
     /// Number of documents and files that could not be read.
     pub unreadable: usize,

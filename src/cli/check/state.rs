@@ -60,10 +60,10 @@ fn notes(report: &Report, source: ContractSource<'_>) -> Vec<Finding> {
     report.notes.iter().filter_map(note).collect()
 }
 
-/// Adds the parts of a contract that could not be evaluated to `entry.unknowns`. Adds none for an invalid or unsupported
-/// spec, which already has findings.
+/// Records in `entry.unknowns` which of the contract's checks could not be evaluated. The list stays empty if the spec is
+/// invalid or unsupported, because other findings report that.
 ///
-/// If `strict` is set and Ready is Unknown, reports an error instead.
+/// If `strict` is set and Ready is Unknown, adds an error to `entry.findings` instead.
 fn unknown(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
     let Some(ready) = report.verdict(ContractCondition::Ready) else { return };
     let is_evaluated = !matches!(ready.reason, ContractReason::NotSupported | ContractReason::InvalidSpec);

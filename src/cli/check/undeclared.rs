@@ -1,5 +1,7 @@
-//! Warns if a workload needs a key that a contract's Secret lacks, and the contract does not list that workload in
-//! `workloadRefs`. Such a contract stays Ready although the workload's Pods cannot start.
+//! Warns about a missing Secret key that a contract would not notice.
+//!
+//! A contract checks only the workloads in its `workloadRefs`. Another workload may need a key that the same Secret lacks.
+//! That workload's Pods cannot start, but the contract stays Ready.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -15,8 +17,8 @@ use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
 use crate::rules::scan::{ObjectRef, User, Way};
 
-/// Warns about workloads that need a key which a contract's Secret lacks. Skips the workloads in the contract's
-/// `workloadRefs`. The contracts come from the input and from `affected`.
+/// Returns a warning for each key that a workload needs but the Secret lacks. Only Secrets with a contract, in the input or
+/// in `affected`, are checked. Workloads in the contract's `workloadRefs` are skipped, because the contract checks them.
 pub fn warnings(inventory: &Inventory, affected: &[Object]) -> Vec<Entry> {
     let given = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
     let mut secrets: HashSet<(&str, &str)> = HashSet::new();

@@ -34,7 +34,8 @@ fn write(folder: &std::path::Path, port: u16) -> std::io::Result<()> {
         fs::create_dir_all(folder.join(name))?;
         manifests.extract(folder.join(name))?;
     }
-    // The demo applies `injection/` without the overlay, so set the webhook's port directly in the file.
+    // Set the webhook's port by editing the file. The demo's kustomize overlay cannot patch it, because `injection/` is
+    // applied separately.
     let injection = folder.join("injection/mutating-webhook-configuration.yaml");
     fs::write(&injection, fs::read_to_string(&injection)?.replace("port: 443", &format!("port: {port}")))?;
     let overlay = include_str!("kustomization.yaml").replace("8443", &port.to_string());

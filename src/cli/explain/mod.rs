@@ -1,5 +1,7 @@
-//! `covenant explain`: describes a field of a kind, or a term in Covenant's output, such as a reason or a rule identifier.
-//! The code calls such a term a *word*. The texts come from the terms' doc comments and from the CRD schemas.
+//! `covenant explain`: prints the documentation of a CRD field, or of a term in Covenant's output.
+//!
+//! A term, called a *word* in the code, is for example a condition's reason or a rule identifier. Terms are described by
+//! their doc comments, and fields by the CRD schemas.
 
 mod field;
 

@@ -81,7 +81,8 @@ impl Input {
         let file: Arc<str> = path.to_string_lossy().into();
         let patched = self.kustomizations.patch_note(path);
         let chart = builds::template_note(path);
-        // Ignore parse errors in Helm templates, and in files that were found in a folder and do not look like manifests.
+        // Parse errors do not fail the command for two kinds of file. One is a Helm template. The other is a file that was
+        // found by searching a folder and contains neither `apiVersion` nor `kind`.
         let are_others = chart.is_some() || !may_hold_objects && in_folder;
         let is_ours = Kind::ALL.iter().any(|kind| text.contains(kind.group()));
         let mut count = 0;

@@ -31,7 +31,8 @@ impl Place {
         Self { file, document, line: node.line }
     }
 
-    /// Formats this position for a message about `file`: `at secret.yaml:7`, or `on line 7` if both are standard input.
+    /// Formats this position as `at secret.yaml:7`, for use in a message about `file`. Gives `on line 7` instead if `file`
+    /// and this position's file are both standard input.
     pub fn relative_to(&self, file: &str) -> String {
         let Self { file: own, line, .. } = self;
         if **own == *file && file == "-" { format!("on line {line}") } else { format!("at {own}:{line}") }

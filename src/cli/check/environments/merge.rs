@@ -17,10 +17,10 @@ pub struct Merged {
     common: Report,
     /// For each object that all environments share, the name of the kustomization that built it.
     common_roots: HashMap<Identity, String>,
-    /// The identity and outcome of each entry in `common`, used to skip overlay results that repeat one. Computed by the
-    /// first call to `add_root`.
+    /// A lookup set of the results in `common`. `add_root` builds it on first use, and uses it to skip an overlay's
+    /// duplicates of those results.
     common_results: Option<HashSet<(Identity, String)>>,
-    /// The results of the individual overlays that differ from `common_results`.
+    /// The results that are specific to an overlay. Results that `common` already has are left out.
     results: Vec<Entry>,
 }
 
@@ -35,7 +35,8 @@ impl Merged {
         }
     }
 
-    /// Records that `object`, which all environments share, was built by the kustomization named `root`.
+    /// Remembers which kustomization (`root`) built `object`, so that the report can name it. Called only for objects that
+    /// are part of every environment.
     pub fn set_root(&mut self, object: &Object, root: &str) {
         let mut entry = Entry::of_object(object, &self.namespace, Vec::new());
         self.common_roots.insert(entry.identity(), root.to_owned());
@@ -48,7 +49,8 @@ impl Merged {
         self.common = report;
     }
 
-    /// Adds the report of the overlay named `root`. Skips results that are already in the report of the shared objects.
+    /// Adds the results of the overlay named `root`. Skips results that `self.common` already has, so that an object that is
+    /// part of every overlay is not reported repeatedly.
     pub fn add_root(&mut self, report: Report, root: &str) {
         let key = |entry: &Entry| (entry.identity(), outcome(entry));
         let common = self.common_results.get_or_insert_with(|| self.common.results.iter().map(key).collect());
@@ -60,8 +62,8 @@ impl Merged {
 
     /// Returns the merged report, with the entries of `more` appended.
     pub fn finish(self, more: impl Iterator<Item = Entry>) -> Report {
-        // If an overlay has its own result for a shared object, drop the result in `common`. For example, a shared contract
-        // is Unknown in `common` if only the overlays define its Secret.
+        // Prefer an overlay's result to the result in `common` for the same object. `common` was evaluated without the
+        // overlays, so it may lack information, such as a Secret that only the overlays define.
         let replaced: HashSet<_> = self.results.iter().map(Entry::identity).collect();
         let common = self.common.results.into_iter().filter(|entry| !replaced.contains(&entry.identity()));
         let common = common.map(|entry| Entry {
@@ -74,8 +76,8 @@ impl Merged {
             if !entry.roots.is_empty() {
                 let (file, line, mut object) = entry.identity();
                 if !entry.findings.is_empty() {
-                    // Ignore kind, namespace and name when merging. Overlays often rename an object, but the line to fix is
-                    // the same.
+                    // Merge equal findings on the same line, even if the objects differ in kind, namespace or name. Overlays
+                    // often rename an object, but the user has only one line to fix.
                     object = Default::default();
                 }
                 let index = *indices.entry((file, line, object, outcome(&entry))).or_insert(results.len());

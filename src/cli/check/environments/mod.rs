@@ -39,13 +39,13 @@ pub struct Environments {
     installation: Installation,
     namespace: String,
     input: Input,
-    /// The previous object versions from `--old`. The map key is the kustomization's folder, relative to the `--old` path.
-    /// It is empty for objects outside any kustomization.
+    /// The objects' previous versions, read from `--old` and grouped by kustomization. The map key is the kustomization's
+    /// folder, relative to the `--old` path. Objects outside any kustomization have the key `""`.
     previous: BTreeMap<String, Vec<Object>>,
     /// The built kustomizations, each with its folder relative to the path on the command line.
     roots: Vec<(String, Root)>,
-    /// The contents of files outside any kustomization. If the input has no kustomizations, this stays empty and the files
-    /// are read directly into `common`.
+    /// The items read from files outside any kustomization. Used only if the input also has kustomizations. Otherwise the
+    /// items go directly into `common`.
     plain: Vec<Item>,
     gaps: Gaps,
     /// Notes about the input as a whole.
@@ -106,7 +106,8 @@ impl Environments {
         let unused = paths.iter().zip(&repositories).filter(|(path, _)| path.folder().is_some());
         self.notes = gaps::unused_excludes(unused.map(|(_, it)| it.unused_excludes.as_slice()), config);
         if let Some(folder) = paths.iter().find_map(Named::folder) {
-            // The JSON report requires a file for every entry, so attach notes about flags to the first folder.
+            // Every entry in the JSON report needs a file, but a note about a command-line flag has no file. Use the first
+            // input folder instead.
             let place = Place { file: folder.path.to_string_lossy().into(), document: 1, line: 1 };
             for note in self.notes.iter_mut().filter(|note| !note.has_position()) {
                 *note = Entry { findings: std::mem::take(&mut note.findings), ..Entry::at(&place) };
@@ -127,7 +128,8 @@ impl Environments {
                 Item::Object(object) | Item::Patch(object, _) => visit(Item::Patch(object, LEFT_OUT)),
                 _ => {}
             })?;
-            // Skip problems in files outside kustomizations: `read_plain` has already reported them.
+            // Skip problems in `plain_files`, the manifests outside any kustomization. `read_plain` has already reported
+            // those problems.
             let plain: HashSet<&Path> = repository.plain_files.iter().map(AsRef::as_ref).collect();
             for problem in repository.problems.iter().filter(|it| !plain.contains(Path::new(&*it.place.file)))
             {
@@ -212,8 +214,8 @@ impl Environments {
         holdings
     }
 
-    /// Adds the `--old` objects to `inventory`. If several overlays have an old version of an object, the one in `folder`
-    /// wins.
+    /// Adds the objects' previous versions, read from `--old`, to `inventory`. Several overlays may have a previous version
+    /// of the same object. In that case, the version from the overlay in `folder` is used.
     fn add_previous(&self, inventory: &mut Inventory, folder: &str) {
         let others = self.previous.iter().filter(|(other, _)| *other != folder).map(|(_, objects)| objects);
         others
@@ -223,8 +225,8 @@ impl Environments {
     }
 }
 
-/// The objects that all environments share, by namespace. The PostgreSQL kinds are stored under `None`, because they can
-/// conflict across namespaces.
+/// The objects that are added to every environment (such as `dev` and `prod`), grouped by namespace. Instances, Databases
+/// and Tenants form one group with the key `None`, because they can conflict across namespaces.
 #[derive(Default)]
 struct Shared {
     objects: HashMap<Option<String>, Vec<Object>>,
@@ -241,7 +243,8 @@ impl Shared {
         self.objects.entry(scope).or_default().push(object.clone());
     }
 
-    /// Selects the shared objects that must be evaluated together with one overlay's objects, `own`.
+    /// Selects the shared objects that are needed to evaluate one overlay. An object is shared if it belongs to every
+    /// environment. `own` holds the overlay's objects.
     fn relevant_to(&self, own: &[Object], namespace: &str) -> impl Iterator<Item = &Object> + use<'_> {
         let scopes = own.iter().map(|object| (scope(object, namespace), kind_of(object).is_some()));
         let scopes = scopes.filter(|(scope, is_ours)| *is_ours || self.with_contract.contains(scope));

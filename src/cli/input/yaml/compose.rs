@@ -1,4 +1,5 @@
-//! Builds a document from the parser's events, handling anchors, merge keys, duplicate keys and limits.
+//! Builds the node tree of a YAML document from the parser's events. Expands aliases and merge keys, records duplicate keys,
+//! and limits nesting depth and alias expansion.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -150,7 +151,8 @@ impl<'a> Composer<'_, 'a> {
     }
 
     fn intern(&mut self, text: &str) -> Arc<str> {
-        // Limit the cache's size. Otherwise it would keep the strings of objects that `scan` has already freed.
+        // Empty the string cache when it is full. An unbounded cache would keep strings in memory after `covenant scan` has
+        // dropped the objects that used them.
         if self.texts.len() >= MAX_INTERNED {
             self.texts.clear();
         }
@@ -258,8 +260,10 @@ impl<'a> Composer<'_, 'a> {
     }
 }
 
-/// Returns the entries that the merge key in `<<: *other` adds. As in kubectl, but unlike in the YAML spec, they override
-/// entries written before the `<<`. If `source` is a list of maps, the first map wins.
+/// Returns the entries that a YAML merge key (`<<: *other`) adds to a map. If `source` is a list of maps, earlier maps take
+/// precedence.
+///
+/// Merged entries override the entries written above the `<<`. This follows kubectl, not the YAML spec.
 fn merge(source: &Node) -> Option<Vec<Entry>> {
     let maps = if source.is_list() { source.items() } else { std::slice::from_ref(source) };
     maps.iter().all(Node::is_map).then(|| maps.iter().rev().flat_map(Node::entries).cloned().collect())

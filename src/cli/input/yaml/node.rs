@@ -89,15 +89,16 @@ impl Node {
         self.nearest(path).line
     }
 
-    /// A copy of one child, or a null on this node's line if the child is missing.
+    /// Returns a copy of the child at `step`, a map key or list index. If there is no such child, returns a null node with
+    /// the same line number as `self`.
     #[doc(hidden)]
     #[must_use]
     pub fn take(&mut self, step: &str) -> Self {
         self.child(step).cloned().unwrap_or_else(|| Self::at(self.line))
     }
 
-    /// Adjusts the positions in a tree that was parsed from the string `outer`, such as an inline patch. Afterwards they
-    /// refer to the file that contains `outer`.
+    /// Corrects the positions of YAML that was embedded in a string, such as an inline kustomize patch. `self` was parsed
+    /// from the string node `outer`. Returns a copy whose lines refer to the file that contains `outer`.
     pub(crate) fn embedded_in(&self, outer: &Self) -> Self {
         let moved = |line: u32| outer.block_line.saturating_add(line.saturating_sub(1));
         let (line, block_line) = match (outer.block_line, self.block_line) {

@@ -117,8 +117,8 @@ impl Unreadable {
         Self { line: line_of(line, first_line), problem }
     }
 
-    /// Replaces the error with its likely cause, if the source shows an unrendered template, a merge conflict or a typo.
-    /// The parser may report a typo a few lines late, so earlier lines are checked too.
+    /// Replaces a parse error with a more helpful one if `text` shows the likely cause: an unrendered template, a merge
+    /// conflict or a typo. Also looks for a typo in the lines just above the error, because the parser may notice it late.
     pub(super) fn explained(self, text: &str, first_line: u32) -> Self {
         /// The number of lines before the error to search for a typo.
         const ABOVE: u32 = 3;
