@@ -55,16 +55,17 @@ pub struct Entry {
     pub workload_findings: Vec<WorkloadFinding>,
     /// All findings about the object.
     pub findings: Vec<Finding>,
-    /// The build roots, such as kustomize overlays, that have this result. Absent for plain manifests.
+    /// The kustomize overlays or other builds that produce this result for the object. Absent for plain manifests.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub roots: Vec<String>,
-    /// The reasons why a contract could not be fully evaluated, except those already in `findings`.
+    /// Explains which checks of a SecretContract could not be done, and why. Does not repeat anything from `findings`.
     #[serde(skip)]
     pub unknowns: Vec<Part>,
     /// Whether this entry was already printed to standard error. The text report then omits it.
     #[serde(skip)]
     pub on_stderr: bool,
-    /// For an object read from the cluster, the position of the input manifest that causes its findings.
+    /// The position of the manifest that causes the findings. An object from the cluster has no file, so SARIF output points
+    /// to this manifest instead.
     #[serde(skip)]
     pub cause: Option<Place>,
 }
@@ -100,7 +101,8 @@ pub struct Condition {
 pub struct Violation {
     /// The Secret key whose value violates the rule.
     pub key: String,
-    /// The contract field that states the rule, such as `minLength`, or `representation`.
+    /// The name of the violated rule. This is usually a contract field, such as `minLength`. The rule `representation` means
+    /// that the value cannot be stored in an environment variable.
     pub rule: &'static str,
     /// The machine-readable reason.
     pub reason: &'static str,
@@ -146,8 +148,8 @@ pub struct Finding {
     /// The ID of the admission rule that produced this finding. `None` for other findings, which `reason` identifies.
     #[serde(skip)]
     pub rule: Option<String>,
-    /// What the finding is about, in a form that stays the same when lines move. In `scan`, this is the Secret's
-    /// `namespace/name`. In `check`, it is the field path, with each list index replaced by the item's key.
+    /// Identifies the finding's subject without using a line number. `scan` uses the Secret's `namespace/name`. `check` uses
+    /// the field path, and names list items by their key instead of their index.
     #[serde(skip)]
     pub place: Option<String>,
     /// The individual problems, such as each missing key, with their lines. Never empty.

@@ -50,7 +50,8 @@ fn case(entry: &Entry) -> String {
     let position = entry.has_position().then(|| format!(" file=\"{}\" line=\"{line}\"", escaped(file)));
     let mut xml = format!(
         "    <testcase classname=\"{}\" name=\"{}\"{} time=\"0\"",
-        // Use the file as the class name. GitLab drops test cases that repeat the same class and name.
+        // Use the file as the class name, so that objects with the same name in different files stay distinct. GitLab drops
+        // a test case if another has the same class name and test name.
         escaped(origin(entry)),
         escaped(&name),
         position.unwrap_or_default(),

@@ -97,7 +97,8 @@ fn folder(paths: &mut Paths<'_>, path: &str) -> Result<String, Unresolved> {
 /// The parameter values and directory globs that are listed in an ApplicationSet's generators.
 #[derive(Default)]
 struct Generators {
-    /// Sets of parameter values: one for each element of a list generator, and one for each generator's `values`.
+    /// The template parameters that the generators list. Each item of a list generator's `elements` becomes one row. A
+    /// generator's `values` map becomes one more row.
     rows: Vec<Parameters>,
     /// The globs of Git directory generators.
     included: Vec<String>,
@@ -176,10 +177,10 @@ impl Generators {
         found
     }
 
-    /// Substitutes the template parameters in `node`. Returns `None` if `node` contains no parameter.
+    /// Replaces the `{{name}}` placeholders in `node`. Returns `None` if `node` has none.
     ///
-    /// Values come from `chosen`. A parameter that is not in `chosen` is substituted only if the generators list exactly one
-    /// value for it.
+    /// Each value comes from `chosen`. If `chosen` lacks the name, the generators' value is used. If the generators list no
+    /// value or several different ones, the placeholder stays.
     fn fill(&self, node: &Node, chosen: &Parameters) -> Option<Node> {
         let Some(text) = node.text() else { return node.with_children(|child| self.fill(child, chosen)) };
         let only = |name: &str| {

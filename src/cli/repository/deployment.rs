@@ -42,7 +42,7 @@ pub enum Tool {
 #[derive(Default)]
 pub struct Output {
     pub build: Build,
-    /// Errors in manifests that no kustomization lists. They do not stop the other files from being built.
+    /// Errors in manifests that were read directly, not through a kustomization. Such an error does not fail the build.
     pub plain_problems: BTreeSet<Problem>,
     /// The paths of the manifests that were read directly, not through a kustomization.
     pub files: Vec<String>,

@@ -56,10 +56,11 @@ impl Pattern {
 #[derive(Clone)]
 pub struct Exclude {
     pub(super) written: String,
-    /// The folder that the pattern is relative to. Empty if that folder is the top of the repository or above it.
+    /// The folder that the pattern is relative to, as a path from the top of the repository. Empty if the pattern is
+    /// relative to the top itself, or to a folder above the repository.
     base: String,
-    /// If the pattern is relative to a folder above the repository, the path from that folder to the repository. Otherwise
-    /// empty.
+    /// A prefix to add to each path before matching. Empty unless the pattern is relative to a folder above the repository.
+    /// For example, if the pattern is relative to `/src` and the repository is `/src/shop`, the prefix is `shop`.
     path_prefix: String,
     pattern: Pattern,
     is_only_folders: bool,
@@ -97,8 +98,10 @@ impl Exclude {
             && self.pattern.matches(&Path::new(&self.path_prefix).join(rest).to_string_lossy())
     }
 
-    /// Whether the pattern matches `folder` or one of its parents. Ignores matches on `scanned` and its parents, because the
-    /// folder named on the command line is always read.
+    /// Whether the pattern excludes `folder`, by matching the folder or one of its parents.
+    ///
+    /// `scanned` is the folder named on the command line. It is always read, so a match on `scanned` or above it does not
+    /// count.
     pub(super) fn covers(&self, folder: &str, scanned: &str) -> bool {
         ancestors(folder).any(|folder| below(scanned, folder).is_none() && self.matches(folder, true))
     }

@@ -139,8 +139,8 @@ impl<'a> Loader<'a> {
                 Err(Unreadable { line, problem }) => {
                     let place = Place { file: Arc::clone(&name), document, line };
                     if problem == yaml::TEMPLATE || has_template_statement(text) {
-                        // The file is an unrendered template. Drop even the documents that parse: they may be inside an `if`
-                        // that is never rendered.
+                        // The file is an unrendered template, so drop all its documents. Even a valid document may be inside
+                        // a template's `if` block, and never be deployed.
                         let problem = Problem { kind: ProblemKind::Template, place, message: yaml::TEMPLATE };
                         return Parsed { documents: Vec::new(), problems: vec![problem], ..parsed };
                     }

@@ -47,8 +47,10 @@ impl Location {
         shown.to_string_lossy().into_owned()
     }
 
-    /// Parses an exclude pattern in `.gitignore` syntax. The pattern is relative to `base`, which defaults to the working
-    /// directory. If the scanned folder is not inside `base`, the pattern is relative to the scanned folder.
+    /// Parses an exclude pattern in `.gitignore` syntax.
+    ///
+    /// The pattern is relative to `base`, or to the working directory if `base` is `None`. That directory must contain the
+    /// scanned folder. Otherwise, the pattern is relative to the scanned folder.
     pub fn exclude(&self, pattern: &str, base: Option<&Path>) -> Result<Exclude, Message> {
         let scanned = self.top.join(&self.folder);
         let base = base.map_or_else(|| self.working_directory.clone(), |base| base.canonicalize().ok());

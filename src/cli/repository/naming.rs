@@ -3,14 +3,14 @@
 
 use super::root::Root;
 
-/// A [`Root`] (a set of objects that are applied together) that is not named yet. The other fields distinguish it from other
-/// builds of the same folder.
+/// A build that still needs a unique name. One folder can be built several times, so the name may have to include `by` and
+/// `reached_from`.
 pub struct Draft {
     pub root: Root,
     /// The Flux or Argo CD object that deploys the folder. Empty if there is none.
     pub by: String,
-    /// The first folder in the chain of Flux or Argo CD deployments that leads to the built folder. An example is
-    /// `clusters/production`.
+    /// The folder from which Flux or Argo CD reaches the built folder, directly or through other folders. For example, this
+    /// is `clusters/production` if a Flux Kustomization there deploys the built folder.
     pub reached_from: String,
 }
 

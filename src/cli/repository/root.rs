@@ -13,7 +13,7 @@ use crate::cli::input::object::Object;
 pub struct Repository {
     /// The sets of objects that are applied together, such as one per overlay. Sorted by id.
     pub roots: Vec<Root>,
-    /// Problems that belong to no single overlay or other build, such as an unreadable file that nothing includes.
+    /// Problems outside any build. An example is an unreadable file that no kustomization includes.
     pub problems: Vec<Problem>,
     /// The Helm charts whose templates were skipped.
     pub charts: Vec<String>,
@@ -29,15 +29,15 @@ pub struct Repository {
 pub struct Root {
     /// An identifier that is unique in the repository, and stable between Git revisions.
     pub id: String,
-    /// The display name: the folder's path. If the folder is built in several ways, the name also has the object that
-    /// deploys it.
+    /// The name to show in reports, usually the folder's path. If the folder is built more than once, the name also says
+    /// which Flux or Argo CD object deploys this build.
     pub name: String,
     /// The path of the folder from which the objects are built.
     pub folder: String,
     /// Whether the objects come from a kustomize build, and not directly from the manifests in the folder.
     pub is_kustomized: bool,
-    /// Whether the folder might be unused. Such a folder is not deployed by Flux or Argo CD. In addition, it has no
-    /// kustomization, or it is inside another kustomization's folder.
+    /// Whether the folder might be unused. Always false if Flux or Argo CD deploys the folder. Otherwise true in two cases:
+    /// the folder has no kustomization, or a parent folder has one.
     pub is_stray: bool,
     /// Whether the build failed. If so, some objects may be missing.
     pub is_broken: bool,
@@ -46,7 +46,8 @@ pub struct Root {
     /// Maps each generated name with a hash suffix to the name without the suffix.
     pub hashed_names: BTreeMap<String, String>,
     pub(super) resources: Vec<Resource>,
-    /// Objects from files that no kustomization includes, but that are next to the files of this build.
+    /// Objects that may have been left out of this build by mistake. Their files share a folder with this build's files, but
+    /// no kustomization includes them.
     pub(super) unlisted: Vec<Resource>,
     /// A hash of kustomizations and patches, used to detect changes when the build is incomplete. See `Build::inputs`.
     pub(super) inputs: u64,
@@ -58,13 +59,14 @@ impl Root {
         self.resources.iter().map(Resource::to_object)
     }
 
-    /// Returns the objects from files that no kustomization includes, but that are next to the files of this build.
+    /// Returns the objects that may have been left out of this build by mistake. Their files share a folder with this
+    /// build's files, but no kustomization includes them.
     pub fn unlisted_objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.unlisted.iter().map(Resource::to_object)
     }
 
-    /// A hash for detecting whether an incomplete build, for example of an overlay, changed between two Git revisions.
-    /// `None` if the build had no problems.
+    /// Hashes a build that had errors or skipped steps. `--base` compares this hash between two Git revisions to see whether
+    /// the build changed. Returns `None` if the build had no problems.
     pub fn digest(&self) -> Option<u64> {
         self.problems.first()?;
         let mut hasher = DefaultHasher::new();

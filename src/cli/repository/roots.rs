@@ -1,10 +1,11 @@
-//! Finds the *roots* of a repository: the sets of objects that are applied together.
+//! Finds the *roots* of a repository. A root is a set of objects that are applied together, such as one overlay's output.
 //!
-//! First, every *candidate* is built: a kustomization or manifest that no kustomization includes. Next, the folders that its
-//! Flux and Argo CD objects deploy are built, recursively. The result of each build is called a *unit*.
+//! First, this module builds each kustomization and manifest that no kustomization includes. These are the *candidates*. The
+//! output may contain Flux or Argo CD objects that deploy other folders. Those folders are built next, recursively. The
+//! result of any build is a *unit*.
 //!
-//! Finally, the roots are selected from the units. If a deployed folder contains a candidate, only the deployed folder is
-//! kept. Its build has the namespace, patches and variables that Flux or Argo CD adds.
+//! Finally, the roots are selected from the units. A candidate is dropped if Flux or Argo CD deploys it as part of a folder.
+//! That folder's build is more accurate, because it has the namespace, patches and variables that Flux or Argo CD adds.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -40,8 +41,10 @@ const OTHER_REPOSITORY: Message = Message::new("this path is not in the reposito
 enum Origin {
     Kustomization,
     PlainFile,
-    /// A manifest that its folder's kustomization does not list. The manifest is not scanned. If it contains a Flux
-    /// Kustomization, the deployed folder is still built, because such manifests are often applied by hand.
+    /// A manifest that is in or below a kustomization's folder, but that no kustomization lists. Its objects are not
+    /// scanned.
+    ///
+    /// Flux Kustomizations in such a manifest are often applied by hand, so the folders that they deploy are still built.
     LeftOut,
     /// A folder that Flux or Argo CD deploys. Holds the kind and name of the deploying object.
     Deployed(String),
@@ -56,7 +59,7 @@ struct Unit {
     hashed_names: BTreeMap<String, String>,
     /// The folders that the Flux and Argo CD objects in `output` deploy, as indices into `Finder::units`.
     deploys: Vec<usize>,
-    /// The Flux and Argo CD deployments in `output` that point to a folder which is not in the repository.
+    /// The folders that the Flux and Argo CD objects in `output` deploy, but that were not found in this repository.
     unfollowed: Vec<Deployment>,
 }
 
@@ -70,7 +73,8 @@ struct Finder<'a> {
     candidates: HashMap<String, usize>,
     /// The folders that Flux or Argo CD deploys. Maps a folder and its settings to an index into `units`.
     deployed: HashMap<String, HashMap<String, usize>>,
-    /// The Flux and Argo CD sources that are assumed to be this repository, because one of their paths exists here.
+    /// The Flux `sourceRef`s and Argo CD `repoURL`s that probably mean this repository. A source is added when an object
+    /// deploys a path from that source, and the path exists here.
     own_sources: HashSet<String>,
     repository: Repository,
 }
@@ -120,10 +124,10 @@ impl Finder<'_> {
         self.units.len() - 1
     }
 
-    /// Builds each kustomization and manifest that nothing includes, and adds it to `units`.
+    /// Builds each kustomization and manifest that no kustomization includes, and adds the results to `units`.
     ///
-    /// Returns a pair for each file that no kustomization lists: its path, and whether it is in or below a kustomization's
-    /// folder.
+    /// Returns the files that no kustomization lists, as (path, flag). The flag is true if the file is in or below a
+    /// kustomization's folder.
     fn add_candidates(&mut self) -> Vec<(String, bool)> {
         let survey = survey(&mut self.builder, self.excludes);
         self.repository.unused_excludes = survey.unused_excludes;
@@ -157,8 +161,8 @@ impl Finder<'_> {
         loose
     }
 
-    /// Builds the folders that Flux and Argo CD objects deploy, and appends them to `units`. Repeats this for the objects in
-    /// the appended folders.
+    /// Builds each folder that a Flux or Argo CD object deploys, and appends the result to `units`. A result may contain
+    /// more Flux or Argo CD objects, so the loop also visits the new units.
     fn follow_deployments(&mut self) {
         let mut index = 0;
         while let Some(unit) = self.units.get(index) {
@@ -206,18 +210,18 @@ impl Finder<'_> {
         Some(self.add(Origin::Deployed(deployment.by.clone()), folder, output, Some(deployment)))
     }
 
-    /// If `unit` is a folder that Flux or Argo CD deploys, returns the kustomizations and manifests that it contains, as
-    /// indices into `units`. These are not reported separately.
+    /// Returns the builds that `unit` makes redundant, as indices into `units`. When Flux or Argo CD deploys a folder, the
+    /// folder's kustomizations and manifests need no separate report. Empty if `unit` is not such a folder.
     fn replaced_by(&self, unit: &Unit) -> Vec<usize> {
         let is_deployed = matches!(unit.origin, Origin::Deployed(_));
         let paths = unit.output.files.iter().chain(&unit.output.kustomizations).filter(|_| is_deployed);
         paths.filter_map(|path| self.candidates.get(path).copied()).collect()
     }
 
-    /// Selects the builds to report. A build is omitted if it is part of a folder that Flux or Argo CD deploys.
+    /// Selects the builds to report. Omits a build if Flux or Argo CD already deploys its files as part of a folder.
     ///
-    /// Each key is an index into `units`. Its value is the first folder in the chain of deployments, such as
-    /// `clusters/production`.
+    /// Returns a map from the build's index in `units` to its entry folder. For example, if a Flux Kustomization in
+    /// `clusters/production` deploys `apps`, the entry folder of `apps` is `clusters/production`.
     fn live_units(&self) -> BTreeMap<usize, String> {
         let covers: Vec<_> = self.units.iter().map(|unit| self.replaced_by(unit)).collect();
         let edges =
@@ -228,8 +232,8 @@ impl Finder<'_> {
             if matches!(unit.origin, Origin::Deployed(_)) || replaced.contains(&start) {
                 continue;
             }
-            // If this folder was built twice, keep only the build with Flux's settings and variables. This happens after
-            // `flux bootstrap`, which adds a Kustomization that deploys its own folder.
+            // A folder can deploy itself: `flux bootstrap` adds a Flux Kustomization that points to its own folder. The
+            // folder then has two builds. Keep only the one that has Flux's settings and variables.
             let is_own = |index: &usize| covers.get(*index).is_some_and(|replaced| replaced.contains(&start));
             let mut pending: Vec<usize> = unit.deploys.iter().copied().filter(is_own).collect();
             if pending.is_empty() {
@@ -328,8 +332,10 @@ impl Finder<'_> {
         }
     }
 
-    /// Handles a Flux or Argo CD path that was not found. If the path should be in this repository, returns a broken
-    /// [`Root`]. Otherwise, reports that the path was skipped and returns `None`.
+    /// Handles a Flux or Argo CD object whose `path` was not found.
+    ///
+    /// If the object is known to deploy from this repository, the missing path is an error: returns a failed build.
+    /// Otherwise the path may be in another repository: reports it as skipped, and returns `None`.
     fn unfollowed(&mut self, deployment: Deployment, reached_from: &str) -> Option<Draft> {
         let Deployment { by, source, path, folder, .. } = deployment;
         let written = path.text().unwrap_or_default();

@@ -14,8 +14,8 @@ use super::segments::{ancestors, below};
 use crate::cli::input::source::has_manifest_ending;
 
 pub struct Survey {
-    /// The kustomizations that no other kustomization includes. A top-level cycle of includes is represented by one of its
-    /// members.
+    /// The kustomizations that no other kustomization includes. If some kustomizations are included only by each other, in a
+    /// cycle, one of them is listed too.
     pub tops: Vec<Rc<Kustomization>>,
     /// The YAML and JSON files that no kustomization lists.
     pub loose: Vec<Found>,

@@ -1,5 +1,5 @@
-//! Finds manifests that may have been left out of a kustomization by mistake. Assigns each to the builds that use its
-//! folder.
+//! Finds manifests that someone may have forgotten to list in a kustomization. Each manifest is attached to the builds that
+//! have files in the same folder.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
@@ -7,14 +7,16 @@ use std::path::Path;
 use super::resource::Resource;
 use super::root::Root;
 
-/// Fills in `Root::unlisted` for each kustomize build. `left_out` holds the objects that no kustomization includes. Each
-/// object is assigned to the builds that use its folder.
+/// Tells each kustomize build which objects it may have left out by mistake, by filling in `Root::unlisted`.
+///
+/// `left_out` holds the objects that no kustomization includes. A build gets such an object if the object's file is in the
+/// build's folder, or next to one of the build's manifests.
 pub fn assign(roots: &mut [Root], left_out: &[Resource]) {
     if left_out.is_empty() {
         return;
     }
-    // Skip files that a build already includes. `left_out` can contain such files, because a KSOPS generator can load a file
-    // that no kustomization lists.
+    // Skip files that are part of a build after all. A file that only a KSOPS generator loads is in `left_out`, because no
+    // kustomization lists it directly.
     let built: HashSet<_> = roots.iter().flat_map(|root| &root.resources).filter_map(file_of).collect();
     let mut by_folder: HashMap<&Path, Vec<&Resource>> = HashMap::new();
     for object in left_out {

@@ -17,8 +17,10 @@ pub struct Variables {
 }
 
 impl Variables {
-    /// Collects the variables from `substitute` and from `ConfigMap` objects. Secrets are never read: their values could end
-    /// up in object names, which reports print.
+    /// Collects the variables from `substitute`, and from the `ConfigMap` objects in `substituteFrom`.
+    ///
+    /// Secrets in `substituteFrom` are never read. A secret value could become part of an object's name, and would then be
+    /// printed in the report.
     pub fn new(post_build: &Node, owner: &Resource, siblings: &[Resource]) -> Self {
         let (mut entries, mut is_complete) = (Vec::new(), true);
         for source in post_build.items_at(&["substituteFrom"]) {

@@ -41,8 +41,8 @@ pub fn scan(server: &Server, namespace: Option<&str>, indexer: &mut Indexer) -> 
     reader.read_secrets(&[namespace])
 }
 
-/// Adds the related objects from the cluster: the Secrets and contracts that the input uses, and the objects that use the
-/// input's Secrets.
+/// Adds objects from the cluster to a scan of manifests. Reads the Secrets and SecretContracts that the manifests need. Also
+/// reads the cluster's objects that use a Secret from the manifests.
 pub fn complete(server: &Server, indexer: &mut Indexer) -> Result<(), Failure> {
     let mut reader = ClusterReader::new(server, indexer);
     let estate = &reader.indexer.estate;
@@ -52,8 +52,8 @@ pub fn complete(server: &Server, indexer: &mut Indexer) -> Result<(), Failure> {
     }
     reader.indexer.estate.finish_contracts(are_listed);
     reader.read_coverage();
-    // Also read the namespaces where the input uses Secrets. When a Secret is missing, the scan may suggest an existing one,
-    // and that choice depends on the namespace's other workloads.
+    // Also read the workloads of each namespace in which the input uses a Secret. If that Secret is missing, the scan may
+    // suggest another one. To choose it, the scan needs to know which Secrets the other workloads use.
     namespaces.extend(reader.indexer.estate.namespaces_in_use());
     let add = |estate: &mut Estate, object: &Value, reference: &ObjectRef| {
         if reference.namespace.is_empty() || namespaces.contains(&reference.namespace) {
@@ -145,8 +145,8 @@ impl<'a> ClusterReader<'a> {
             Err(_) if is_custom(resource) => self.unread.unavailable.insert(name),
             Err(failure) => return Err(Failure::new(format!("cannot list {name}: {failure}"), "try again")),
         };
-        // Mark the scan as incomplete only for namespaced kinds. Users often may not list cluster-scoped kinds, and those
-        // rarely use a team's Secrets.
+        // Record that some objects that use Secrets may not have been read. Do not do this for a cluster-scoped kind: many
+        // people lack permission to list such kinds, and their objects rarely use a team's Secrets.
         if resource.is_namespaced {
             self.indexer.estate.set_unread_users();
         }

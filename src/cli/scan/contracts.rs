@@ -32,8 +32,9 @@ struct Metadata<'a> {
 
 /// Prints the generated contracts.
 ///
-/// A contract omits `metadata.namespace` if its workload does, so that both are applied to the same namespace. The exception
-/// is when the user chose a namespace. `implied` is then `None`; otherwise it is the default namespace.
+/// `implied` is the default namespace, or `None` if the user chose a namespace. With `None`, every contract sets
+/// `metadata.namespace`. Otherwise, a contract omits that field if its workload does, so that both end up in the same
+/// namespace.
 pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
     let kind = Kind::SecretContract;
     let api_version = kind.api_version();
@@ -57,7 +58,8 @@ pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
     }
     crate::cli::stdout::print(&text)?;
     let report = scan.report(&Config::default(), false);
-    // Findings with these reasons mean that contracts may be missing, so print them to standard error.
+    // Warn on standard error if the scan could not see everything, because the printed list of contracts may then be
+    // incomplete. These finding reasons indicate that case.
     let gaps = [
         ScanReason::NoPodTemplate,
         ScanReason::ChartNotRendered,

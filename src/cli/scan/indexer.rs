@@ -39,8 +39,8 @@ pub struct Source {
     pub place: Place,
     /// Whether the object sets `metadata.namespace`.
     pub has_namespace: bool,
-    /// The position of the first reference to each (Secret name, key). An empty key means a reference to the Secret itself.
-    /// An empty name means a key that this object defines.
+    /// Where the object mentions each Secret and key. `(name, key)` is its first reference to that key, and `(name, "")` is
+    /// its first reference to that Secret. `("", key)` is where the object itself defines that key.
     places: HashMap<(String, String), Place>,
 }
 
@@ -92,7 +92,8 @@ impl Indexer {
         }
         let pod_templates = self.estate.pod_templates();
         let is_relevant = self.estate.add(&object.value, &reference);
-        // Record the position even if `is_relevant` is false. The scan may later guess that this object creates a Secret.
+        // Record the position of every object, even one that seems unrelated to Secrets. The scan may later guess that the
+        // object creates a Secret, and then needs its position for the report.
         self.sources
             .insert(reference.id, Source::new(&object, self.estate.uses_of(&object.value, &reference)));
         if let Some(finding) =
@@ -160,8 +161,10 @@ impl Source {
         Self { place: object.place.clone(), has_namespace: object.namespace().is_some(), places }
     }
 
-    /// The position to report for a Secret key, possibly in a kustomize patch. Tries the reference to the key, then the
-    /// reference to the Secret, then the key's definition, and falls back to the object's first line.
+    /// Returns the file position to show for a finding about `secret` and `key`. The position may be in a kustomize patch.
+    ///
+    /// Uses the first of these that exists: the reference to the key, the reference to the Secret, the key's definition, the
+    /// object's first line.
     pub fn place_of(&self, secret: Option<&SecretName>, key: Option<&str>) -> &Place {
         let (name, key) = (secret.map_or("", |secret| &secret.name), key.unwrap_or_default());
         let place = |(name, key): (&str, &str)| self.places.get(&(name.to_owned(), key.to_owned()));

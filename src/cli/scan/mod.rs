@@ -73,8 +73,8 @@ pub struct Flags {
     #[arg(short, long, value_name = "NAME", value_parser = namespace)]
     pub namespace: Option<String>,
 
-    /// Without a PATH, scan your cluster with your own permissions. With a PATH, read what the input lacks from the cluster.
-    /// Nothing is written.
+    /// Without a PATH, scan your cluster. With a PATH, scan those manifests and look up missing objects in the cluster. Uses
+    /// your own permissions, and writes nothing.
     #[arg(long)]
     pub server: bool,
 
@@ -91,9 +91,9 @@ pub struct Flags {
     #[arg(long, value_name = "PATTERN[:KEY,KEY]")]
     pub made_elsewhere: Vec<Declaration>,
 
-    /// Assume that the input creates every Secret it uses, so a Secret that nothing creates is an error. Unreadable files
-    /// and failed builds are errors too, and errors are not downgraded when a build step is skipped. Findings in Helm values
-    /// stay warnings; --strict fails on those.
+    /// Report an error for every Secret that the input uses but does not create. Also treat unreadable files and failed
+    /// builds as errors. A skipped build step no longer turns errors into warnings. Findings in Helm values stay warnings;
+    /// add --strict to fail on them.
     #[arg(long)]
     pub complete: bool,
 

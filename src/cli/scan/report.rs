@@ -49,8 +49,8 @@ pub struct Secret {
     pub made_elsewhere: bool,
     /// The objects that refer to the Secret.
     pub used_by: Vec<JsonObject>,
-    /// The build roots, such as kustomize overlays, that use the Secret. With several, `result` is the worst of their
-    /// results, and `keys` lists only the keys that they all have.
+    /// The kustomize overlays or other builds that use the Secret. If there are several, `result` is the worst result of any
+    /// build, and `keys` lists only the keys that the Secret has in every build.
     pub roots: Vec<String>,
 }
 
@@ -115,8 +115,8 @@ pub struct JsonFinding {
     pub key: Option<String>,
     /// Describes the problem and how to fix it.
     pub message: String,
-    /// The build roots, such as kustomize overlays, in which the finding occurs. Empty for files given on the command line,
-    /// standard input, the cluster, and findings about the whole scan.
+    /// The kustomize overlays or other builds in which the finding occurs. Empty if the object comes from a file named on
+    /// the command line, from standard input or from the cluster. Also empty if the finding is about the whole scan.
     pub roots: Vec<String>,
 }
 
@@ -153,8 +153,8 @@ pub struct ScanSummary {
     pub skipped: usize,
     /// Number of documents and files that could not be read.
     pub unreadable: usize,
-    /// Number of build roots, such as kustomize overlays. An object that several of them include is counted once for each in
-    /// `podTemplates`, `references` and `skipped`.
+    /// Number of kustomize overlays and other builds. The counts `podTemplates`, `references` and `skipped` are sums over
+    /// all builds, so an object in two overlays counts twice.
     pub roots: usize,
     /// The revision given to --base; null without that flag.
     pub base: Option<String>,

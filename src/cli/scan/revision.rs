@@ -163,7 +163,8 @@ fn git(top: &Path, arguments: &[&str]) -> Command {
     git.args(arguments).current_dir(top).stdin(Stdio::null());
     // Inside a Git hook, these variables may point at a different repository.
     git.env_remove("GIT_DIR").env_remove("GIT_WORK_TREE");
-    // Stop a partial clone from fetching missing objects. Older Git versions support only the second variable.
+    // In a partial clone, Git would download missing objects. `GIT_NO_LAZY_FETCH` prevents that. Older Git versions ignore
+    // that variable, so also forbid all network protocols.
     git.env("GIT_NO_LAZY_FETCH", "1").env("GIT_ALLOW_PROTOCOL", "");
     git
 }

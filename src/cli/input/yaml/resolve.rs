@@ -104,7 +104,7 @@ fn approximate(magnitude: u64) -> Option<Number> {
     Number::from_f64(magnitude as f64)
 }
 
-/// The largest float that still decodes as an integer after Go encodes it as JSON.
+/// The largest `f64` that fits in an `i64`. Larger whole numbers stay floats, as they do in Go's JSON round trip.
 const WHOLE: f64 = 9_223_372_036_854_774_784.0;
 
 /// Parses a decimal float. Whole values become integers, because JSON does not distinguish them.

@@ -61,10 +61,11 @@ pub struct Build {
     /// Additional fields that hold a name or a namespace, as declared in the kustomization's `configurations`.
     pub fields: BTreeSet<Rc<Field>>,
     pub steps: Steps,
-    /// A hash of the kustomizations and patches that were read after a skipped step, such as a remote base.
+    /// A hash that detects whether an incomplete build changed between two Git revisions. It covers the kustomizations and
+    /// patches that were read after the first error or skipped step.
     ///
-    /// It is used to detect changes between two Git revisions. Comparing the objects is not enough, because a changed patch
-    /// may target an object from the skipped base.
+    /// Comparing the built objects is not enough. For example, if a remote base is skipped, editing a patch for that base
+    /// changes no built object.
     pub inputs: u64,
 }
 
@@ -73,7 +74,8 @@ impl Build {
         self.problems.insert(Problem::at(kind, node, message));
     }
 
-    /// Adds a kustomization or a patch to the `inputs` hash, if a step of this build has been skipped.
+    /// Adds a kustomization or a patch to the `inputs` hash, which detects changes between Git revisions. Does nothing until
+    /// the build has an error or a skipped step. Until then, comparing the built objects is enough.
     pub fn record_input(&mut self, input: &Node) {
         if !self.problems.is_empty() {
             self.hash_input(input.to_value());
@@ -86,8 +88,8 @@ impl Build {
         self.inputs = hasher.finish();
     }
 
-    /// Reports an error, unless the build has skipped an unsupported step such as a remote base. Objects are missing after
-    /// such a step, so the error could be a false alarm.
+    /// Reports an error, but only if no unsupported step has been skipped so far. For example, skipping a remote base leaves
+    /// out its objects. A later error could then be a false alarm.
     pub fn report_failure(&mut self, kind: ProblemKind, node: &Node, message: Message) {
         if !self.problems.iter().any(|problem| problem.kind.is_unsupported()) {
             self.report(kind, node, message);

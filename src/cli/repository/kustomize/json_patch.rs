@@ -13,7 +13,7 @@ const INVALID: Message = Message::new("an operation needs a known op and a path 
 
 const ANNOTATIONS: [&str; 2] = ["metadata", "annotations"];
 
-/// The patched object. An error holds the failed patch operation and a message.
+/// The result of applying a JSON patch: the patched object, or else the operation that failed and an error message.
 pub type Patched<'a> = Result<Node, (&'a Node, Message)>;
 
 pub fn apply<'a>(object: &Node, operations: &'a [Node], steps: &mut Steps) -> Result<Patched<'a>, Stop> {

@@ -35,8 +35,10 @@ fn merge_key(kind: &str, field: &str) -> Option<&'static str> {
     }
 }
 
-/// Merges `patch` into `object`. Returns `None` if the patch deletes the object. `built_in` is the object's kind, or `None`
-/// for a custom resource. A custom resource's lists are replaced instead of merged.
+/// Applies a strategic merge patch to `object`. Returns `None` if the patch deletes the object.
+///
+/// For a built-in kind, pass the kind's name as `built_in`. For a custom resource, pass `None`: lists are then replaced
+/// instead of merged.
 pub fn merge<'a>(
     object: &Node,
     patch: &'a Node,

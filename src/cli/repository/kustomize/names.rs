@@ -55,8 +55,10 @@ fn pod_spec(kind: &str) -> Option<&'static str> {
     }
 }
 
-/// Finishes a top-level build: adds hash suffixes, updates references, and drops `local-config` objects. Records each
-/// suffixed name in `hashed`, mapped to the name without the suffix.
+/// Runs the last steps of a kustomize build: adds hash suffixes to generated names, updates references, and drops
+/// `local-config` objects.
+///
+/// For each suffix, adds an entry to `hashed`, such as `db-5g7h2k9m4b` → `db`.
 pub fn finish(build: &mut Build, hashed: &mut BTreeMap<String, String>) -> Result<(), Stop> {
     for resource in build.resources.iter_mut().filter(|resource| resource.needs_hash) {
         let name = format!("{}-{}", resource.name(), hash(&resource.node));
@@ -94,8 +96,9 @@ fn hash(object: &Node) -> String {
     Sha256::digest(text).iter().take(5).flat_map(|byte| [byte >> 4, byte & 15]).filter_map(digit).collect()
 }
 
-/// An index of objects by (kind, former name, current namespace). Each object is also indexed under the empty namespace, for
-/// references from cluster-scoped objects.
+/// Finds objects by a name that they had before a rename. The key is (kind, former name, current namespace).
+///
+/// A cluster-scoped object can refer to any namespace. So each object has a second entry, with an empty namespace.
 type ByEarlierName<'a> = HashMap<(&'a str, &'a str, &'a str), Vec<&'a Resource>>;
 
 fn by_earlier_name(resources: &[Resource]) -> ByEarlierName<'_> {
@@ -163,8 +166,8 @@ fn referent<'a>(candidates: &[&'a Resource], referrer: &Resource) -> Option<&'a 
     candidates.iter().all(|candidate| candidate.name() == name).then_some(name)
 }
 
-/// Guesses whether two objects passed through the same overlays, by comparing the name prefixes and suffixes that were added
-/// last.
+/// Guesses whether two objects were renamed by the same overlays. Compares the ends of their lists of name prefixes and
+/// suffixes. With `allow_empty`, an empty list matches any list.
 fn has_same_affixes(left: &History, right: &History, allow_empty: bool) -> bool {
     let same = |left: &[Rc<str>], right: &[Rc<str>]| match (left.is_empty(), right.is_empty()) {
         (false, false) => left.ends_with(right) || right.ends_with(left),

@@ -68,8 +68,10 @@ impl Builder<'_> {
     }
 }
 
-/// Whether a SOPS-encrypted object can be used without decrypting it. Its apiVersion, kind, name and namespace must be
-/// readable, and it must have no kustomize annotation, which could request a hash suffix or a merge.
+/// Whether a SOPS-encrypted object can be added to the build without decrypting it.
+///
+/// Its apiVersion, kind, name and namespace must be in plain text. It must also have no kustomize annotation. Such an
+/// annotation could request a hash suffix or a merge, which is not emulated here.
 fn is_usable_encrypted(object: &Resource) -> bool {
     let identity = [object.api_version(), object.kind(), object.name()];
     let annotations = object.node.entries_at(&["metadata", "annotations"]);

@@ -10,7 +10,8 @@ use crate::cli::repository::resource::Resource;
 /// The cost of changing one object, charged against the build's work limit.
 const STEPS: usize = 10;
 
-/// Where labels or annotations are added: to the object's metadata only, also to its templates, or also to its selector.
+/// Which parts of an object get new labels or annotations. Each variant includes the ones before it: `Selectors` changes the
+/// metadata, the templates and the selector.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Reach {
     Metadata,

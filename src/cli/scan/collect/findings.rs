@@ -20,13 +20,14 @@ pub struct MergedFindings<'a> {
     passed: BTreeMap<usize, ObjectRef>,
 }
 
-/// The deduplication key of a finding: its reason, its position, the Secret key, and its message or related object.
+/// Detects the same finding in different overlays. The fields are (reason, file position, key in the Secret,
+/// [`Similarity`]).
 type Key<'a> = (&'static str, &'a Place, Option<String>, Similarity<'a>);
 
 #[derive(Hash, PartialEq, Eq)]
 enum Similarity<'a> {
-    /// Compares findings by their message. This detects duplicates even if each overlay creates the Secret in a different
-    /// file.
+    /// The finding's message. Two overlays may create the same Secret in different files. Their findings still have the same
+    /// message, so they count as duplicates.
     Text(String),
     /// Compares findings by the file position of the related object, such as the ExternalSecret that creates the Secret.
     /// This detects duplicates even if each overlay renames the objects.
@@ -75,8 +76,9 @@ impl<'a> MergedFindings<'a> {
         }
     }
 
-    /// Returns the two keys that identify duplicates of a finding: one uses its message, the other its related object.
-    /// Returns `None` if the finding is about an object from the cluster, which has no file position.
+    /// Returns two lookup keys for a finding. A finding from another overlay is a duplicate if either key matches.
+    ///
+    /// Returns `None` for an object from the cluster, because both keys need a file position.
     fn keys(&self, finding: &scan::Finding) -> Option<[Key<'a>; 2]> {
         let place =
             self.sources.get(&finding.object.id)?.place_of(finding.secret.as_ref(), finding.key.as_deref());

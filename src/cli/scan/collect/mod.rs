@@ -23,7 +23,8 @@ use crate::rules::scan::roots::{Baseline, Roots};
 pub struct Scan {
     /// The objects from the work tree or the cluster, grouped by overlay or other build root.
     pub roots: Roots,
-    /// The build problems and unreadable input of the work tree or the cluster.
+    /// What went wrong while reading the input, such as failed builds and unreadable files. The `--base` revision's problems
+    /// are in `base` instead.
     pub side: Side,
     /// The Git revision to compare with, if `--base` is given.
     pub base: Option<Base>,
@@ -104,7 +105,8 @@ impl Scan {
         };
         let findings = shared::findings(&entries).map(JsonFinding::new).collect();
         if self.roots.iter().len() == 1 {
-            // With a single overlay, do not repeat its name on every finding. The JSON findings above keep it.
+            // There is only one overlay, so remove its name from the entries instead of printing it with every finding. The
+            // JSON output still has the name, because `findings` was built above.
             for entry in &mut entries {
                 entry.roots.clear();
             }
@@ -129,8 +131,8 @@ impl Scan {
             self.side.roots.iter().flat_map(|root| root.problems.iter().map(move |it| (it, Some(root))));
         let (mut new, mut old) = (Gaps::default(), Gaps::default());
         for ((effect, problem), root) in of_roots.chain(self.side.problems.iter().map(|it| (it, None))) {
-            // A file encrypted with git-crypt does not count as breaking the build: the build still works for anyone who has
-            // the key.
+            // Decide whether this problem broke a build that worked at the `--base` revision. A file encrypted with
+            // git-crypt does not count, because the build still works for anyone who has the key.
             let is_newly_broken = root.is_some_and(|root| !root.builds && built.contains(&root.id))
                 && problem.kind != ProblemKind::Encrypted
                 && (*effect != Effect::NotFollowed || problem.kind == ProblemKind::Patch);
@@ -138,8 +140,8 @@ impl Scan {
             if is_newly_broken {
                 new.insert(Effect::NewlyBroken.min(*effect), problem, name);
             } else {
-                // If the overlay changed, report a skipped build step even if it is not new. Otherwise the change would look
-                // fully checked.
+                // If the overlay changed, report its skipped build steps, even those that the `--base` revision also skips.
+                // The user needs to know that the change was only partly checked.
                 let hides_change = *effect == Effect::NotFollowed
                     && root.is_some_and(|root| digests.get(&root.id) != Some(&root.digest));
                 if known.contains(&key(problem)) && !hides_change { &mut old } else { &mut new }

@@ -15,8 +15,8 @@ pub fn charts(charts: Vec<&String>) -> Option<Finding> {
     Some(Finding::new(Severity::Note, ScanReason::ChartNotRendered.as_str(), &summary, &remedy))
 }
 
-/// Returns notes about Secrets that could not be checked: one for those that nothing in the input creates, and one for those
-/// that the user may not read.
+/// Returns up to two notes about Secrets that could not be checked. One note covers the Secrets that the input does not
+/// create. The other covers the Secrets that the user has no permission to read.
 pub fn unchecked(secrets: &[Secret]) -> Vec<Finding> {
     let note =
         |reason: ScanReason, text: &str, remedy| Finding::new(Severity::Note, reason.as_str(), text, remedy);

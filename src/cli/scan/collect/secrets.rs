@@ -21,8 +21,8 @@ impl<'a> MergedSecrets<'a> {
         Self { sources, in_use: BTreeSet::new(), listed: BTreeMap::new() }
     }
 
-    /// Adds the Secrets that one overlay uses. A Secret that several overlays use is listed once, with the worst result and
-    /// with the keys that it has in every overlay.
+    /// Adds the Secrets that one overlay uses. If another overlay has already added a Secret, the two entries are merged.
+    /// The merged entry has the worse result, and only the keys that both entries have.
     pub fn add(&mut self, root: &Root, evaluated: &Evaluated<'a>) {
         let mut worst = HashMap::new();
         for finding in &evaluated.findings {
@@ -38,8 +38,8 @@ impl<'a> MergedSecrets<'a> {
                 continue;
             };
             if secret.result < known.result {
-                // List the objects of the overlay with the worst result first, because a table cell shows only the first
-                // few.
+                // This overlay has the worst result so far. Swap, so that its objects come first in `made_by` and `used_by`.
+                // The report's table shows only the first few objects.
                 std::mem::swap(known, &mut secret);
             }
             let keys = known.keys.take().zip(secret.keys);
