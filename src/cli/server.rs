@@ -160,8 +160,8 @@ impl Server {
         self.wait(injection::contract(&self.client, namespace, name, installation))
     }
 
-    /// Reads whether variable injection is enabled for a namespace. Returns `None` if that cannot be read; usually only
-    /// administrators can.
+    /// Reads whether the webhook injects variables into the Pods of `namespace`. Returns `None` if the read fails. That is
+    /// common, because usually only administrators may read the webhook configuration.
     pub fn injection_coverage(&self, namespace: &str) -> Option<Coverage> {
         match self.wait(injection::coverage(&self.client, namespace)) {
             Lookup::Found(coverage) => Some(coverage),
@@ -246,8 +246,11 @@ impl Server {
     }
 }
 
-/// Parses a JSON object of any depth. The API server allows 10,000 levels of nesting, but serde_json only 128. If an object
-/// is too deep for serde_json, each field is parsed separately. Values that are still too deep at `MAX_DEPTH` become null.
+/// Parses JSON that may be nested too deeply for serde_json. The API server allows 10,000 levels, but serde_json allows only
+/// 128.
+///
+/// If parsing fails, this recurses into each field or item. After `MAX_DEPTH` recursions, a value that still fails becomes
+/// null.
 fn parse(json: &RawValue, depth: usize) -> Value {
     const MAX_DEPTH: usize = 64;
     let text = json.get();

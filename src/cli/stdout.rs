@@ -30,8 +30,8 @@ fn write_stdout(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> Result<
     }
 }
 
-/// A writer that escapes unprintable characters in JSON, which may be shown on a terminal. It relies on serde_json never
-/// splitting a character across writes.
+/// A writer that escapes unprintable characters, so that JSON output is safe to show on a terminal. Each write must be
+/// complete UTF-8, which is true of serde_json's writes.
 struct Escaping<'a>(&'a mut dyn Write);
 
 impl Write for Escaping<'_> {

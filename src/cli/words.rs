@@ -39,18 +39,19 @@ closed_words! {
     pub enum CheckReason {
         /// A file or document cannot be read, so its objects are not checked. The message says where and why.
         InputUnreadable,
-        /// Only the controller can determine whether a PostgreSQL object is Ready. `--server` shows the object's status in
-        /// the cluster; this reason appears if it has none yet.
+        /// The CLI cannot tell whether a PostgreSQL object will be Ready. Only the controller can. With `--server`, the CLI
+        /// shows the object's status from the cluster instead, if that status exists.
         ReadyNotJudged,
-        /// A YAML map has a duplicate key, in an object that is not validated. The last value wins, as in kubectl.
+        /// A YAML map has the same key twice. The last value wins, as in kubectl. In a Secret or a Covenant object, a
+        /// duplicate key is an error instead.
         DuplicateKey,
         /// A file is a kustomize patch or a Helm template, not a complete object, so it is not validated. Check the output
         /// of kustomize or Helm instead.
         PartOfObject,
         /// Two objects have the same kind, namespace and name. The last one wins, as if they were applied in order.
         DuplicateObject,
-        /// With `--affected`: applying a Secret would change the values of these keys, or the cluster's Secret could not be
-        /// read for comparison.
+        /// Applying a Secret would change the values of the listed keys. This reason also appears if the Secret in the
+        /// cluster could not be read. Only `--affected` reports it.
         ValueChanges,
         /// A Secret has SOPS-encrypted values, but no `sops` field. These values are not checked.
         StillEncrypted,
@@ -114,7 +115,7 @@ impl Word {
     }
 }
 
-/// Lists the admission rules. A rule that applies to several kinds has a separate ID, and so a separate item, for each.
+/// Lists the admission rules, with one item for each rule and each kind that the rule applies to.
 fn rules() -> Vec<Word> {
     let mut words = Vec::new();
     for rule in RuleId::ALL {
@@ -125,7 +126,8 @@ fn rules() -> Vec<Word> {
         }
         for kind in Kind::ALL {
             let identifier = rule.identifier(kind);
-            // Skip a generic rule if this kind has a specific rule with the same ID.
+            // A rule that several kinds share can get the same ID as a rule written for this kind. List only the rule
+            // written for this kind.
             let is_replaced = RuleId::ALL.iter().any(|other| other != rule && other.as_str() == identifier);
             if identifier.starts_with(kind.rule_prefix()) && !is_replaced {
                 words.push(Word::new(RULE, &identifier, &format!("rule of {kind}"), &meaning));

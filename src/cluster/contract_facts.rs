@@ -25,8 +25,8 @@ pub async fn read(
     contract: &EffectiveContract<'_>,
     installation: &Installation,
 ) -> ContractFacts {
-    // Read the ExternalSecret first. The External Secrets Operator writes the Secret before the status, so this order never
-    // pairs a synced status with an outdated Secret.
+    // Read the ExternalSecret before the Secret. The External Secrets Operator writes the Secret first, and then marks the
+    // ExternalSecret as synced. In the opposite order, we could see "synced" together with the old Secret.
     let secrets = async {
         let producer = match &contract.external_secret {
             Some(reference) => Some(external_secret(client, namespace, reference, installation).await),

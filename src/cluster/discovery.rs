@@ -1,5 +1,5 @@
-//! Reads the kinds and schemas that an API server serves, from discovery and OpenAPI. Every authenticated user may read
-//! those, whereas reading CRDs needs a permission.
+//! Reads which kinds an API server serves, and their schemas. This uses the discovery and OpenAPI endpoints, because every
+//! authenticated user may read them. Reading the CRDs would need an extra permission.
 
 use std::collections::{BTreeMap, HashSet};
 

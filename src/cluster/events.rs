@@ -125,7 +125,8 @@ impl Recorder {
         let now = Instant::now();
         let mut recorded = self.recorded.lock();
         let is_recent = |recorded: &Recorded| now.saturating_duration_since(recorded.last) < CACHE_TTL;
-        // Evict only when the map is full. Evicting on every Event would make a burst quadratic.
+        // Remove expired Events only when the map is full. Removal scans the whole map, so doing it on every call would take
+        // quadratic time in a burst of Events.
         if recorded.len() == recorded.capacity() {
             recorded.retain(|_, recorded| is_recent(recorded));
         }

@@ -40,7 +40,8 @@ impl Fence {
 
     /// Rejects all further writes.
     pub fn close(&self) {
-        // Do not move a deadline that has already passed: that would delay the cancellation of writes in flight.
+        // If the deadline has already passed, leave it unchanged. Writes in flight are cancelled `GRACE` after the deadline,
+        // so moving it to now would let them run longer.
         if self.is_open() {
             self.open_until(Instant::now());
         }

@@ -60,7 +60,8 @@ impl Election {
         Self { client, path, identity: identity.to_owned(), observed: None, fence }
     }
 
-    /// Retries until the Lease is acquired. The readiness `check` also passes while another replica holds the Lease.
+    /// Retries until this process holds the Lease. Meanwhile, the readiness `check` fails only if an attempt returns an
+    /// error. A replica that is just waiting for the current leader counts as ready.
     pub async fn acquire(&mut self, check: &Check) {
         let mut last = None;
         loop {

@@ -16,8 +16,8 @@ use crate::rules::facts::ReadFailure;
 pub enum Items {
     /// Whole objects, for kinds that are usually small.
     Whole,
-    /// Whole objects, in smaller pages that stay within the response size limit even if each object is as large as etcd
-    /// allows.
+    /// Whole objects, for kinds that can be large. The pages are small, so that even a page of maximum-size objects fits in
+    /// the response size limit.
     Large,
     /// Only the `metadata` of each object.
     Metadata,

@@ -16,8 +16,8 @@ use zeroize::{Zeroize as _, Zeroizing};
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::text;
 
-/// The timeout of a request. It must be under 5 s, so that an old leader's requests end before a new leader starts. The 5 s
-/// are the time between a leader stepping down (10 s after its last renewal) and its Lease expiring (15 s).
+/// The timeout of a request. It must be under 5 s, so that an old leader's requests end before a new leader starts. A leader
+/// that cannot renew its Lease stops after 10 s, and another replica may take over after 15 s.
 pub const TIME_LIMIT: Duration = Duration::from_secs(4);
 /// The maximum size of a response. It is enough for any single object, and for the lists that Covenant requests.
 const RESPONSE_BYTES: usize = 64 << 20;
@@ -38,7 +38,8 @@ pub struct RequestError {
     pub message: String,
     /// The reason and field of each entry in the response's `details.causes`.
     pub causes: Vec<(String, String)>,
-    /// The object name in the response's `details.name`. A 404 without this name means that the kind is not served.
+    /// The response's `details.name`. In a 404, it names the missing object. If a 404 has no name, the API server does not
+    /// serve the kind at all.
     pub object: Option<String>,
 }
 

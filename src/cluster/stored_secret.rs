@@ -143,8 +143,8 @@ struct Raw<'a> {
     type_: String,
     #[serde(default, skip_serializing)]
     immutable: bool,
-    /// The Base64 values. They can be borrowed, because they never contain JSON escapes. In a merge patch, null removes a
-    /// key.
+    /// The Secret's keys and their Base64 values. `None` becomes null, which removes the key in a merge patch. Borrowing as
+    /// `&str` works because Base64 never needs JSON escapes.
     #[serde(default)]
     data: BTreeMap<&'a str, Option<&'a str>>,
 }
@@ -261,8 +261,10 @@ async fn write(
 /// The keys whose values must never appear in an error.
 const CONFIDENTIAL: [&str; 3] = ["password", "next-password", "tls.key"];
 
-/// Builds the error for a rejected write. Hides the server's message if it quotes a confidential value, as an admission
-/// webhook or policy might. The values in `stored` are checked too, because admission sees the whole Secret.
+/// Builds the error for a rejected write. An admission webhook or policy might quote a password or private key in its
+/// message. If so, the message is hidden.
+///
+/// Admission sees the whole Secret, so this looks for the old values in `stored` as well as the new values in `data`.
 fn refused(code: u16, body: &[u8], data: &Data<'_>, stored: Option<&StoredSecret>) -> RequestError {
     let status: Status = serde_json::from_slice(body).unwrap_or_default();
     let written = data.iter().filter(|(key, _)| CONFIDENTIAL.contains(key)).map(|(_, value)| *value);
@@ -283,7 +285,8 @@ fn quotes(text: &str, value: &[u8]) -> bool {
         || [&[][..], &[0], &[0, 0]].into_iter().any(|before| {
             let shifted = Zeroizing::new([before, value].concat());
             let encoded = Zeroizing::new(STANDARD.encode(&shifted));
-            // Ignore the first and last Base64 characters if they also encode bits of the bytes around `value`.
+            // Search only for the Base64 characters that depend on `value` alone. The characters at either end may also
+            // depend on the neighbouring bytes, which are unknown.
             let own = (before.len() * 8).div_ceil(6)..shifted.len() * 8 / 6;
             encoded.get(own).is_some_and(|own| text.contains(own))
         })

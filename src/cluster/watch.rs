@@ -23,8 +23,8 @@ use crate::process::health::{Check, Checks};
 
 /// For an optional kind, a 410 or 429 is reported only after this many consecutive failures.
 const MAX_TRANSIENT_FAILURES: u32 = 5;
-/// The watch timeout for a kind that may not be installed, in seconds. When an API version is removed, its watches stay open
-/// without events, so it can take this long to notice.
+/// After how many seconds to restart the watch of a kind that may not be installed. If the kind's API version is removed, an
+/// open watch gets no error. Only the restart detects the removal.
 const OPTIONAL_TIMEOUT: u32 = 60;
 
 /// Watches the objects of `api` forever. `what` names them in the log and the readiness check, as in `secretcontracts`.
@@ -58,8 +58,8 @@ where
     Watch { is_optional: true, ..Watch::new(versions, config, check) }.into_stream()
 }
 
-/// Like [`events`], with the objects as JSON. Drops `managedFields`, which no rule reads and which is often
-/// larger than the rest.
+/// Like [`events`], but yields the objects as JSON, without `managedFields`. Covenant's rules do not read that field, and it
+/// is often larger than the rest of the object.
 pub fn values(
     api: Api<DynamicObject>,
     config: watcher::Config,
@@ -234,8 +234,8 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                 return;
             }
         }
-        // Stay ready if an optional kind cannot be watched. 403: the permission is missing. 400: the CRD is from an earlier
-        // Covenant version, and does not support the field selector.
+        // Keep the process ready if it cannot watch an optional kind. A 403 means that the permission is missing. A 400
+        // means that the installed CRD is too old to support the field selector.
         if self.is_optional && matches!(code, Some(400 | 403)) {
             self.check.pass();
         } else if matches!(error, InitialListFailed(_)) {

@@ -72,8 +72,8 @@ pub struct RestartPatch {
 }
 
 impl RestartPatch {
-    /// Builds the patch. `changed` is the time when the Secret changed. The patch fails if the workload no longer has
-    /// `resource_version`.
+    /// Builds the patch. It sets the annotation to `changed`, the time when the Secret changed. The API server rejects the
+    /// patch if the workload has been modified since `resource_version`.
     pub fn new(namespace: &str, kind: &str, name: &str, resource_version: &str, changed: Timestamp) -> Self {
         let resource = resource(kind);
         Self {

@@ -41,7 +41,8 @@ pub struct Built {
     pub name: String,
     /// False if `kustomize build` is known to fail for this overlay.
     pub builds: bool,
-    /// A hash of the build's inputs and objects, to detect changes since `--base`. Set only if build steps were skipped.
+    /// A hash of the build's inputs and objects, or `None` if the build has no `problems`. Comparing it with the hash at
+    /// `--base` shows whether the overlay has changed.
     pub digest: Option<u64>,
     /// The build's errors and skipped steps.
     pub problems: Vec<(Effect, Problem)>,
@@ -51,7 +52,8 @@ pub struct Built {
 pub struct SideReader<'a> {
     indexer: &'a mut Indexer,
     settings: &'a Settings,
-    /// If set, all overlays are evaluated as one input. The value is the flag that requires this, for error messages.
+    /// The flag (`--server` or `--contracts`) that makes the scan evaluate all overlays together. Error messages name this
+    /// flag. `None` if each overlay is evaluated separately.
     joined_for: Option<&'static str>,
     roots: Vec<Root>,
     ids: HashSet<String>,
@@ -114,7 +116,8 @@ impl<'a> SideReader<'a> {
         (Roots::new(self.roots), self.side)
     }
 
-    /// Returns all overlays as a single input. `complete` runs first, and can add objects from the cluster.
+    /// Like `finish`, but merges all overlays into one set of objects. Before that, calls `complete`, which can add objects
+    /// from the cluster.
     pub fn finish_joined(
         mut self,
         complete: impl FnOnce(&mut Indexer) -> Result<(), Failure>,
@@ -144,7 +147,8 @@ impl<'a> SideReader<'a> {
         let effect = |problem: &Problem| {
             (Effect::of(problem, Some(&root), self.settings.is_complete), problem.clone())
         };
-        // If the build failed, do not also report its skipped steps: its objects are not scanned anyway.
+        // If the build failed, report only its errors. Its skipped steps do not matter, because the objects of a failed
+        // build are not scanned.
         let problems =
             root.problems.iter().map(effect).filter(|(it, _)| !root.is_broken || *it != Effect::NotFollowed);
         self.side.roots.push(Built {
@@ -167,7 +171,8 @@ impl<'a> SideReader<'a> {
         let role = if root.is_stray { Role::Stray } else { Role::Applied };
         let skipped = root.problems.iter().map(skipped).max().unwrap_or_default();
         let mut unlisted = Vec::new();
-        // If the build has a plugin, do not report files that no kustomization lists: the plugin may read them.
+        // Find the files that would create a Secret, but that no kustomization lists. Skip this if the build uses a plugin,
+        // because the plugin may read those files.
         let has_plugin = root.problems.iter().any(|problem| problem.kind == ProblemKind::Plugin);
         for object in root.unlisted_objects().take_while(|_| !has_plugin) {
             let makers = self.indexer.unlisted_makers(&object);
@@ -199,18 +204,20 @@ impl<'a> SideReader<'a> {
         Ok(())
     }
 
-    /// Resets the indexer for the next overlay, unless all overlays are evaluated as one input.
+    /// Starts a new overlay: makes the indexer forget the objects of the previous overlay. Does nothing if all overlays are
+    /// evaluated together.
     fn open(&mut self, substitutes_variables: bool) {
         if self.joined_for.is_none() {
             self.indexer.estate = Estate::new(Settings { substitutes_variables, ..self.settings.clone() });
         }
     }
 
-    /// Moves everything indexed since `open` into `root`, and adds `root` to `self.roots`.
+    /// Finishes the overlay that `open` started, and adds it to `self.roots`. Its findings move from the indexer to
+    /// `self.side`.
     fn close(&mut self, mut root: Root) {
         if root.skipped != Skipped::Nothing && !self.settings.is_complete {
-            // The skipped build step might replace a Secret's invalid values, so report those values as warnings, not
-            // errors.
+            // Report a Secret's invalid values as warnings, not errors. The scan skipped a build step, and that step might
+            // replace the values.
             let findings = self.indexer.entries.iter_mut().flat_map(|entry| &mut entry.findings);
             findings.filter(|it| it.key.is_some()).for_each(|it| it.severity = Severity::Warning);
         }

@@ -46,8 +46,8 @@ pub(super) fn check_controller() -> Remedy {
     Remedy { step: "check that the controller is running", command: Some(command), is_in_messages: false }
 }
 
-/// Returns the remedy for a condition message that contains a command to recover the database. It overrides the default
-/// remedy, which would wrongly suggest giving up the database.
+/// If `message` contains a command that recovers the database, returns the advice to run that command. This advice replaces
+/// the reason's usual remedy, which would tell the user to give up the database.
 pub(super) fn recovery_step(message: &str) -> Option<&'static str> {
     let sets = |annotation| message.contains(&format!("{annotation}="));
     if sets(names::HAND_BACK_ANNOTATION) {

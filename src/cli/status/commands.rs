@@ -20,7 +20,8 @@ pub(super) fn command(reason: &str, object: &Value) -> Option<String> {
         (R::SecretNotFound, None) => format!("{here} get secrets"),
         (R::ExternalSecretNotFound, _) => format!("{here} get externalsecrets"),
         (
-            // Editing the Secret by hand is pointless if an ExternalSecret manages it.
+            // If an ExternalSecret manages the Secret, suggest inspecting the ExternalSecret. A manual edit of the Secret
+            // would be overwritten.
             R::SecretNotFound
             | R::KeysInvalid
             | R::TypeMismatch

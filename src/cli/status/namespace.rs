@@ -11,9 +11,10 @@ use crate::cli::json::text_at;
 use crate::cli::server::Server;
 use crate::rules::facts::ReadFailure;
 
-/// Returns the namespace's objects ordered by kind, and whether the list is complete. The list includes the Instances and
-/// Databases that its Tenants use, but these do not affect the exit code. Without a namespace, returns all objects in the
-/// cluster.
+/// Lists the Covenant objects in `namespace`, ordered by kind. If `namespace` is `None`, lists those of the whole cluster.
+/// The `bool` is false if the list is incomplete because a request failed.
+///
+/// A namespace's list also has the Instances and Databases that its Tenants use. They do not affect the exit code.
 ///
 /// # Errors
 ///
@@ -58,7 +59,7 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
     Ok((subjects, failures.is_empty()))
 }
 
-/// The Databases and Instances that the Tenants of a namespace use, by name.
+/// Returns the kind and name of each Database and Instance that the namespace's Tenants use.
 fn used(namespace: Option<&str>, tenants: &[Value], databases: &[Value]) -> BTreeSet<(Kind, String)> {
     let named = |kind, object, pointer| (kind, text_at(object, pointer).to_owned());
     let mut used = BTreeSet::new();

@@ -54,7 +54,7 @@ fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -
     } else if is_request && value.is_empty() {
         "it is empty; give it a value, or remove it".to_owned()
     } else {
-        // Nothing to report: the annotation is correct, or the object also has the correct annotation with the same value.
+        // Nothing to report: the object has the correctly spelled annotation, with this value.
         return None;
     };
     let (field, name) = (if is_label { "label" } else { "annotation" }, text_at(object, "/metadata/name"));

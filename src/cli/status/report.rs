@@ -54,8 +54,8 @@ impl Report {
         let stored = ready.map_or(ConditionStatus::Unknown, |ready| ready.status);
         let is_outdated = ready.is_some_and(|ready| generation > ready.observed_generation);
         let mut problems = ready.map_or_else(Vec::new, |ready| problems(kind, object, &conditions, ready));
-        // If the object is being deleted, report the finalizer that it waits for. Skip this if the Ready condition is
-        // current and already names what blocks the deletion.
+        // If the object is being deleted, report which finalizer it waits for. Usually an up-to-date Ready condition already
+        // explains the delay, so this is needed only if Ready is missing, outdated or has the reason Releasing.
         if ready.is_none_or(|ready| is_outdated || ready.reason == TenantReason::Releasing.as_str()) {
             problems.extend(advice::waiting_deletion(object));
         }
@@ -92,7 +92,8 @@ impl Report {
 fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condition) -> Vec<Problem> {
     let status: SecretContractStatus = crate::status::stored(object);
     let problem = |(condition, counts_for_ready): (&Condition, bool)| {
-        // For the PostgreSQL kinds, look up a remedy only for Ready. Their other conditions include it in the message.
+        // Look up a remedy for every condition of a contract. On a PostgreSQL object, only Ready needs one: the other
+        // conditions have the remedy in their message.
         let has_step = kind == Kind::SecretContract || condition.type_ == READY;
         let step = if has_step { next_step(kind, &condition.reason) } else { "" };
         let step = advice::recovery_step(&condition.message).unwrap_or(step);
@@ -143,7 +144,8 @@ fn message_has_remedy(reason: &str) -> bool {
 /// If all workload findings have the same reason, returns its remedy, which is more specific than the condition's.
 fn common_step(findings: &[WorkloadFinding]) -> Option<&'static str> {
     let reason = WorkloadFindingReason::from_word(&findings.first()?.reason)?;
-    // The default remedy does not apply to an image pull Secret. Point to the findings' messages, which have the right one.
+    // For an image pull Secret, the reason's usual remedy is wrong. Refer the user to each finding's message, which has the
+    // right remedy.
     let is_about_pull = |finding: &WorkloadFinding| {
         ["ImagePull", "imagePullSecrets"].iter().any(|word| finding.message.contains(word))
     };
@@ -153,8 +155,8 @@ fn common_step(findings: &[WorkloadFinding]) -> Option<&'static str> {
     findings.iter().all(|finding| finding.reason == reason.as_str()).then_some(reason.next_step())
 }
 
-/// Selects the conditions to report as problems, each with whether it affects Ready. Conditions that affect Ready come
-/// first. Duplicates are omitted.
+/// Selects the conditions to report as problems, without duplicates. Each `bool` is true if the condition affects Ready.
+/// Such conditions come first.
 fn failing<'a>(
     kind: Kind,
     object: &Value,
@@ -196,8 +198,10 @@ fn failing<'a>(
     selected
 }
 
-/// Splits a condition message that lists several spec errors. Gets the errors by validating the spec again, because the
-/// separator `; ` can also occur within an error.
+/// Returns the separate spec errors that `message` lists, or `None` if it is not such a list.
+///
+/// Splitting `message` at `; ` would not work, because an error can itself contain `; `. So this validates the spec again to
+/// get the errors.
 fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
     let findings = shape(kind, &spec_of(object), &Installation::default());
     let faults: Vec<String> = findings.errors().map(Finding::line).collect();
@@ -205,8 +209,8 @@ fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
     (faults.len() > 1 && (message == all || message == all + ".")).then_some(faults)
 }
 
-/// Returns the individual errors of a contract's condition, taken from status lists such as `missingKeys`. Returns `None` if
-/// the condition's message has more information than those lists.
+/// Returns one line for each error behind a contract's condition. The lines come from status fields such as `missingKeys`.
+/// Returns `None` if the caller should show the condition's message instead.
 fn listed(condition: &Condition, status: &SecretContractStatus) -> Option<Vec<String>> {
     let (mut faults, count): (Vec<String>, _) = match ContractCondition::from_word(&condition.type_)? {
         ContractCondition::KeysValid if condition.reason != ContractReason::TypeMismatch.as_str() => {

@@ -17,8 +17,8 @@ use crate::api::postgresql_tenant::rotation::Requests;
 use crate::cli::json::text_at;
 use crate::status::stored;
 
-/// How many more polls to wait after a `rotate` or `revoke` annotation has disappeared. The controller may have read the
-/// annotation already, and be about to copy it to the status.
+/// How many more polls to wait after a `rotate` or `revoke` annotation has disappeared. The password may still change,
+/// because the controller may have read the annotation just before it was removed.
 const GRACE: u32 = 5;
 
 /// The state of a Tenant's or Database's `rotate` and `revoke` requests at one poll.
@@ -45,7 +45,8 @@ impl Reading {
             effective: status.requests(tenant),
             answered: status.answered(),
             is_import: database.is_some_and(is_import),
-            // An unbound Tenant needs no `spec.rotation`: its first password satisfies the request.
+            // A Tenant that has no Database yet does not need `spec.rotation`. Its first password will count as the
+            // requested rotation.
             can_rotate: tenant.pointer("/spec/rotation").is_some() || status.binding.is_none(),
             mistake: mistaken_request(Kind::PostgreSQLTenant, tenant),
             recorded: status.pending_requests,
@@ -113,8 +114,8 @@ impl Awaited {
                 self.is_recorded |= has(&reading.recorded);
                 self.missed = 0;
             }
-            // The request is no longer in `status.pendingRequests`. It was completed, or replaced by a newer request that is
-            // tracked separately.
+            // Stop waiting for a request that has left `status.pendingRequests`. Either the controller completed it, or a
+            // newer request replaced it. A newer request has its own `Awaited`.
             Some(reading) if self.is_recorded && reading.refusal(self.request).is_none() => return true,
             _ => self.missed += 1,
         }

@@ -58,8 +58,8 @@ pub(super) fn of(report: &Report, style: Style) -> String {
     text
 }
 
-/// Formats a message. Starts a new line before `Note:` unless a full stop precedes it. Text without a full stop is assumed
-/// to be a SQL or shell command, and the note must not look like part of that command.
+/// Formats a message. If the message has a shell or SQL command followed by `Note:`, the note starts on a new line, so that
+/// it does not look like part of the command. Any text that does not end in a full stop counts as a command.
 fn message_lines(message: &str, indentation: usize, style: Style) -> String {
     let (mut text, mut start) = (String::new(), 0);
     let notes = message.match_indices(" Note: ").map(|(at, _)| at);

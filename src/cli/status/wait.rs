@@ -35,8 +35,8 @@ pub(super) fn wait(
     };
     let mut requests = Tracker::default();
     loop {
-        // Check for pending password changes before `awaited` reads the Secrets' versions. In the opposite order, a rotation
-        // that finishes between the two checks would be missed.
+        // Check for a pending password change first, and only then let `awaited` check the Secrets. In the opposite order, a
+        // rotation could finish between the two checks. The wait would then end before the Pods have the new password.
         let password = match awaited_password(server, &subjects, &mut requests) {
             Ok(Continue(password)) => password,
             Ok(Break(failure)) => {
@@ -174,8 +174,8 @@ fn awaited_password(
     Ok(requests.update(&readings).map_continue(|awaited| awaited.or(undelivered)))
 }
 
-/// Treats 403 and 404 as empty: waiting for a contract must work without access to the PostgreSQL kinds, or without their
-/// CRDs.
+/// Turns a 403 or 404 into an empty result. A user must be able to wait for a contract even if they may not read Tenants and
+/// Databases, or if those CRDs are not installed.
 fn if_visible<T: Default>(read: Result<T, ReadFailure>) -> Result<T, ReadFailure> {
     if matches!(read, Err(ReadFailure::Status(403 | 404))) { Ok(T::default()) } else { read }
 }

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 use crate::api::{Kind, names};
 use crate::cluster::request::RequestError;
 
-/// An Instance that only the webhook rejects. Its `hostaddr` is invalid, but passes the CRD because it looks like an
-/// IPv4-mapped address.
+/// Returns a PostgreSQLInstance that the CRD accepts but the webhook rejects. Its `hostaddr` is not a valid IP address, but
+/// looks enough like one to pass the CRD's validation.
 pub(super) fn object() -> Value {
     json!({
         "apiVersion": Kind::PostgreSQLInstance.api_version(),

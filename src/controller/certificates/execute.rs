@@ -52,7 +52,8 @@ impl Process {
                 let (path, name) = (MUTATING_WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION);
                 written(objects::merge(&self.client, path, name, &json!(wanted)).await.map(drop))
             }
-            // The remaining steps are planned only if both Secrets were read.
+            // This arm is never reached. The steps below need `stored`, and the planner chooses them only if both Secrets
+            // were read.
             (_, None) => Outcome::Conflict,
             (Step::MakeAuthority(validity, former), Some(stored)) => {
                 let ca = make_ca(*validity)?;
@@ -88,7 +89,8 @@ impl Process {
         })
     }
 
-    /// Promotes a CA that is already in the Secret to signing CA. `cert` and `key` name the Secret's entries that hold it.
+    /// Rewrites the CA Secret, with a CA that the Secret already holds as the signing CA. `cert` and `key` are the Secret
+    /// keys to take that CA from, such as `ca-next.crt` and `ca-next.key`.
     async fn store_ca_from(&self, stored: &StoredSecret, cert: &str, key: &str, former: &Former) -> Outcome {
         let value = |key| stored.value(key).unwrap_or_default();
         // Normalize the PEM, so that equal certificates have equal text.

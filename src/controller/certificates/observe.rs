@@ -148,8 +148,8 @@ fn leaf_of(secret: &StoredSecret, name: &str, known: &[pki::Certificate], now: T
     let places = Places { certificate: CERTIFICATE.to_owned(), key: KEY.to_owned() };
     let value = |key| secret.value(key).unwrap_or_default();
     let pair = ServingPair::from_pem(value(CERTIFICATE), value(KEY), &places).ok()?;
-    // Check the host name but not the expiry, which is the planner's job. To do so, pass a time at which the certificate is
-    // valid.
+    // Check only the host name here; the planner checks the expiry. Passing `not_after` as the current time keeps `check`
+    // from rejecting an expired certificate.
     pair.check(name, pair.not_after).ok()?;
     let issuer = known.iter().find(|one| one.may_sign && one.vouches_for(pair.chain(), name, now));
     Some(Leaf { not_before: pair.not_before, not_after: pair.not_after, issuer: issuer.map(certificate) })

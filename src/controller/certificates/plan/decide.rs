@@ -54,8 +54,9 @@ fn repair(observed: &Observed, found: &Configuration, bundle: Option<&str>) -> O
     (wanted != *found).then_some(Step::ApplyConfiguration(wanted, changes))
 }
 
-/// Returns the write that updates the `caBundle` of the MutatingWebhookConfiguration, if one is needed. `own` is the
-/// controller's own bundle. If it is `None`, the bundle is copied from the ValidatingWebhookConfiguration.
+/// Returns a step that updates the `caBundle` of the MutatingWebhookConfiguration, or `None` if no update is needed. The
+/// desired bundle is `own`, which the controller built from its CAs. Without `own`, the desired bundle is that of the
+/// ValidatingWebhookConfiguration.
 fn injection_bundle(observed: &Observed, own: Option<&str>) -> Option<Step> {
     let Injection::Found(found) = &observed.injection else { return None };
     let bundle = own.map(str::as_bytes).or_else(|| observed.configuration.as_ref()?.trusted_bundle())?;
@@ -97,7 +98,8 @@ impl StoredCertificates<'_> {
         (leaf.not_before <= self.now() && self.now() <= leaf.not_after).then_some((leaf, issuer))
     }
 
-    /// The older CAs that must stay trusted once `signer` is the signing CA, because their certificates may still be served.
+    /// Lists the older CAs that must stay trusted when `signer` is the signing CA. A webhook replica may still serve a
+    /// certificate that an older CA issued.
     fn former(&self, signer: Option<&Certificate>) -> Former {
         let recorded = self.ca.former_until.filter(|until| self.now() <= *until);
         let stored = self.ca.trusted.iter().filter(|_| recorded.is_some());
@@ -112,8 +114,10 @@ impl StoredCertificates<'_> {
         Former { authorities, until }
     }
 
-    /// The desired `caBundle`: the former CAs, the signing CA, then the next CA. With this order, promoting the next CA does
-    /// not change the bundle. `None` if there is no valid signing CA.
+    /// Returns the desired `caBundle`, or `None` if there is no valid signing CA.
+    ///
+    /// The order is: former CAs, signing CA, next CA. With this order, the bundle stays the same when the next CA becomes
+    /// the signing CA.
     fn bundle(&self) -> Option<String> {
         let signing = self.signing()?;
         let former = self.former(Some(signing)).authorities;
@@ -153,8 +157,8 @@ impl StoredCertificates<'_> {
             Some((leaf, issuer)) => {
                 issuer == signing
                     && self.needs_renewal(leaf.not_after, self.observed.lifetimes.leaf)
-                    // A certificate cannot outlive its CA, so renewing is pointless if the CA expires at about the same
-                    // time.
+                    // Renew only if the new certificate would expire noticeably later. It may not, because a certificate
+                    // cannot outlive its CA.
                     && self.renewal_extends(leaf, signing)
             }
         };
@@ -172,8 +176,8 @@ impl StoredCertificates<'_> {
         Step::MakeAuthority(validity, former)
     }
 
-    /// Returns the next non-urgent step of a CA rotation: update the list of former CAs, reissue the serving certificate
-    /// from the signing CA, or promote the next CA.
+    /// Returns the next step of a CA rotation that is not urgent. In order of priority, the steps are: update the list of
+    /// former CAs; replace a serving certificate that an older CA issued; make the next CA the signing CA.
     fn routine(&self) -> Option<Step> {
         let signing = self.signing()?;
         let (_, issuer) = self.current_leaf()?;
@@ -214,7 +218,8 @@ impl StoredCertificates<'_> {
         end.duration_since(self.now()) < lifetime / 3
     }
 
-    /// Whether a new serving certificate would outlast `leaf` by more than a tenth of the configured lifetime.
+    /// Whether renewing the serving certificate `leaf` is worthwhile. Renewal must postpone the expiry by more than a tenth
+    /// of the configured certificate lifetime.
     fn renewal_extends(&self, leaf: &Leaf, signing: &Certificate) -> bool {
         let next = self.validity(self.observed.lifetimes.leaf, Some(signing)).not_after;
         next.duration_since(leaf.not_after) > self.observed.lifetimes.leaf / 10

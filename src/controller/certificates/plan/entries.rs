@@ -101,7 +101,8 @@ impl Entry {
         &self.client_config.bundle.0
     }
 
-    /// Whether this entry validates creates and updates. Only such entries are switched to Fail.
+    /// Whether this webhook entry validates creates and updates. The controller sets `failurePolicy: Fail` only on such
+    /// entries.
     fn is_validating(&self) -> bool {
         self.name == names::CONTRACT_ENTRY || self.name == names::CLAIM_ENTRY
     }
@@ -111,15 +112,15 @@ impl Entry {
         names::WEBHOOK_ENTRIES.contains(&self.name.as_str()) && self.client_config.service.is_some()
     }
 
-    /// Resets the managed fields to their values in the manifest (`shipped`). Keeps a custom Service port, and a URL that is
-    /// used instead of a Service.
+    /// Resets the fields in [`FIELDS`] to their values in `shipped`, the same webhook entry in Covenant's manifest. Two
+    /// customizations are kept: the Service's port, and a `clientConfig.url`.
     fn restore(&mut self, shipped: &Self) {
         for field in FIELDS {
             if let Some(value) = shipped.other.get(field) {
                 self.other.insert(field.to_owned(), value.clone());
             } else if self.other.get(field) != Some(&json!({})) {
-                // Remove a field that the manifest does not set. Keep `{}`, because that is the API server's default for
-                // selectors.
+                // The manifest does not set this field, so remove it. A value of `{}` is left alone, because the API server
+                // sets an unset selector to `{}`.
                 self.other.remove(field);
             }
         }
@@ -156,8 +157,8 @@ impl Configuration {
         self.entry(names::CONTRACT_ENTRY).map(Entry::bundle).filter(|bundle| !bundle.is_empty())
     }
 
-    /// Returns a copy of this MutatingWebhookConfiguration with `bundle` in Covenant's entry. `None` if that entry is
-    /// missing or already has this bundle.
+    /// Returns a copy of this MutatingWebhookConfiguration in which Covenant's webhook has `bundle` as its `caBundle`.
+    /// Returns `None` if there is nothing to change: the webhook is missing, or already has this bundle.
     pub(super) fn with_injection_bundle(&self, bundle: &[u8]) -> Option<Self> {
         let mut wanted = self.clone();
         let entry = wanted.entries.iter_mut().find(|entry| entry.name == names::INJECT_ENTRY)?;
@@ -213,8 +214,9 @@ impl Configuration {
         Self { version: self.version.clone(), entries }
     }
 
-    /// Lists the fields that another client has changed, and that the controller must restore. The controller's own updates,
-    /// such as a rotated `caBundle`, are not listed. `last_correct` is the last configuration that needed no repair.
+    /// Lists the fields that someone else has edited, and that the controller must restore. A field is not listed if it
+    /// differs only because the controller now wants a new value, as in a CA rotation. To tell the two cases apart, this
+    /// uses `last_correct`, the last configuration that needed no repair.
     pub(super) fn changes(&self, last_correct: Option<&Self>, wanted: &Self) -> Vec<Change> {
         let change = |wanted: &Entry| {
             let Some(found) = self.entry(&wanted.name) else {
@@ -226,8 +228,8 @@ impl Configuration {
                     found.bundle() != wanted.bundle()
                         && correct.is_some_and(|correct| correct.bundle() == wanted.bundle())
                 }
-                // For the webhook entry that guards deletions, any difference counts as another client's edit. The
-                // controller only ever sets that entry to `Ignore`.
+                // `PROTECT_ENTRY` is the webhook that guards deletions. The controller always sets its policy to `Ignore`,
+                // so any other value is someone else's edit.
                 "failurePolicy" => {
                     found.failure_policy != wanted.failure_policy
                         && (wanted.name == names::PROTECT_ENTRY

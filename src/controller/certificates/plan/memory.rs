@@ -13,8 +13,8 @@ pub struct Memory {
     pub(super) since: SignedDuration,
     /// How long the `caBundle`s have been unchanged.
     pub(super) held_for: SignedDuration,
-    /// How long the `caBundle`s had been unchanged when the last test request (canary) reached the webhook. Reset to `None`
-    /// when they change.
+    /// The value of `held_for` when a test request (canary) last reached the webhook. `None` if no test request has reached
+    /// it since the `caBundle`s last changed.
     pub(super) canary_after: Option<SignedDuration>,
     /// Whether the webhook is known to have worked. Set when a test request succeeds, or when the configuration is seen with
     /// `failurePolicy: Fail`. Later edits to the configuration do not reset this flag.
@@ -36,8 +36,8 @@ impl Memory {
         self.is_verified |= found.is_strict();
     }
 
-    /// Restarts the wait for API servers to pick up the `caBundle`. Call this before writing the bundle to the
-    /// MutatingWebhookConfiguration.
+    /// Resets the timer that gives API servers time to load a new `caBundle`. Call this before updating the `caBundle` of
+    /// the MutatingWebhookConfiguration, because `observe` does not see changes to that object.
     pub fn restart_wait(&mut self, uptime: SignedDuration) {
         (self.since, self.held_for) = (uptime, SignedDuration::ZERO);
     }

@@ -48,8 +48,8 @@ pub enum Step {
     AnnounceAuthority(Validity),
     /// Make the prepared next CA the signing CA.
     PromoteAuthority(Former),
-    /// Update the list of former CAs in the CA Secret: add the issuer of the current serving certificate, or remove CAs that
-    /// are no longer needed.
+    /// Update the CA Secret's list of former CAs, which no longer sign but are still trusted. A former CA is added if it
+    /// issued the current serving certificate. It is removed when it is no longer needed.
     RecordAuthorities(Former),
     /// Issue a new serving certificate for the webhook, signed by the signing CA.
     IssueLeaf(Validity),

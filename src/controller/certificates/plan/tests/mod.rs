@@ -53,8 +53,8 @@ fn shipped() -> Vec<Entry> {
     ENTRIES.clone()
 }
 
-/// The manifest's configuration, with `bundle` as every `caBundle` and `validating` as the `failurePolicy` of the two
-/// validating entries.
+/// Builds a webhook configuration from the manifest. Every entry gets `bundle` as its `caBundle`. The two entries that
+/// validate creates and updates get `validating` as their `failurePolicy`.
 fn configuration(bundle: &str, validating: &str) -> Configuration {
     let mut entries = shipped();
     for entry in &mut entries {

@@ -75,9 +75,12 @@ impl Model {
 
     /// Simulates a user who empties the CA Secret, including the list of former CAs.
     ///
-    /// This also discards serving certificates from former CAs, and in-flight writes of a new serving certificate. The
-    /// controller cannot handle either case. Such a write would overwrite the only evidence of which CA is in use, and a
-    /// precondition cannot stop it because it goes to a different Secret.
+    /// The controller cannot recover from two cases, so the simulation removes them:
+    ///
+    /// First, a replica still serves a certificate from a former CA. That CA is no longer recorded in the CA Secret.
+    ///
+    /// Second, a write of a new serving certificate is in flight. It would overwrite the old certificate, the only evidence
+    /// of which CA is in use. Its precondition would not stop it, because it writes the TLS Secret, not the CA Secret.
     pub fn wipe_ca(&mut self) {
         for (_, pending) in &mut self.processes {
             if pending.as_ref().is_some_and(|pending| matches!(pending.step, Step::IssueLeaf(_))) {
