@@ -18,8 +18,8 @@ struct Seen {
 impl LastSecret {
     /// Remembers `secret`, and returns whether it replaced an immutable Secret of the same name.
     ///
-    /// After a controller restart, the previous Secret is known only from the contract's status (`stored`), which does not
-    /// say whether it was immutable. It is then assumed to have been immutable if the new Secret is.
+    /// After a controller restart, the previous Secret's name and UID come from the contract's status (`stored`). The status
+    /// does not record immutability, so the new Secret's `immutable` flag is assumed for the previous Secret too.
     pub(super) fn replaced_by(
         &mut self,
         secret: &state::ObservedSecret,

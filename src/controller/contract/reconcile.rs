@@ -141,8 +141,8 @@ impl Contracts {
             secret: evaluation.secret().filter(|secret| !self.evaluator.is_denied(secret)),
             now: Timestamp::from_second(clock::now().as_second()).unwrap_or(now),
         };
-        // Take the Pod counts out of the cache, and put them back only after the status write. If that write fails, the next
-        // reconcile counts again.
+        // Remove the Pod counts from the cache until the status is written. That way, a failed write discards them, and the
+        // next reconcile counts the Pods again.
         let mut counts =
             self.with_cached(key, |cached| std::mem::take(&mut cached.counts)).unwrap_or_default();
         let pods = self.pods.prepare(&observed, &mut counts, &self.waker).await;
@@ -318,8 +318,8 @@ impl Contracts {
         });
         let changes = [evaluation.report.next_change, pods_change].into_iter().flatten().map(until);
         match changes.chain(retry).min() {
-            // The queue may delay a routine reconcile by up to `LONGEST_DELAY`. If that could miss a deadline, requeue at an
-            // exact time instead.
+            // A routine reconcile can start up to `LONGEST_DELAY` late. If the next change or retry is due before then,
+            // schedule the reconcile for an exact time instead.
             Some(pause) if pause < routine + LONGEST_DELAY => Next::After(pause.min(routine)),
             _ => Next::Routine(routine),
         }
@@ -358,8 +358,8 @@ impl Reconciler for Contracts {
         }
         let outcome = self.reconcile_once(key).await;
         if outcome.as_ref().is_err_and(|error| error.class() == FailureClass::NotFound) {
-            // The contract was deleted, so it must not count against the limit on concurrent restarts. The watch normally
-            // frees its slot, but this reconcile may have taken one again since.
+            // The contract was deleted, so free its slot in the limit on concurrent restarts. The watch also does this, but
+            // this reconcile may have taken a new slot after the watch freed the old one.
             self.pods.slots.release(key);
         }
         outcome

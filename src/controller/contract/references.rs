@@ -92,8 +92,8 @@ impl References {
         let _ = self.kinds.subscribe().wait_for(|kinds| kinds.contains(kind)).await;
     }
 
-    /// Sets whether status-only updates of the contract's workloads enqueue it. That is needed while they have outdated
-    /// Pods.
+    /// Sets whether to enqueue the contract when only the status of one of its workloads changes. The contract needs these
+    /// updates while a workload has outdated Pods, to notice when the Pods are replaced.
     pub(crate) fn follow_status(&self, key: &ObjectName, follows: bool) {
         let following = &mut self.maps.write().following_status;
         if follows {

@@ -1,5 +1,8 @@
-//! Enqueues a contract when it, or an object that it refers to, is created, changed or deleted. The watches receive only
-//! metadata, and only the UID, generation and deletion state of contracts and their workloads are cached.
+//! Watches contracts and the objects that they refer to. When one is created, changed or deleted, the affected contracts are
+//! enqueued.
+//!
+//! The watches receive only metadata. For each contract and its workloads, they cache just the UID, the generation and
+//! whether the object is being deleted.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -28,7 +31,8 @@ pub(crate) struct Watched {
     group: &'static str,
     kind: &'static str,
     pub(crate) plural: &'static str,
-    /// Whether status-only updates are normally ignored. A workload's status changes with every Pod.
+    /// If true, updates that change only the status normally enqueue no contract. This is set for workloads, because their
+    /// status changes whenever a Pod starts or stops.
     by_generation: bool,
 }
 
@@ -41,7 +45,8 @@ impl Watched {
         Self { group: "apps", kind: "DaemonSet", plural: "daemonsets", by_generation: true },
     ];
 
-    /// The kinds that are watched only once a contract names one: a cluster can have very many Jobs.
+    /// CronJobs and Jobs. A cluster can have very many Jobs, so each of these kinds is watched only after a contract refers
+    /// to it.
     const BATCH: [Self; 2] = [
         Self { group: "batch", kind: "CronJob", plural: "cronjobs", by_generation: true },
         Self { group: "batch", kind: "Job", plural: "jobs", by_generation: true },
@@ -67,8 +72,10 @@ impl Watched {
     }
 }
 
-/// Watches SecretContracts, and yields each contract that is new or has a changed spec. If that contract injects variables
-/// into other contracts' workloads, those contracts are yielded too.
+/// Watches SecretContracts, and yields each contract that is new or has a changed spec.
+///
+/// Several contracts can share a workload. So if the changed contract injects variables into a workload, the other contracts
+/// of that workload are yielded too.
 pub(crate) fn contracts(
     contracts: Arc<Contracts>,
     namespace: Option<&str>,

@@ -75,8 +75,8 @@ impl Reading<'_> {
         content
     }
 
-    /// The time in the Secret's `revoked-at` annotation. Times before 1970 are ignored, because the API server would reject
-    /// a status with a negative year.
+    /// The time in the Secret's `revoked-at` annotation, or `None` if it is before 1970. The time is copied to the
+    /// contract's status, and this bound keeps out negative years, which the API server would reject.
     fn revoked_time(&self) -> Option<Timestamp> {
         let annotation = self.secret.annotations.get(REVOKED_AT_ANNOTATION)?;
         rfc3339::parse(str::from_utf8(annotation.expose()).ok()?)

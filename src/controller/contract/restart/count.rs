@@ -95,8 +95,8 @@ pub fn holders<'a>(
 ) -> Vec<&'a str> {
     let mut selected = selected_containers(reference, template);
     if selected.is_empty() {
-        // The reference matches no container, perhaps by a typo. Check all containers rather than report every Pod as
-        // current.
+        // The contract's workload entry selects no container, perhaps because of a typo. Check all containers instead. With
+        // no container to check, every Pod would be reported as up to date.
         selected.extend(&template.containers);
     }
     let holding: HashMap<&str, bool> = template
@@ -112,10 +112,10 @@ pub fn holders<'a>(
     names
 }
 
-/// Whether a container needs a restart to see a changed Secret; `None` if it does not use the Secret.
+/// Whether a container needs a restart to see a changed Secret. Returns `None` if the container does not use the Secret.
 ///
-/// A volume mount without `subPath` needs no restart, because the kubelet refreshes the file. But if the contract sets
-/// `restartOnChange`, assume that the program does not reread the file.
+/// Only a volume mount without `subPath` works without a restart, because the kubelet refreshes the file. If the contract
+/// sets `restartOnChange`, even that needs a restart: the program is assumed to read the file only once.
 fn holds(contract: &EffectiveContract<'_>, taken: &[Taken<'_>]) -> Option<bool> {
     let secret = contract.secret_name?;
     let seen = taken.iter().filter(|taken| taken.shows(secret));

@@ -213,8 +213,8 @@ impl Planner<'_> {
             return (PodsReason::RestartBlocked, off.to_string());
         }
         let index = self.plan.workloads.len();
-        // Do not wait for a rollout that Covenant started for an earlier change of the Secret. That rollout may be stuck
-        // because its Pods have the outdated content.
+        // If Covenant's previous restart of this workload is unfinished, do not wait for its rollout. The Secret has changed
+        // again since then, and the previous content may be the reason why that rollout is stuck.
         let is_superseded = workload.restart.is_some_and(|restart| restart.state.is_unfinished());
         let waits = [
             Some((after(changed, self.settings.delay), "for further changes")),

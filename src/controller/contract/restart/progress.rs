@@ -6,8 +6,8 @@ use super::after;
 use crate::api::secret_contract::{Restart, RestartState, WorkloadStatus};
 use crate::rules::facts::Rollout;
 
-/// How long a rollout without progress still counts against the limit on concurrent restarts. Holding up other restarts is
-/// deliberate: if many Secrets get a bad value, only a few workloads break.
+/// How long a stalled rollout keeps counting against the limit on concurrent restarts. It blocks other restarts on purpose:
+/// if many Secrets get a bad value at once, only the first few workloads are restarted and break.
 const SLOT_KEPT: SignedDuration = SignedDuration::from_hours(1);
 /// The progress deadline for kinds without `progressDeadlineSeconds`. It equals the default of a Deployment.
 const PROGRESS_DEADLINE: SignedDuration = SignedDuration::from_mins(10);
@@ -42,8 +42,8 @@ pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) ->
     Some(restart)
 }
 
-/// The time at which the unfinished restarts in `workloads` stop counting against the limit on concurrent restarts. `None`
-/// if no restart counts now.
+/// Returns when the contract stops counting against the limit on concurrent restarts, if its rollouts make no more progress.
+/// Returns `None` if the contract does not count against the limit now.
 pub fn slot_until(workloads: &[WorkloadStatus], now: Timestamp) -> Option<Timestamp> {
     let restarts = workloads.iter().filter_map(|workload| workload.restart);
     let unfinished = restarts.filter(|restart| restart.state.is_unfinished());

@@ -7,8 +7,8 @@ closed_words! {
     pub enum ChangeKind {
         /// A login role was created.
         RoleCreated,
-        /// A Database took over the role of an earlier Database, or the second login role for rotation was made a member of
-        /// the owner role again.
+        /// A Database took over the role of an earlier Database. Also used when the second login role, which rotation needs,
+        /// regains its membership in the owner role.
         RoleAdopted,
         /// A database was created.
         DatabaseCreated,
@@ -24,8 +24,8 @@ closed_words! {
         ExtensionCreated,
         /// A new password became the current one.
         PasswordRotated,
-        /// The role that the Tenant is not using was given LOGIN. It got either a new password for a rotation, or no
-        /// password so that its scheduled jobs can run.
+        /// A role was given LOGIN during a password rotation. Either the Tenant's next login role got a new password, or the
+        /// owner role was re-enabled without a password so that its scheduled jobs can run.
         LoginOpened,
         /// A role's login was disabled, and its sessions were terminated.
         LoginClosed,

@@ -157,16 +157,16 @@ pub(super) fn secret_name(tenant: &Tenant, instance: &Instance) -> String {
         .unwrap_or_else(|| delivery_name(&instance.metadata.name, &tenant.metadata.name))
 }
 
-/// Computes the rotation fields of the Tenant's status: the values of the Database's `rotate` and `revoke` annotations that
-/// the current password satisfies, and `status.login`.
+/// Computes two parts of the Tenant's status. The first says which `rotate` and `revoke` requests on the Database are done.
+/// The second is `status.login`.
 fn rotation_status(
     tenant: &Tenant,
     database: &Database,
     credential: &Credential,
 ) -> (Requests, Option<Box<LoginStatus>>) {
     let rotation = current_rotation(&credential.rotation, database, Some(tenant));
-    // As soon as a password reset begins, the stored credential lists the values of the `rotate` and `revoke` annotations as
-    // done. Until the reset has finished, report the previous values from the Tenant's status instead.
+    // During a password reset, keep the `rotate` and `revoke` values that the Tenant's status already has. The stored
+    // credential marks a request as done when the reset begins, which is too early to report it.
     let (of_database, of_tenant) = match (&credential.next, rotation.method) {
         (Some(_), Method::Reset { .. }) => (tenant.status.answered_of_database(), tenant.status.answered()),
         _ => (rotation.database.or(&database.status.answered()), rotation.tenant.clone()),

@@ -15,7 +15,8 @@ use crate::controller::database::provision::{
 };
 use crate::controller::database::rotation::twin_name;
 
-/// The limit on iterations of the drop loop. A drop takes five, plus one if there is a second login role, plus one retry.
+/// The maximum number of iterations of the drop loop. A normal drop takes five. A second login role adds one, and a retry
+/// adds one more.
 const MAX_STEPS: usize = 8;
 
 impl Worker<'_> {

@@ -61,8 +61,8 @@ impl<'a> Worker<'a> {
         credential.username != self.database.login_role
     }
 
-    /// Builds the rotation planner for `credential`. Without a credential, the completed `rotate` and `revoke` requests are
-    /// taken from the statuses of the Database and the Tenant.
+    /// Builds the planner for password rotation. It needs to know which `rotate` and `revoke` requests are already done.
+    /// That comes from `credential` if there is one, and otherwise from the statuses of the Database and the Tenant.
     pub(crate) fn planner<'b>(&'b self, credential: Option<&'b Credential>) -> RotationPlanner<'b> {
         RotationPlanner {
             database: &self.database.requests,

@@ -71,9 +71,8 @@ impl Worker<'_> {
         let Stop::Failed(reason, cause) = &stop else { return stop };
         let may_be_refused = match reason {
             DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused => false,
-            // An outage of the credential store affects all databases at once, so avoid a test login for each. Test only if
-            // a password reset was requested, because nothing else would have invalidated the password in the Tenant's
-            // Secret.
+            // Test the login only if a password reset was requested. Otherwise the password in the Tenant's Secret should
+            // still be valid, and a credential store outage would cause a needless test login for every database.
             DatabaseReason::CredentialStoreFailed => self.planner(None).wants_reset(),
             _ => true,
         };
@@ -88,8 +87,8 @@ impl Worker<'_> {
         let (user, password) = (delivered.username.as_str(), delivered.password.expose());
         let is_refused =
             match connection.log_in(&Login { user, password, database: &self.database.database }).await {
-                // If the user is the owner role, a successful login is enough. The owner's `role` setting may be customized,
-                // so it is not checked.
+                // For the owner role, a successful login is enough. Do not check which role the session acts as, because
+                // users may have customized the owner's `role` setting in PostgreSQL.
                 Ok(_) if user == owner => false,
                 // The second login role, used for rotation, has no privileges of its own. Treat the login as refused unless
                 // the session acts as the owner role.

@@ -12,8 +12,8 @@ use crate::controller::runtime::fair::{FairSemaphore, Permit};
 
 /// The most connections to a server at once.
 const MAX_CONNECTIONS: usize = 2;
-/// The queue in which server inspections wait for a connection. Other work is queued by namespace, so this is deliberately
-/// not a valid namespace name.
+/// The name of the queue in which server inspections wait for a connection. All other queues are named after namespaces. The
+/// slash ensures that this name cannot collide with them.
 const INSPECTIONS: &str = "/inspections";
 
 /// The connections to one server. They are handed out round-robin between the namespaces that are waiting.

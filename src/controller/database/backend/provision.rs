@@ -36,8 +36,8 @@ impl Worker<'_> {
                 created =
                     found.database.as_ref().map(|found| DropCause::Creation { database_oid: found.oid });
             }
-            // When returning a Database to a recreated Tenant, read the Database's former UID from the role's SQL comment. A
-            // restore from backup may have given the Database a new UID.
+            // The Database is being returned to a recreated Tenant, and may have a new UID after a restore from backup. Get
+            // the old UID from the SQL comment that Covenant put on the role.
             if database.is_being_handed_back() {
                 let marked = found.role.as_ref().and_then(|role| marked_uid(role.comment.as_deref()?));
                 former_uid = marked.filter(|uid| *uid != self.uid()).map(str::to_owned).or(former_uid);
@@ -136,8 +136,8 @@ impl Worker<'_> {
         Err(Stop::Unreachable("the PostgreSQLDatabase is being deleted".to_owned()))
     }
 
-    /// Whether another controller replica became the leader and deleted the Database during this call. If so, the caller
-    /// must drop the database that it has just created, because nothing else will.
+    /// Whether the Database was deleted during provisioning. This can happen if another controller replica became the
+    /// leader. The caller must then drop the database that it just created, because no other reconcile will.
     async fn was_dropped_meanwhile(&self) -> Result<bool, Stop> {
         Ok(self.backend.credentials.read(self.uid()).await?.is_none() && self.is_deleted().await)
     }
@@ -155,8 +155,8 @@ impl Worker<'_> {
         }
     }
 
-    /// Copies the credential that is stored under `former_uid` to this Database, unless this Database already has a
-    /// credential (`own`). Fails if a Database with that UID still exists.
+    /// Takes over the stored credential of an earlier Database, which had the UID `former_uid`. If this Database already has
+    /// a credential (`own`), it keeps that one. Fails if the earlier Database still exists.
     async fn take_over(&self, former_uid: &str, own: Option<Stored>) -> Result<Option<Stored>, Stop> {
         let former = self.backend.credentials.read(former_uid).await?;
         if let Some(name) = self.backend.credentials.database_with(former_uid, former.as_ref()).await? {

@@ -13,10 +13,10 @@ use crate::controller::database::provision::Found;
 use crate::controller::database::rotation::{ResetPlanner, Rotation};
 use crate::format::rfc3339;
 
-/// Returns a copy of `stored` without the values of a former Tenant's `rotate` and `revoke` annotations.
+/// Returns a copy of `stored` that omits the `rotate` and `revoke` requests of former Tenants.
 ///
-/// The values are kept while the Database still names its deleted Tenant, because a recreated Tenant with the same
-/// annotations may get the Database back.
+/// A deleted Tenant's requests are kept as long as `spec.tenantRef` names that Tenant. It may be recreated with the same
+/// annotations and get the Database back, and those requests must then still count as done.
 pub(super) fn current_rotation(stored: &Rotation, database: &Database, tenant: Option<&Tenant>) -> Rotation {
     match tenant {
         Some(tenant) => stored
@@ -52,8 +52,8 @@ impl Worker<'_> {
         let former_tenant = status.release.as_ref().or(status.last_release.as_ref()).and_then(tenant_uid);
         ResetPlanner {
             rotation,
-            // Assume that an unbound Database had a Tenant, even if its status shows none: a restore from backup may have
-            // lost the status. Use the Database's UID as a placeholder for the unknown Tenant's UID.
+            // If the Database is unbound and its status names no former Tenant, assume that it had one anyway. A restore
+            // from backup may have lost the status. That Tenant's UID is unknown, so use the Database's UID instead.
             former_tenant: former_tenant.or_else(|| (!rotation.is_taken).then(|| self.uid())),
             has_twin: found.own_twin().is_some(),
             is_open: found.is_open(rotation.uses_twin),

@@ -79,8 +79,8 @@ impl Worker<'_> {
         let login = Login { user: &credential.username, password: credential.password.expose(), database };
         let has_limit = found.has_connection_limit() || self.database.connection_limit.is_some();
         let session = match connection.log_in(&login).await {
-            // An application's pool may use up the role's or database's connection limit, which is not a failure. If no
-            // limit is set, this error means that the whole server is full.
+            // Reaching the connection limit of the role or database is not a failure: the application may be using all its
+            // connections. Without such a limit, the same error means that the whole server is full, so report it.
             Err(error) if error.is_connection_limit() && has_limit => return Ok(self.at_connection_limit()),
             opened => opened.map_err(|error| Stop::login(error, self.database))?,
         };

@@ -77,8 +77,8 @@ impl Lease {
     }
 }
 
-/// Who holds the Lease that reserves a name, from the viewpoint of a Database that needs the name. That Database may not
-/// exist yet.
+/// Whether a database name or role name is available, judging by the Lease that reserves it. "This Database" is the one that
+/// needs the name; it may not exist yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ClaimState {
     /// No Lease exists.
@@ -97,8 +97,8 @@ pub(super) enum ClaimState {
 pub(super) enum Holder {
     /// The name of another Database that needs the same database name or role name on the server.
     Rival(String),
-    /// The name of a Database that holds the Lease but does not use the database or role name that the Lease reserves.
-    /// Covenant never creates such a Lease.
+    /// The named Database holds the Lease, but does not use the reserved database or role name. Covenant never creates such
+    /// a Lease, so someone else must have written it.
     Stranger(String),
     /// The holder is unknown, because the Lease lacks the annotation with its Database's name.
     Nameless,
@@ -157,8 +157,8 @@ impl Graph {
             let lease = lease_name(kind, instance_uid, name);
             let needs_it = |other: &Database| other.instance == instance && kind.name_of(other) == name;
             let rival = |other: &Database| ClaimState::Taken(Holder::Rival(other.metadata.name.clone()));
-            // Even without a valid Lease, the name stays reserved for a Database that has had a Tenant or was verified on
-            // its server. A new Database cannot take the name.
+            // A missing or stale Lease does not always mean that the name is free. Another Database keeps the name if it has
+            // had a Tenant or was verified on its server. A new Database must not take that name.
             let unless_reserved = |state| {
                 if own.is_some_and(Database::keeps_its_names) {
                     return state;
@@ -181,8 +181,13 @@ impl Graph {
     }
 }
 
-/// Plans how to acquire the Leases that reserve the database and role names. Returns `Break` with the next write,
-/// `Continue(None)` if both are held, or `Continue(Some(..))` with a name that someone else has reserved.
+/// Plans how to acquire the Leases that reserve the database name and the role name. Returns:
+///
+/// - `Break(step)` with the next write.
+///
+/// - `Continue(None)` once `database` holds both Leases.
+///
+/// - `Continue(Some((claim, holder)))` if someone else has reserved one of the names.
 pub(super) fn hold<'a>(
     claims: &'a Claims<'a>,
     database: &Database,

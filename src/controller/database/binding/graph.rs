@@ -144,8 +144,8 @@ impl Graph {
         let removed = self.objects.remove(key);
         self.index.replace(key, removed.as_ref(), None);
         match removed {
-            // A reserved name has become free, so enqueue all objects. This is unnecessary if the Lease's Database was
-            // deleted too, because that deletion has already enqueued the affected objects.
+            // Deleting a Lease frees a database or role name that any object may be waiting for, so enqueue all objects.
+            // Skip this if the Lease's Database is gone too: its deletion already enqueued the affected objects.
             Some(Object::Lease(lease)) if lease.database.is_none() || self.holder(&lease).is_some() => {
                 self.keys()
             }
@@ -163,7 +163,8 @@ impl Graph {
         let is_instance = matches!(object, Object::Instance(_));
         let mut concerned = BTreeSet::new();
         for link in Link::all(object) {
-            // Being on the same Instance does not make two objects depend on each other.
+            // From a Database or Tenant, follow the Instance link only to the Instance itself. Other Databases and Tenants
+            // are not affected just because they share that Instance.
             let resources: &[Resource] = match link {
                 Link::Instance(_) if !is_instance => &[Resource::Instance],
                 _ => &[Resource::Database, Resource::Tenant],
@@ -276,21 +277,25 @@ impl Graph {
         self.tenants_by(Link::DatabaseUid(database.metadata.uid.clone()))
     }
 
-    /// Whether the Database's status, or any Tenant's, assigns it to a Tenant with another UID.
+    /// Whether a status links the Database to a Tenant whose UID is not `uid`. Checks the Database's status and the statuses
+    /// of all Tenants.
     pub(super) fn is_recorded_for_another(&self, database: &Database, uid: &str) -> bool {
         database.recorded_tenant().is_some_and(|tenant| tenant.uid != uid)
             || self.referrers(database).any(|tenant| tenant.metadata.uid != uid)
     }
 
-    /// Whether any status assigns the Database to a Tenant other than `tenant`. Pass the Tenant that `spec.tenantRef` names.
+    /// Whether a status links the Database to the wrong Tenant. `tenant` must be the Tenant in the Database's
+    /// `spec.tenantRef`.
     ///
-    /// Always false if `tenant` and the Database refer to each other, because a mutual reference overrides all others.
+    /// Returns false if the status of `tenant` points back to the Database. The two are then bound, whatever other statuses
+    /// say.
     pub(super) fn contradicts(&self, database: &Database, tenant: &Tenant) -> bool {
         !tenant.records(database) && self.is_recorded_for_another(database, &tenant.metadata.uid)
     }
 
-    /// The Tenant's Database. It is the one in `spec.databaseRef`, the one that was created for this Tenant, or one that an
-    /// administrator passed on from a deleted Tenant of the same name.
+    /// Finds the Tenant's Database: the one named in `spec.databaseRef`, or the one created for this Tenant.
+    ///
+    /// A recreated Tenant may instead have its predecessor's Database, if an administrator used the `hand-back` annotation.
     pub fn database_of(&self, tenant: &Tenant) -> Option<&Database> {
         let handed_back = || {
             let carrying = self.carrying(&tenant.metadata.uid);

@@ -109,8 +109,8 @@ fn identity_changed(message: String) -> (InstancePhase, Ready<InstanceReason>) {
     (InstancePhase::Pending, Ready::no(InstanceReason::InstanceIdentityChanged, message))
 }
 
-/// Compares the server's system identifier (`found`) with the identifier in the Instance's status. Returns the latter if
-/// they differ and no administrator has confirmed the change.
+/// Detects that the Instance now points to a different server, and returns the previous server's system identifier. `found`
+/// is the current server's identifier. Returns `None` if an administrator has confirmed the new server.
 fn conflicting_identifier<'a>(instance: &'a Instance, found: &str) -> Option<&'a str> {
     let known = instance.status.system_identifier.as_deref().unwrap_or_default();
     let is_confirmed = instance.confirmed_server.as_deref() == Some(found);

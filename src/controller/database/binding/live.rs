@@ -21,8 +21,8 @@ pub enum Read {
 
 /// Tracks which objects one reconcile has read from the API server. The responses are stored in the [`Graph`].
 ///
-/// The reconciled object is always read first, so the other reads are at least as new. For example, a Tenant's
-/// `status.databaseRef` is never set based on a copy of the Database that was read earlier than the Tenant.
+/// The reconciled object is always read first, so that no related object is staler than it. For example, a Tenant's
+/// reconcile reads the Tenant, then the Database, and only then sets `status.databaseRef`.
 #[derive(Debug)]
 pub struct LiveReads {
     key: ObjectKey,
@@ -73,8 +73,8 @@ impl LiveReads {
     /// because their resourceVersion preconditions already guard against stale reads.
     pub fn written(&mut self, write: &Write, graph: &Graph) {
         let keeps_reads = match (graph.get(&self.key), write.name) {
-            // If a Database's `spec.tenantRef` already names the Tenant, repeat the reads. That Database's `status.release`
-            // may have been set just before this write.
+            // Keep the earlier reads only if no Database is bound to this Tenant yet. A bound Database must be read again,
+            // because its `status.release` may have been set just before this write.
             (Some(Object::Tenant(tenant)), StepName::AddTenantFinalizer | StepName::BeginBinding) => {
                 graph.carrying(&tenant.metadata.uid).next().is_none()
             }
@@ -97,8 +97,8 @@ impl LiveReads {
         self.done.clear();
     }
 
-    /// Forgets all reads after a failed write. From then on, the Leases that reserve the database and role names are always
-    /// read, even if the cache shows no other holder.
+    /// Forgets all reads, so that they are repeated. Call this after a failed write, which suggests a stale cache. For the
+    /// rest of the reconcile, the Leases for the database and role names are always read from the API server too.
     pub fn invalidate(&mut self) {
         self.expire();
         self.is_invalidated = true;
@@ -144,8 +144,8 @@ impl LiveReads {
             tenants.extend(made_for.map(|tenant| tenant.metadata.key().1));
         }
         reads.extend(tenants.into_iter().map(|tenant| Read::Object((Resource::Tenant, tenant))));
-        // If the Tenant is gone or being deleted, ask the API server for all Databases bound to that Tenant. While the
-        // Tenant exists, the cache is enough: a change to any of its Databases enqueues the rest.
+        // Several Databases may name the same Tenant. If that Tenant is gone or being deleted, list them from the API
+        // server. Otherwise the cache is enough, because a change to one of these Databases enqueues the others.
         if let Some(bound) = &database.tenant_ref {
             let lives = |tenant: &Tenant| tenant.metadata.uid == bound.uid && !tenant.metadata.is_deleting;
             if !graph.tenant_of(database).is_some_and(lives) {
@@ -160,9 +160,10 @@ impl LiveReads {
         self.of_claims(graph, graph.database_claims(database), reads);
     }
 
-    /// If another Database holds the Lease for a name in `claims`, adds reads of that Lease and that Database.
+    /// Adds the reads that confirm a conflict over a database or role name: the name's Lease, and the other Database that
+    /// holds the Lease.
     ///
-    /// A name without a Lease normally needs no read: if the cache is stale, creating the Lease simply fails.
+    /// A name that looks free in the cache normally needs no read. If it is in fact taken, creating the Lease fails.
     fn of_claims(&self, graph: &Graph, claims: Option<Claims<'_>>, reads: &mut Vec<Read>) {
         for claim in claims.into_iter().flatten() {
             let foreign = graph.lease(&claim.lease).filter(|_| claim.state != ClaimState::Held);

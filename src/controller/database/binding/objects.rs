@@ -82,8 +82,8 @@ impl Metadata {
         (self.resource, ObjectName::new(&self.namespace, &self.name))
     }
 
-    /// Whether this version was written after `other`, which may belong to a deleted object of the same name. This relies on
-    /// resourceVersions being numbers that grow with every write to the cluster.
+    /// Whether `self` was written after `other`. Compares resourceVersions as numbers, assuming that they grow with every
+    /// write to the cluster. So this works even if the object was deleted and recreated in between.
     pub(super) fn is_newer_than(&self, other: &Self) -> bool {
         match (self.resource_version.parse::<u64>(), other.resource_version.parse::<u64>()) {
             (Ok(version), Ok(other)) => version > other,
@@ -132,8 +132,8 @@ pub struct Tenant {
     pub rotation: Option<RotationPolicy>,
     /// The current `rotate` and `revoke` requests, from annotations or `status.pendingRequests`.
     pub requests: Requests,
-    /// Pending `rotate` and `revoke` requests that have not been copied to the status yet. They are carried over from
-    /// earlier versions of the Tenant, in case the annotation is reverted.
+    /// Pending `rotate` and `revoke` requests that are not in the status yet. The cache remembers them across updates of the
+    /// Tenant, so that a request is not lost if someone reverts its annotation.
     pub unrecorded: Requests,
     /// The spec's validation errors, joined into one message.
     pub fault: Option<String>,
@@ -170,8 +170,8 @@ pub struct Database {
     pub confirmed_instance: Option<String>,
     /// The current `rotate` and `revoke` requests, from annotations or `status.pendingRequests`.
     pub requests: Requests,
-    /// Pending `rotate` and `revoke` requests that have not been copied to the status yet. They are carried over from
-    /// earlier versions of the Database, in case the annotation is reverted.
+    /// Pending `rotate` and `revoke` requests that are not in the status yet. The cache remembers them across updates of the
+    /// Database, so that a request is not lost if someone reverts its annotation.
     pub unrecorded: Requests,
     /// The value of the `former-uid` annotation: the UID that this Database had before it was restored from a backup.
     pub former_uid: Option<String>,
@@ -318,17 +318,18 @@ impl Database {
         Some((&record.namespace, &record.name))
     }
 
-    /// Whether `instance` has the UID in `status.instanceUID` or the UID that an administrator has confirmed. Also true if
-    /// the status has no UID yet.
+    /// Whether this Database belongs on `instance`, judging by the Instance's UID. The UID must match `status.instanceUID`,
+    /// if that is set. An administrator can also accept a different UID with an annotation.
     pub fn is_on(&self, instance: &Instance) -> bool {
         let uid = Some(instance.metadata.uid.as_str());
         let recorded = self.status.instance_uid.as_deref().filter(|uid| !uid.is_empty());
         recorded.is_none() || recorded == uid || self.confirmed_instance.as_deref() == uid
     }
 
-    /// Whether the Database has no `spec.tenantRef` or is being deleted. If so, a reconcile must not rely on the cache to
-    /// find the Tenants that refer to the Database. It must list them from the API server before it gives the Database to a
-    /// Tenant or removes the finalizer.
+    /// Whether the Database could next be given to a Tenant or lose its finalizer.
+    ///
+    /// Both steps are unsafe if a Tenant still refers to the Database, and a stale cache could miss that Tenant. So the
+    /// caller must first list such Tenants from the API server.
     pub(super) const fn may_change_hands(&self) -> bool {
         self.tenant_ref.is_none() || self.metadata.is_deleting
     }
@@ -338,8 +339,8 @@ impl Database {
         self.tenant_ref.is_none() && !self.is_currently(DatabasePhase::Available)
     }
 
-    /// Whether the Database keeps its database and role names even if the Leases that reserve them are missing. It does if
-    /// it has or had a Tenant, or has been verified on its server.
+    /// Whether the Database's database name and role name stay reserved even without their Leases. True if `spec.tenantRef`
+    /// or `status.instanceUID` is set, because the names may then be in use on the server.
     pub const fn keeps_its_names(&self) -> bool {
         self.tenant_ref.is_some() || self.status.instance_uid.is_some()
     }
@@ -354,8 +355,10 @@ impl Database {
         self.status.hand_back_pending == Some(true)
     }
 
-    /// Whether an administrator could give this Database to `tenant` with the `hand-back` annotation. The Database must
-    /// still name a former Tenant with the same namespace and name, and must match the spec of `tenant`.
+    /// Whether an administrator could give this Database to `tenant` with the `hand-back` annotation.
+    ///
+    /// `tenant` must be a recreation of the Tenant in `spec.tenantRef`: same namespace and name, but a new UID. Its spec
+    /// must also ask for this database.
     pub(super) fn is_kept_for(&self, tenant: &Tenant) -> bool {
         let Metadata { namespace, name, uid, .. } = &tenant.metadata;
         let is_former =

@@ -23,8 +23,9 @@ pub enum Observation {
     Due,
     /// Neither the database nor the role exists on the server. Provisioning starts once `status.attempt` is written.
     Clear,
-    /// The roles' logins must be disabled: a `revoke` request is pending, but the credential store is failing, so no new
-    /// password can be set. `status.loginWasOpen` has to be written first.
+    /// The database's roles can still log in, and must be disabled. A user asked to revoke the password, but no new password
+    /// can be set while the credential store is failing. Before the roles are disabled, `status.loginWasOpen` must be
+    /// written.
     LoginOpen,
     /// The database's server cannot be used at the moment.
     Unreachable {
@@ -79,11 +80,12 @@ impl Observation {
 pub struct Verification {
     /// The server's system identifier, and the OIDs of the database and its role.
     pub identity: Option<ServerIdentity>,
-    /// The values of the Database's `rotate` and `revoke` annotations that the current password already satisfies.
+    /// The password changes that are already done, identified by the values of the Database's `rotate` and `revoke`
+    /// annotations that requested them.
     pub answered: Requests,
     /// The last value of the Tenant's `revoke` annotation that the current password already satisfies.
     pub tenant_revocation: Option<String>,
-    /// Whether the password is unchanged since a former Tenant had the database, so that Tenant can still log in.
+    /// Whether a former Tenant of this database can still log in, because the password has not been changed.
     pub is_password_inherited: bool,
     /// The name of the second login role, if any. During rotations, it alternates with the database's owner.
     pub twin_role: Option<String>,
@@ -108,7 +110,7 @@ impl Verification {
     /// because it may end in a command for the user to run.
     #[must_use]
     pub fn with_note(self, note: Option<String>) -> Self {
-        /// Leaves room for the condition's main message, which comes before the warnings.
+        /// The size limit for all warnings together. The other 128 bytes are for the condition's main message.
         const MAX_BYTES: usize = MAX_MESSAGE_BYTES - 128;
         let note = match (self.note, note) {
             (Some(first), Some(next)) => {

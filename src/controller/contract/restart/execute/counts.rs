@@ -13,8 +13,8 @@ use crate::cluster::workloads;
 use crate::controller::contract::restart::count::{self, Count, Pod};
 use crate::rules::facts::{ReadFailure, WorkloadFacts};
 
-/// The cached Pod counts of one contract's workloads. Only workloads with outdated Pods have an entry. A count is valid only
-/// if the status that reports it was written.
+/// The cached Pod counts of one contract's workloads. Only workloads with outdated Pods have an entry. The caller must
+/// discard the counts if it fails to write them to the contract's status.
 #[derive(Debug, Default)]
 pub(crate) struct Counts(Vec<Counted>);
 
@@ -87,8 +87,8 @@ impl Counts {
         let last = self.0.iter().find(|counted| counted.index == reference.index)?;
         let mut count = last.count;
         if last.resource_version != workload.rollout.resource_version {
-            // The workload has changed since the last count. Count again at once if the result could trigger a restart.
-            // Otherwise the old count is good enough for a few more seconds.
+            // The workload has changed, so the cached count may be wrong. If the count could trigger a restart, discard it
+            // now. Otherwise keep using it for a few more seconds.
             if content.restarts && count.outdated > count.terminating && !workload.rollout.is_running {
                 return None;
             }

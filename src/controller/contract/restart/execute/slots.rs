@@ -34,8 +34,8 @@ impl Slots {
         Self { limit, state: Mutex::new(State { unlisted: lists, ..State::default() }) }
     }
 
-    /// Registers a contract that was found at startup. No workload restart may begin until [`Self::read`] has been called
-    /// for this contract.
+    /// Registers a contract that was found at startup. All restarts wait until [`Self::read`] is called for it, because its
+    /// status may show a running restart that counts against the limit.
     pub(crate) fn expect(&self, contract: &ObjectName) {
         self.change(|state| {
             state.unread.insert(contract.clone());

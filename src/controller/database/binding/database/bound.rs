@@ -71,8 +71,8 @@ fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, tenant_state: &Tenant
     let (graph, database) = (planner.graph, planner.database);
     match tenant_state {
         TenantState::Live(found) | TenantState::Deleting(found) => graph.contradicts(database, found),
-        // The Tenant in `spec.tenantRef` was not found. So any Tenant that refers to this Database is a contradiction, even
-        // if its UID matches `spec.tenantRef`.
+        // The Tenant in `spec.tenantRef` no longer exists, so no Tenant should refer to this Database. Treat every such
+        // reference as a conflict, even from a Tenant with the expected UID.
         TenantState::Gone => planner.has_referrers() || graph.is_recorded_for_another(database, &tenant.uid),
     }
 }

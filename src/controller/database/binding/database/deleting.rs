@@ -58,10 +58,11 @@ fn blocked(planner: &Planner<'_>) -> Step {
     )
 }
 
-/// Whether the Tenant is bound to this Database, or may have been bound before its `status.databaseRef` was cleared.
+/// Whether the Tenant may be bound to this Database. Normally the Tenant's `status.databaseRef` decides.
 ///
-/// Do not trust the phase Pending, because it can be forged. A Pending Tenant still counts as bound if the Database holds
-/// the Leases that reserve its database and role names. The exception is an unused duplicate (see `is_superseded`).
+/// If that field is empty, someone may have cleared it and forged the phase Pending. So a Pending Tenant counts as bound if
+/// this Database holds the Leases for its database name and role name. This does not apply if the Database is an unused
+/// duplicate (see `is_superseded`).
 fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     if tenant.recorded_database().is_some() {
         return tenant.records(planner.database);
@@ -74,22 +75,29 @@ fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     tenant.may_be_bound()
 }
 
-/// Whether the Tenant has stopped trying to link itself to this terminating Database. A Tenant in the phase Binding has
-/// stopped once it reports `DatabaseDeleting`. That report changes the Tenant's resourceVersion, so any in-flight write of
-/// `status.databaseRef` fails.
+/// Whether the Tenant can no longer bind this terminating Database.
 ///
-/// A forged Tenant status can pass this check, but cannot cause data loss: once provisioning has begun, the Database stays
-/// until its Tenant is gone.
+/// A Tenant in the phase Binding must first report `DatabaseDeleting`. That status write changes the Tenant's
+/// resourceVersion, so a delayed write of `status.databaseRef` fails with a conflict.
+///
+/// Forging the Tenant's status cannot cause data loss. Once provisioning has begun, the Database is kept until the Tenant is
+/// gone.
 fn has_acknowledged_deletion(tenant: &Tenant) -> bool {
     tenant.phase() != Some(TenantPhase::Binding) || tenant.reason() == Some(TenantReason::DatabaseDeleting)
 }
 
 impl Database {
-    /// Whether the database must be dropped on the server: this object is being deleted, and its spec has the policy Delete.
-    /// If `status.release` has a policy, that must be Delete too. A forged status alone therefore cannot cause a drop.
+    /// Whether the database must be dropped on the server. All of these must be true:
     ///
-    /// Always false if provisioning never began, if an import was never verified, or if an administrator has abandoned the
-    /// database.
+    /// - The Database object is being deleted.
+    ///
+    /// - The reclaim policy in the spec is Delete. If `status.release` has a policy, that is Delete too.
+    ///
+    /// - Provisioning has begun or, for an import, the database was verified.
+    ///
+    /// - No administrator has set the `abandon` annotation.
+    ///
+    /// Because the spec must say Delete, a forged status alone cannot cause a drop.
     pub fn is_to_be_dropped(&self) -> bool {
         self.metadata.is_deleting && self.has_policy_delete() && self.has_data() && !self.is_abandoned
     }
@@ -115,7 +123,8 @@ fn finalize(planner: &Planner<'_>) -> Step {
     if database.is_to_be_dropped() && planner.context.crds != Crds::Deleted {
         return dropped(planner, step);
     }
-    // With the policy Delete, do not report the data as retained: an earlier attempt may have dropped part of it.
+    // If the policy is Delete, the drop was given up. An earlier attempt may have dropped part of the data, so the Event
+    // must not say that the data was retained.
     let message = if database.has_policy_delete() && database.has_data() {
         texts::drop_given_up(database)
     } else if database.status.attempt.is_some() || database.is_import() {

@@ -40,8 +40,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         let message = texts::handed_back(&tenant);
         return write(StepName::EndHandBack, Some(tenant)).with_event(EventReason::HandedBack, message);
     }
-    // Do not give a Database to the recreated Tenant if it was never provisioned. It has no role on the server, so it could
-    // adopt another team's role of the same name.
+    // Give the Database to the recreated Tenant only if the Database was provisioned. Otherwise it has no role on the
+    // server, and could take over another team's role that has the same name.
     if let Some(tenant) = waiting_tenant(planner)
         && is_released(planner)
         && !database.was_never_provisioned()
@@ -49,8 +49,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         return begin(planner, &tenant.identity());
     }
     let ignore = write(StepName::EndHandBack, database.tenant_ref.clone());
-    // If the Database is in use, remove the annotation without a warning Event. `kubectl annotate --all` annotates such
-    // Databases too.
+    // A Tenant is using this Database, so the `hand-back` annotation probably came from `kubectl annotate --all`. Remove the
+    // annotation without a warning Event.
     if planner.has_referrers() {
         return ignore;
     }
@@ -69,11 +69,11 @@ pub(super) fn waiting_tenant<'a>(planner: &Planner<'a>) -> Option<&'a Tenant> {
     })
 }
 
-/// Whether the Database is in the phase Released (its Tenant was deleted), and that status was not restored from a backup.
+/// Whether the Database is really Released, meaning that its Tenant was deleted.
 ///
-/// A restored Database has a new UID, so it does not hold the Leases that reserve its database and role names. It also
-/// cannot acquire them while the `hand-back` annotation is set. So a Database that is created with the annotation is never
-/// given to a recreated Tenant.
+/// The phase alone is not proof, because the status may come from a backup. So the Database must also hold the Leases that
+/// reserve its database name and role name. A Database restored from a backup has a new UID, so it holds no Leases. It
+/// cannot acquire any while the `hand-back` annotation is set.
 fn is_released(planner: &Planner<'_>) -> bool {
     let (database, claims) = (planner.database, planner.graph.database_claims(planner.database));
     database.phase() == Some(DatabasePhase::Released)
@@ -82,8 +82,8 @@ fn is_released(planner: &Planner<'_>) -> bool {
         && claims.is_some_and(|claims| claims.iter().all(|claim| claim.state == ClaimState::Held))
 }
 
-/// The recreated Tenant that this Database is being returned to. `BeginHandBack` has written that Tenant to the status, but
-/// `spec.tenantRef` does not name it yet.
+/// If this Database is being returned to a recreated Tenant, returns that Tenant. At this stage, only the Database's status
+/// names the new Tenant. `spec.tenantRef` is updated later.
 fn accepted_tenant(database: &Database) -> Option<TenantRef> {
     let (new, former) = (database.recorded_tenant()?, database.status.release.as_ref()?.tenant_ref.as_ref()?);
     let is_under_way = database.is_being_handed_back()

@@ -32,8 +32,8 @@ pub(crate) fn binding_left(
     }
     let phase = match &database.tenant_ref {
         None => taken_phase(database, DatabasePhase::Bound),
-        // Skip the write if the Database and some Tenant refer to each other, because that link is intact. If that Tenant is
-        // not `tenant`, then `tenant` has a wrong status.
+        // Nothing to repair: the Database and the Tenant in its `spec.tenantRef` still refer to each other. If the deleted
+        // `tenant` is a different Tenant, its reference to this Database is wrong and can be ignored.
         Some(bound) if graph.referrers(database).any(|other| other.metadata.uid == bound.uid) => return None,
         Some(_) => contested_phase(database),
     };

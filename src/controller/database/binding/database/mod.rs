@@ -108,10 +108,10 @@ impl<'a> Planner<'a> {
         ))
     }
 
-    /// Returns the Database's Instance, or the Ready condition to report if the Instance is missing or was replaced.
+    /// Returns the Database's Instance. If the Instance is missing or was replaced, returns the Ready condition to report.
     ///
-    /// A recreated Instance is detected by `status.instanceUID`. If the status was lost, it is detected by the Database's
-    /// Leases, whose names are derived from the Instance's UID.
+    /// To detect a recreated Instance, this compares its UID with `status.instanceUID`. If that field was lost, this checks
+    /// the names of the Database's Leases instead, because they are derived from the Instance's UID.
     fn instance(&self) -> Result<&'a Instance, Ready<DatabaseReason>> {
         let instance = self.graph.instance(&self.database.instance).ok_or_else(|| self.no_instance())?;
         let (database, uid) = (self.database, &instance.metadata.uid);
@@ -151,11 +151,15 @@ impl<'a> Planner<'a> {
         self.database.status.instance_uid.as_deref().is_some_and(|uid| !uid.is_empty())
     }
 
-    /// Reserves the database and role names: returns `Break` with the next step until both Leases are held. The names are
-    /// reserved even on a recreated Instance that no administrator has confirmed yet.
+    /// Reserves the database name and the role name with one Lease each. Returns:
     ///
-    /// Returns `Continue(Some(..))` with the condition to report if another Database holds a name, or if the Instance is
-    /// missing or was replaced.
+    /// - `Break(step)` while a Lease still has to be acquired.
+    ///
+    /// - `Continue(None)` once this Database holds both Leases.
+    ///
+    /// - `Continue(Some(condition))` if a name is taken, or if the Instance is missing or was replaced.
+    ///
+    /// On a recreated Instance, the names are reserved without waiting for an administrator to confirm that Instance.
     fn claimed(&self) -> ControlFlow<Step, Option<Ready<DatabaseReason>>> {
         let instance = self.graph.instance(&self.database.instance);
         let Some((instance, claims)) = instance.zip(self.graph.database_claims(self.database)) else {
@@ -280,8 +284,9 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// Returns the current phase if it shows that the Database has or had a Tenant (Bound, Releasing or Released), and
-/// `otherwise` if not. This keeps such a Database from being reported as free.
+/// Keeps the Database's current phase if it is Bound, Releasing or Released. For any other phase, returns `otherwise`.
+///
+/// These three phases show that the Database has or had a Tenant. Replacing them could make the Database look free.
 fn taken_phase(database: &Database, otherwise: DatabasePhase) -> DatabasePhase {
     match database.phase() {
         Some(phase @ (DatabasePhase::Bound | DatabasePhase::Releasing | DatabasePhase::Released)) => phase,
@@ -289,10 +294,10 @@ fn taken_phase(database: &Database, otherwise: DatabasePhase) -> DatabasePhase {
     }
 }
 
-/// The phase to report while it is unclear which Tenant a Database is bound to.
+/// The phase to report during a conflict over which Tenant a Database is bound to: Bound, unless it is already Released.
 ///
-/// It is never Releasing, the phase that directly follows a Tenant's deletion. In that phase, an administrator cannot remove
-/// `spec.tenantRef` to resolve the conflict.
+/// The phase Releasing is avoided on purpose. To resolve the conflict, an administrator may need to remove `spec.tenantRef`,
+/// and that edit is refused while the Database is Releasing.
 fn contested_phase(database: &Database) -> DatabasePhase {
     match taken_phase(database, DatabasePhase::Bound) {
         DatabasePhase::Released => DatabasePhase::Released,

@@ -1,8 +1,13 @@
-//! Plans for a Database without a `spec.tenantRef`. Either it was never bound, or an administrator *re-opened* it by
-//! removing that field after its Tenant was deleted, or the field was removed improperly.
+//! Plans for a Database without a `spec.tenantRef`. There are three cases:
 //!
-//! The Database becomes Available only if this process has verified it on the server, its status names no Tenant, and no
-//! Tenant's status names it.
+//! - The Database was never bound.
+//!
+//! - Its Tenant was deleted, and an administrator removed the field to *re-open* the Database for other Tenants.
+//!
+//! - Someone removed the field improperly.
+//!
+//! The Database becomes Available only after this process has verified it on the server. Also, no status may link it to a
+//! Tenant.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -112,11 +117,11 @@ fn available(planner: &Planner<'_>, instance: &Instance) -> Decided {
     ))
 }
 
-/// Whether a Tenant's write of `status.databaseRef` (`CompleteBinding`) for this Database may still be in flight. This is
-/// possible if someone bypassed admission to remove `spec.tenantRef`.
+/// Whether a Tenant may be about to finish binding this Database, by writing its `status.databaseRef` (`CompleteBinding`).
+/// This can happen if someone bypassed admission and removed the Database's `spec.tenantRef` during the binding.
 ///
-/// A write in flight cannot be observed, so assume that there is one while the Tenant is in the phase Binding. Once the
-/// phase changes, such a write would fail with a conflict.
+/// The controller cannot see a write that is still in flight. So it assumes one as long as the Tenant is in the phase
+/// Binding. After the phase changes, a delayed write fails with a conflict.
 fn may_have_completion_in_flight(planner: &Planner<'_>) -> bool {
     let name = &planner.database.metadata.name;
     let mut asking =
