@@ -7,8 +7,8 @@ use super::step::StepName;
 pub enum Outcome {
     /// A dry run passed, so the write can be sent.
     Admitted,
-    /// The object has changed since it was read (404, 409, or a new finalizer on a terminating object). The reconcile reads and
-    /// plans again, and reports nothing.
+    /// The write was based on an outdated copy of the object. The reconcile reads the object and plans again, without
+    /// reporting an error. This covers a 404, a 409, and a finalizer that was refused because the object is now terminating.
     Changed,
     /// The API server or admission rejected the write.
     Refused {
@@ -34,8 +34,10 @@ pub struct Tried {
 }
 
 impl Outcome {
-    /// Classifies an error response. `code` is the HTTP status, if any, and `causes` has the reason and field of each cause
-    /// in the response. `times` counts the object's consecutive [`Self::NotSeenYet`] outcomes so far.
+    /// Classifies an error response from the API server.
+    ///
+    /// `code` is the HTTP status, if any. `causes` holds the response's `details.causes` as (reason, field) pairs. `times`
+    /// is how many times in a row this object has already had the outcome [`Self::NotSeenYet`].
     pub fn of(code: Option<u16>, message: &str, causes: &[(String, String)], times: u32) -> Self {
         let has = |reason, field| causes.iter().any(|(found, at)| found == reason && at.starts_with(field));
         match code {

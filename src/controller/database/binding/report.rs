@@ -86,8 +86,8 @@ impl Tenant {
         TenantPhase::from_word(self.status.phase.as_deref()?)
     }
 
-    /// Whether the controller has begun to link the Tenant to a Database, that is, the phase is set and is not Pending.
-    /// Admission then rejects changes to the database that the Tenant asks for.
+    /// Whether admission now stops the Tenant from asking for a different database. This applies once binding has begun: in
+    /// every phase except Pending. False if no phase is set.
     pub(super) fn is_frozen(&self) -> bool {
         !matches!(self.status.phase.as_deref(), None | Some("" | "Pending"))
     }

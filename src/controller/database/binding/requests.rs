@@ -10,13 +10,14 @@ use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::rotation::Requests;
 
-/// Picks the newest value of `rotate` and of `revoke` that has not been carried out yet. It prefers, in this order:
+/// Picks the newest pending value for each of the `rotate` and `revoke` annotations. Values in `answered` have already been
+/// carried out, and are skipped. The order of preference is:
 ///
-/// 1. An annotation that is not in `status.pendingRequests` yet.
+/// 1. A new annotation value, which is not in `status.pendingRequests` (`recorded`) yet.
 ///
-/// 2. An annotation that was reverted before it was copied to the status (`unrecorded`).
+/// 2. A value that was reverted before the controller could save it in the status (`unrecorded`).
 ///
-/// 3. The value in `status.pendingRequests` (`recorded`).
+/// 3. The value that is already saved in the status.
 fn pending(current: &Requests, unrecorded: &Requests, recorded: &Requests, answered: &Requests) -> Requests {
     let current = current.unanswered(answered);
     current.unanswered(recorded).or(&unrecorded.unanswered(answered)).or(&current)
@@ -32,10 +33,10 @@ impl Tenant {
         pending
     }
 
-    /// Whether the `revoke` annotation has not been carried out yet, and the Tenant's status shows that it has received its
-    /// Secret.
+    /// Whether the Tenant is waiting for the controller to revoke its password, as requested with the `revoke` annotation.
     ///
-    /// False for a new or restored Tenant, because its empty status cannot show whether the password was already revoked.
+    /// False until the Tenant's status shows a delivered Secret. A new or restored Tenant has an empty status, so its
+    /// annotation may be an old request that was already carried out.
     pub(crate) fn awaits_revocation(&self) -> bool {
         self.status.binding.is_some() && self.pending_requests().revoke.is_some()
     }
@@ -58,11 +59,11 @@ impl Database {
 }
 
 impl Object {
-    /// Copies pending `rotate` and `revoke` requests from `before`, the object's previous version. This preserves an
-    /// annotation that is reverted before a reconcile can save it in the status.
+    /// Keeps a `rotate` or `revoke` request from being lost if its annotation is reverted before a reconcile sees it. To do
+    /// so, copies the pending requests from `before`, the previous version of this object.
     ///
-    /// Copies nothing if a request was completed since `before`, because the new password may satisfy the other requests
-    /// too.
+    /// Copies nothing if any request was completed between the two versions. The resulting new password may satisfy the
+    /// other requests too.
     pub(super) fn inherit_requests(&mut self, before: &Self) {
         if self.metadata().uid != before.metadata().uid {
             return;
@@ -102,8 +103,8 @@ pub(super) fn record_on_database(database: &Database, observation: &Observation)
 
 /// Computes `status.pendingRequests` for a Database whose Tenant is being deleted.
 ///
-/// If the Tenant has a pending `revoke`, the Database takes it over, with the Tenant's UID as the value. Otherwise a
-/// retained database would keep the password that was to be revoked.
+/// A pending `revoke` request of the Tenant is moved to the Database, so that the password is still revoked after the Tenant
+/// is gone. The moved request uses the Tenant's UID as its value.
 pub(super) fn after_release(database: &Database, tenant: Option<&Tenant>) -> Requests {
     let tenant = tenant.filter(|tenant| tenant.awaits_revocation() && !database.is_import());
     let revoke = tenant.map(|tenant| tenant.metadata.uid.clone());

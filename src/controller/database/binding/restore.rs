@@ -13,10 +13,11 @@ impl Database {
         self.status.attempt.is_some() || self.status.identity.is_some()
     }
 
-    /// Whether this Database was created for a Tenant that was deleted before provisioning began.
+    /// Whether this Database is known to have no data: it was created for a Tenant, and that Tenant was deleted before
+    /// provisioning began.
     ///
-    /// A Database that was restored without its status also looks unprovisioned. To exclude it, this requires
-    /// `status.release.completed`, which is set only if the controller saw the Tenant being deleted.
+    /// A status without signs of provisioning is not proof, because a restore from backup may have erased them. So
+    /// `status.release.completed` must also be set. The controller sets that field only if it saw the Tenant being deleted.
     pub(super) fn was_never_provisioned(&self) -> bool {
         self.is_dynamic()
             && !self.has_provisioning_record()
@@ -26,11 +27,12 @@ impl Database {
 }
 
 impl Graph {
-    /// Whether `database` is an unused duplicate. Covenant creates one if a restore from backup brings back `tenant` before
-    /// its original Database. The duplicate reports a Conflict and has provisioned nothing.
+    /// Whether `database` is an unused duplicate of the original Database of `tenant`. If a Tenant is restored from a backup
+    /// before its Database, Covenant creates a second Database for it. That duplicate reports a Conflict and provisions
+    /// nothing.
     ///
-    /// False if `tenant` is bound to `database` and the Lease that reserves the database name or the role name is missing.
-    /// An administrator must resolve that case.
+    /// If `tenant` is already bound to `database`, then `database` must also hold both Leases that reserve its database and
+    /// role names. Otherwise this returns false, and an administrator must resolve the conflict.
     pub(super) fn is_superseded(&self, database: &Database, tenant: &Tenant) -> bool {
         let holds_claims = || self.leases_of(database).count() >= CLAIMS;
         database.is_made_for(&tenant.metadata.uid)
@@ -40,8 +42,8 @@ impl Graph {
             && self.databases_by(Link::Tenant(tenant.metadata.key().1)).any(|kept| kept.is_kept_for(tenant))
     }
 
-    /// Finds a Lease that is held by an earlier Database with the same name but another UID. A Lease that was restored from
-    /// a backup has no owner reference, so it is never garbage collected.
+    /// Finds a Lease that still refers to the UID that `database` had before a restore from backup. The caller must delete
+    /// that Lease: a restored Lease has no owner reference, so Kubernetes never garbage collects it.
     pub(super) fn restored_claim(&self, database: &Database) -> Option<&Lease> {
         let Metadata { name, uid, .. } = &database.metadata;
         self.linked(Resource::Lease, &Link::Database(name.clone())).find_map(|object| match object {

@@ -40,7 +40,8 @@ pub enum Act {
     Deliver,
     /// Delete the ExternalSecrets of a Tenant.
     Withdraw,
-    /// Read Covenant's CRDs, to find out whether an object is being deleted only because its CRD is.
+    /// Read Covenant's CRDs to see whether they are being deleted. Deleting a CRD deletes all its objects, and that must not
+    /// drop any database.
     ReadCrds,
 }
 
@@ -74,8 +75,8 @@ closed_words! {
         TakeClaim,
         /// Deletes a Lease that is held by a Database that no longer exists.
         DropStaleClaim,
-        /// Sets a Database's `status.tenantRef`. Also used while a Tenant is being deleted, if its Database no longer refers
-        /// to it.
+        /// Writes a Database's Tenant to its `status.tenantRef`. This step also runs for a terminating Tenant whose Database
+        /// has lost its references to the Tenant, so that no other Tenant can take that Database.
         RecordBinding,
         /// Sets a Tenant's `status.databaseRef`.
         CompleteBinding,
@@ -124,8 +125,8 @@ pub enum Operation {
         /// The `spec.tenantRef` to set on an unbound Database. `None` leaves the field unchanged.
         tenant_ref: Option<TenantRef>,
     },
-    /// PUT of a Database that is being passed from its deleted Tenant to a recreated one. Changes only `spec.tenantRef` and
-    /// the `hand-back` annotation.
+    /// A PUT that moves a Database from its deleted Tenant to a new Tenant of the same name. It changes only
+    /// `spec.tenantRef` and the `hand-back` annotation, which requests this move.
     HandBack {
         /// The Database to update.
         object: Metadata,

@@ -127,9 +127,10 @@ pub(super) fn instance_deleting(name: &str) -> String {
     format!("PostgreSQLInstance \"{name}\" is being deleted and takes no new claims; name another one.")
 }
 
-/// The message for a Tenant whose database or role name is reserved by another Database. It names only the Lease that
-/// reserves the name, so an administrator can look up the holder but the team cannot. Choosing another name is suggested
-/// only with `spec.provision`.
+/// The message for a Tenant whose database or role name is reserved by another Database.
+///
+/// The team must not learn which Database that is. The message therefore names only the Lease that reserves the name, which
+/// an administrator can look up. If the Tenant has `spec.provision`, the message also suggests choosing another name.
 pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     let what = claim.kind.as_str();
     let choose = match (target, claim.kind) {

@@ -13,8 +13,8 @@ use crate::rules::facts::Lookup;
 pub const CLUSTER_MOUNT: &str = "kubernetes";
 
 impl CredentialStore {
-    /// Reads the credential at an imported database's `spec.credentialRef`. Fails if Covenant stored that credential for a
-    /// PostgreSQLDatabase that still exists.
+    /// Reads the credential for an imported database from the place in `spec.credentialRef`. Fails if the credential is in
+    /// use: Covenant stored it for another PostgreSQLDatabase, and that object still exists.
     pub async fn imported(&self, mount: &str, path: &str) -> Result<Stored, StoreError> {
         let namespace = names::CREDENTIALS_NAMESPACE;
         let (place, stored) = if mount == CLUSTER_MOUNT {

@@ -13,8 +13,8 @@ pub(crate) struct Metadata<'a> {
     pub(crate) deletion_timestamp: Option<String>,
     pub(crate) owner_references: Vec<Value>,
     pub(crate) labels: BTreeMap<String, String>,
-    /// Borrowed, so that only the annotations that are read get copied. kubectl's last-applied annotation can contain the
-    /// whole Secret, including its password.
+    /// The values are borrowed to avoid copying the password in memory. kubectl's last-applied annotation can contain the
+    /// whole Secret. A value is copied only when `annotation` is asked for it.
     #[serde(borrow)]
     annotations: BTreeMap<String, &'a RawValue>,
 }

@@ -193,8 +193,8 @@ impl CredentialStore {
         }
     }
 
-    /// The name of the PostgreSQLDatabase with this UID, if it exists. With that Database's stored `credential`, this needs
-    /// only one GET. Without it, all Databases are listed.
+    /// Returns the name of the PostgreSQLDatabase with this UID, or `None` if it does not exist. Pass its stored
+    /// `credential` if you have it: the credential records the name, so one GET replaces a list of all Databases.
     pub async fn database_with(
         &self,
         uid: &str,

@@ -91,8 +91,9 @@ impl ExternalSecret<'_> {
         })
     }
 
-    /// Deletes the ExternalSecret. Call this after the credential has moved from OpenBao to the cluster. The Secret that was
-    /// created from the ExternalSecret is not garbage collected if the Tenant already owns it.
+    /// Deletes the ExternalSecret, which is no longer needed once the credential has moved from OpenBao to the cluster. Make
+    /// the Tenant an owner of the delivered Secret first. Otherwise that Secret is garbage collected with the
+    /// ExternalSecret.
     pub async fn withdraw(&self, client: &Client) -> Result<(), DeliveryError> {
         let found = match self.read(client).await {
             Ok(Some(found)) if self.is_ours(&found) => found,
@@ -222,8 +223,10 @@ fn metadata<'a>(object: &'a Value, field: &str) -> &'a str {
     raw::text(object.get("metadata"), field).unwrap_or_default()
 }
 
-/// Merges `wanted` with the labels, annotations, finalizers and owners that others have added to `found`. The existing spec
-/// is discarded: a team may have written it, and merging could let the team read other keys from Covenant's
+/// Returns the ExternalSecret to write in place of `found`. It is `wanted`, plus the labels, annotations, finalizers and
+/// owners that others have added.
+///
+/// The spec of `found` is never merged in. A team could have edited that spec to read other teams' passwords from Covenant's
 /// ClusterSecretStore.
 fn updated(found: &Value, wanted: &Value) -> Value {
     let fields = |pointer| -> Map<_, _> {

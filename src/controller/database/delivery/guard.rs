@@ -1,8 +1,7 @@
-//! Checks that an admission policy restricts what the controller may write.
+//! Checks that the admission policy `covenant-secrets` is installed, before the controller writes a Tenant's Secret.
 //!
-//! The RBAC role for writing Tenants' Secrets would let the controller write any Secret. The policy `covenant-secrets`
-//! restricts it to the Secrets that Covenant manages, so no Tenant's Secret is written if that policy is found to be
-//! missing.
+//! RBAC alone would let the controller write any Secret. The policy limits the controller to the Secrets that Covenant
+//! manages. If the policy is missing, the controller writes no Secrets for Tenants.
 
 use kube::Client;
 use serde_json::{Value, json};
@@ -11,8 +10,8 @@ use super::DeliveryError;
 use crate::cluster::objects;
 use crate::controller::database::credentials::secrets::is_transient;
 
-/// Fragments of the API server's error messages which show that an admission policy or webhook refused a request or could
-/// not be called.
+/// Substrings that identify an API server error as coming from admission. They match a refusal by a policy, a refusal by a
+/// webhook, and a failed call to a webhook.
 const ADMISSION: [&str; 3] = ["' with binding '", "admission webhook \"", "failed calling webhook \""];
 
 /// Fails if the admission policy `covenant-secrets` is missing. The test is a dry run that creates a namespace, which the

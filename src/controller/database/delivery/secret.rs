@@ -37,7 +37,8 @@ pub struct Delivery<'a> {
     pub endpoint: &'a Endpoint,
     /// The name of the database on the server.
     pub database: &'a str,
-    /// The role that owns the database. After a rotation, `credential` may be for the owner's twin, a second login role.
+    /// The PostgreSQL role that owns the database. It can differ from the user name in `credential`, because rotation
+    /// alternates between this role and a second one.
     pub login_role: &'a str,
     /// The user name and password to deliver.
     pub credential: &'a Credential,

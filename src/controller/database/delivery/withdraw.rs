@@ -18,10 +18,10 @@ pub struct Withdrawn {
     pub deletions: Vec<&'static str>,
 }
 
-/// Deletes a Tenant's ExternalSecrets. Selects them by label, because an orphaned ExternalSecret has no owner reference.
+/// Deletes a Tenant's ExternalSecrets. Finds them by label, because their owner reference may have been removed.
 ///
-/// If listing them fails with 403 or 404, there is nothing to delete: the controller lacks the permission or the CRD to
-/// create any.
+/// A 403 or 404 from listing them counts as success. It means that the permission or the CRD is missing, so the controller
+/// cannot have created any ExternalSecrets.
 pub async fn withdraw(client: &Client, api_versions: &[String], tenant: &Metadata) -> Withdrawn {
     let labels = [(names::MANAGED_BY_LABEL, names::MANAGED_BY), (names::TENANT_UID_LABEL, &tenant.uid)];
     let mut state = Withdrawal::Done;

@@ -47,8 +47,10 @@ impl ServerVerifier {
         Ok(Self { endpoint: endpoint.clone(), cas, algorithms })
     }
 
-    /// Returns the latest expiry, in Unix seconds, among the configured CAs that issued a certificate in `presented`.
-    /// Returns `None` if there is no such CA, or if `sslMode` is `require`.
+    /// Returns when the CA of the server's certificate chain, `presented`, expires, in Unix seconds. Only the configured CAs
+    /// count. If several of them match, the latest expiry is returned.
+    ///
+    /// Returns `None` if no configured CA matches, or if `sslMode` is `require`.
     pub fn ca_expiry(&self, presented: &[CertificateDer<'_>]) -> Option<i64> {
         if self.endpoint.ssl_mode == SslMode::Require {
             return None;
@@ -87,8 +89,8 @@ impl ServerVerifier {
                 self.verify_with_webpki(leaf, chain, &cas, now)
                     .map_err(|error| self.explain(&error, &certificate, chain, seconds))?;
             }
-            // Check the chain ourselves in two cases: webpki cannot parse X.509 version 1, and it does not apply a CA's name
-            // constraints to a common name.
+            // Verify the chain with our own code where webpki falls short. webpki cannot parse an X.509 version 1
+            // certificate. It also ignores a CA's name constraints when the host matches only the certificate's common name.
             if (is_version_1 || (is_full && names.uses_common_name(&self.endpoint.host)))
                 && !x509::has_unconstrained_path(&certificate, chain, &cas, seconds, self.algorithms.all)
             {

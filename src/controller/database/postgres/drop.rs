@@ -28,8 +28,10 @@ impl Session {
         self.change_marked(&action, &[role], uid, Some(statements::drop_role(role))).await
     }
 
-    /// In one transaction, sets NOLOGIN on each role, checks that its comment holds `uid`, and runs the statement `then`.
-    /// Setting NOLOGIN first locks the role against concurrent changes.
+    /// Disables `roles` and then runs the SQL statement `then`, in one transaction. Fails and changes nothing unless each
+    /// role's comment holds `uid`, which marks the role as ours.
+    ///
+    /// Each role is disabled before its comment is checked, because disabling locks the role against concurrent changes.
     async fn change_marked(
         &self,
         action: &str,

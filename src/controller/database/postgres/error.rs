@@ -101,8 +101,8 @@ impl PgError {
         let kind = match error.kind {
             _ if is_pooler => PgErrorKind::Pooler,
             PgErrorKind::Closed => PgErrorKind::Unreachable,
-            // Both cases have the same SQLSTATE. A full server refuses before it asks for the password, whereas connection
-            // limits are checked after the password was accepted.
+            // PostgreSQL uses one SQLSTATE for a full server and for a connection limit. A full server refuses the login
+            // before it asks for the password. So if the password was sent, the cause is a connection limit.
             PgErrorKind::Full if has_sent_password => PgErrorKind::ConnectionLimit,
             kind => kind,
         };

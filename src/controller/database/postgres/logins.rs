@@ -28,8 +28,8 @@ pub enum LoginChange<'a> {
     Open(&'a str),
     /// Grants LOGIN and removes the password, so that only a scheduler such as pg_cron can run as the role.
     OpenWithoutPassword(&'a str),
-    /// Makes sessions of the twin (second login role) act as the named owner role. The twin can undo this setting, so each
-    /// switch to the twin applies it again.
+    /// Makes the second login role, which rotation uses, act as the given owner role in every session. The second role can
+    /// undo this setting, so every rotation to that role applies it again.
     ActAsOwner(&'a str),
     /// Sets NOLOGIN and removes the password. Existing sessions continue, but cannot restore LOGIN.
     Close(&'a str),

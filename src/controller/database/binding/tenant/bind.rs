@@ -46,9 +46,10 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     // would suggest that the two were never fully linked.
     let was_bound = was_bound(planner, database);
     if !was_bound && !has_frozen_names(planner, name, login_role) {
-        // If another Database has reserved the database or role name, report a Conflict. Exception: an unprovisioned
-        // Database is about to be deleted, so write the phase Binding first. That write fails if our copy of the Tenant is
-        // stale.
+        // Write the phase Binding, or report a Conflict if another Database has reserved the database or role name.
+        //
+        // If our Database is unprovisioned, write the phase even then, because a later step deletes that Database. The write
+        // fails if our copy of the Tenant is stale, so stale data cannot cause the deletion.
         return Break(match planner.taken_claim() {
             Some(claim) if !is_unprovisioned(planner, database) => planner.name_is_taken(claim),
             _ => begin(planner, &metadata.name, name, login_role),
@@ -64,9 +65,10 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
 
 /// Whether the Tenant was bound to this Database before its `status.databaseRef` was cleared.
 ///
-/// One sign is enough: the Tenant's phase shows that it had a Database, the Database's `status.tenantRef` names the Tenant,
-/// or the Database has its finalizer and both Leases that reserve its names. Each sign can be forged, so use the result only
-/// to preserve an existing link between the two.
+/// The Tenant must have its finalizer, and a phase after Binding. If the phase was cleared too, the Database decides: its
+/// `status.tenantRef` must name the Tenant, or it must have its finalizer and the Leases for its database and role names.
+///
+/// All of this can be forged. Use the result only to keep an existing binding, never to grant a new one.
 fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
     let record = database.status.tenant_ref.as_ref();
@@ -100,8 +102,8 @@ pub(super) fn trusted_instance(
         let message = texts::instance_gone(&database.instance);
         return Break(planner.stay(phase, TenantReason::InstanceNotFound, message));
     };
-    // Also check the Database's Ready reason: its reconcile may have found Leases from a previous Instance. The reason is
-    // safe to trust, because forging it could only keep the Tenant from getting the Database.
+    // The Database's own reconcile can also detect a recreated Instance, so check the Database's Ready reason too. That
+    // status is safe to trust: a forged reason can block the Tenant, but cannot grant access.
     let is_untrusted = instance.is_another_server()
         || database.reason() == Some(DatabaseReason::InstanceIdentityChanged)
         || !database.is_on(instance);
@@ -112,9 +114,13 @@ pub(super) fn trusted_instance(
     Continue(())
 }
 
-/// Takes the Leases that reserve the database and role names. If another Database holds one, a Tenant that was already bound
-/// stays bound and reports a Conflict. Any other Tenant returns to Pending, and its Database is deleted if it is
-/// unprovisioned.
+/// Acquires the two Leases that reserve the database name and the role name. If another Database holds either Lease:
+///
+/// - A Tenant that was already bound stays bound, and reports a Conflict.
+///
+/// - Otherwise, if the Tenant's Database is still unprovisioned, that Database is deleted.
+///
+/// - Otherwise, the Tenant returns to Pending and reports a Conflict.
 fn claims(planner: &Planner<'_>, database: &Database, was_bound: bool) -> ControlFlow<Step> {
     let Some(claims) = &planner.claims else { return Break(Step::Wait) };
     match hold(claims, database)? {
@@ -135,11 +141,11 @@ fn is_unprovisioned(planner: &Planner<'_>, database: &Database) -> bool {
     database.is_made_for(&planner.tenant.metadata.uid) && database.status.attempt.is_none()
 }
 
-/// Reports DatabaseDeleting on a Tenant that has no `status.databaseRef`. This tells the Database's reconcile that the
-/// Tenant has stopped trying to link itself to the Database.
+/// Handles a Database that is being deleted while its Tenant has no `status.databaseRef`. The Tenant reports
+/// DatabaseDeleting, which tells the Database's reconcile that the Tenant will not finish the binding.
 ///
-/// If the Tenant may have had this Database before, `status.databaseRef` is restored too. The Database then stays until the
-/// Tenant is deleted.
+/// The Tenant may instead have been bound already, and only lost its `status.databaseRef`. In that case the field is
+/// restored, which blocks the Database's deletion until the Tenant is deleted.
 fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> Step {
     let message = texts::database_deleting(&database.metadata.name);
     if planner.tenant.may_be_bound() {
@@ -157,8 +163,8 @@ fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> S
     if matches_spec && let Some(claim) = planner.taken_claim() {
         return planner.name_is_taken(claim);
     }
-    // Keep the phase Binding, or else report Pending. Either phase, with the reason DatabaseDeleting, shows that the Tenant
-    // will not be linked to this Database.
+    // Report DatabaseDeleting, so that the Database's reconcile knows that this Tenant will not finish the binding. The
+    // phase must be Binding or Pending: any other phase would suggest that the Tenant was already bound.
     let phase = match planner.tenant.phase() {
         Some(TenantPhase::Binding) => TenantPhase::Binding,
         _ => TenantPhase::Pending,

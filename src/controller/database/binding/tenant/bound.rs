@@ -1,8 +1,8 @@
-//! Plans for a Tenant whose `status.databaseRef` is set: checks that the Database still names the Tenant, and delivers the
-//! Secret.
+//! Plans the next step for a bound Tenant, whose `status.databaseRef` is set. Checks that the Database still refers to the
+//! Tenant, and delivers the Secret.
 //!
-//! The reference is updated only when an administrator hands a retained Database back to the Tenant. If it is wrong for any
-//! other reason, the Tenant must be deleted.
+//! The controller does not correct a wrong `status.databaseRef`; the Tenant must be deleted instead. The exception is a
+//! Database that got a new UID in a restore from backup. An administrator can give it back with the `hand-back` annotation.
 
 use std::ops::ControlFlow::Break;
 
@@ -67,10 +67,10 @@ fn plan_mutual_binding(planner: &Planner<'_>, database: &Database) -> Decided {
     Break(deliver_and_report(planner, database))
 }
 
-/// Delivers the Secret if it needs checking, and computes the status of a bound Tenant.
+/// Computes the status of a bound Tenant. First delivers the Tenant's Secret, if a delivery is due.
 ///
-/// An unreachable or unchecked server does not make a Ready Tenant unready. Nor does it clear the reasons DatabaseLost and
-/// CredentialRefused. The ServerReachable condition reports an outage instead.
+/// An outage of the PostgreSQL server is reported in the ServerReachable condition. While the server is down or not checked
+/// yet, a Ready Tenant stays Ready, and a Tenant that reports DatabaseLost or CredentialRefused keeps that reason.
 fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
     let context = planner.context;
     let fields = bound_fields(planner, database);
@@ -81,8 +81,8 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
     if let Observation::Failed { reason, message } = &context.observation
         && (!was_delivered || breaks_credential(*reason))
     {
-        // Keep the Secret up to date even though the controller's login was refused. The stored password may still work for
-        // the application, while the Secret may hold an older one.
+        // Update the Tenant's Secret even though PostgreSQL refused the controller's login. The Secret may hold an outdated
+        // password, and the password in the credential store may still work for the application.
         if was_delivered && *reason == DatabaseReason::CredentialRefused && context.delivery == Delivery::Due
         {
             return Step::Act(Act::Deliver);

@@ -126,8 +126,8 @@ impl<'a> Planner<'a> {
         self.report(step, TenantPhase::Pending, fields, Ready::no(reason, message))
     }
 
-    /// The phase to use when reporting an error on a Tenant that is or was bound. A Lost Tenant stays Lost, and any other is
-    /// Bound. `None` if the Tenant was never bound.
+    /// The phase to report along with an error: Lost if the Tenant is already Lost, and otherwise Bound. Returns `None` if
+    /// the Tenant was never bound to a Database.
     fn phase_when_bound(&self) -> Option<TenantPhase> {
         let was_bound = self.tenant.recorded_database().is_some() || self.tenant.has_lost_its_record();
         let is_lost = self.tenant.phase() == Some(TenantPhase::Lost);
@@ -161,8 +161,8 @@ impl<'a> Planner<'a> {
         )
     }
 
-    /// If the Database `name` was retained from a former Tenant with this Tenant's namespace and name, returns a message
-    /// that explains how to hand it back or delete it.
+    /// Returns advice for a recreated Tenant whose predecessor left the Released Database `name`. The advice explains how to
+    /// give that Database to this Tenant, or how to delete it. Returns `None` for any other Database.
     fn hand_back_advice(&self, name: &str) -> Option<String> {
         let database = self.graph.database(name)?;
         let is_kept = database.phase() == Some(DatabasePhase::Released) && database.is_kept_for(self.tenant);

@@ -1,12 +1,16 @@
-//! Plans for a Tenant that is being deleted. It deletes the Tenant's ExternalSecrets, records the Tenant's deletion in
-//! `status.release` of its Databases, and removes the finalizer. It never waits for a PostgreSQL server.
+//! Plans the next step for a Tenant that is being deleted. The steps never wait for a PostgreSQL server. They are:
 //!
-//! If the Tenant was never fully linked to the Database that was created for it, that Database has no data and is deleted
-//! too. Both objects' statuses must show the incomplete link, because one status may have been cleared or forged.
+//! 1. Delete the Tenant's ExternalSecrets.
 //!
-//! Only Databases that name the Tenant in `spec.tenantRef` get a `status.release`. The Database in the Tenant's
-//! `status.databaseRef` may have lost that reference. In that case its `status.tenantRef` is set, so that no other Tenant
-//! can take it.
+//! 2. Set `status.release` on each Database that names the Tenant in `spec.tenantRef`.
+//!
+//! 3. Delete the Database that was created for the Tenant, if the binding never finished. Such a Database has no data. One
+//!    status could be cleared or forged, so the statuses of both objects must show the unfinished binding.
+//!
+//! 4. If the Tenant's Database no longer refers to the Tenant, restore the Database's `status.tenantRef`. This stops another
+//!    Tenant from taking the Database.
+//!
+//! 5. Remove the Tenant's finalizer.
 
 use super::Planner;
 use crate::api::conditions::TenantReason;
@@ -40,8 +44,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         Withdrawal::Unknown => return report_releasing(planner, texts::RELEASING).or_wait(),
         Withdrawal::Done => {}
     }
-    // Skip any Database that belongs to another Tenant according to a status. The Database's reconcile reports that
-    // Conflict.
+    // Skip a Database if its own status, or another Tenant's status, says that it belongs to another Tenant. The Database's
+    // reconcile reports that as a Conflict.
     for database in planner.carrying.iter().filter(|database| !graph.contradicts(database, tenant)) {
         if database.release_of(&tenant.metadata.uid).is_none() {
             return record(planner, database);
@@ -62,8 +66,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     })
 }
 
-/// Reports that the Tenant is being deleted. The phases Pending and Binding are not overwritten, because later steps use
-/// them to tell that the Tenant was never fully linked to a Database.
+/// Reports that the Tenant is being deleted. Sets the phase Releasing, unless the phase is Pending or Binding. Later steps
+/// need those two phases to see that the Tenant never finished binding a Database.
 fn report_releasing(planner: &Planner<'_>, message: impl Into<String>) -> Step {
     let phase = match planner.tenant.phase() {
         Some(phase @ (TenantPhase::Pending | TenantPhase::Binding)) => phase,
@@ -72,8 +76,8 @@ fn report_releasing(planner: &Planner<'_>, message: impl Into<String>) -> Step {
     planner.stay(phase, TenantReason::Releasing, message)
 }
 
-/// Whether the Database was created for this Tenant, but the two were never fully linked. The Database's `status.release`
-/// and the Tenant's status must both show that.
+/// Whether the Database is an empty leftover: it was created for this Tenant, but the binding never finished. One status
+/// could be forged, so the statuses of both objects must show this.
 fn is_left_by_incomplete_binding(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
     database.status.release.as_ref().is_some_and(|release| release.completed == Some(false))
@@ -85,9 +89,11 @@ fn is_left_by_incomplete_binding(planner: &Planner<'_>, database: &Database) -> 
         && !database.metadata.is_deleting
 }
 
-/// Records the Tenant's deletion and the current reclaim policy in the Database's `status.release`. The resourceVersion
-/// precondition ensures that the policy has not changed since it was read. If it is unclear whether the Database belongs to
-/// this Tenant, the policy is recorded as Retain and `completed` is left unset.
+/// Writes the Database's `status.release`, which records that the Tenant is being deleted and which reclaim policy applies.
+/// The write fails if the Database has changed since it was read, so the recorded policy is never stale.
+///
+/// If the Database might belong to another Tenant, this records the policy Retain and leaves `status.release.completed`
+/// unset.
 fn record(planner: &Planner<'_>, database: &Database) -> Step {
     let is_on_record = planner.tenant.records(database);
     let is_unambiguous =
@@ -96,7 +102,8 @@ fn record(planner: &Planner<'_>, database: &Database) -> Step {
     let was_recorded = database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
     let is_incomplete = is_unambiguous && !is_on_record && !was_recorded && !planner.tenant.may_be_bound();
     let completed = (is_on_record || is_incomplete).then_some(is_on_record);
-    // If the Tenant asked for an existing Database and never finished binding it, retain that Database whatever its policy.
+    // A Database that the Tenant did not create belongs to the Tenant only once the binding has finished. Until then,
+    // deleting the Tenant retains the data, even with the policy Delete.
     let belongs_to_tenant = is_unambiguous && (!is_incomplete || database.is_made_for(uid));
     let policy = match planner.context.crds {
         _ if !belongs_to_tenant || database.reclaim_policy == ReclaimPolicy::Retain => ReclaimPolicy::Retain,

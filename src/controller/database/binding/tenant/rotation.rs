@@ -19,8 +19,10 @@ const IMPORT: &str = "Covenant never changes the password of an imported databas
 
 const NOT_REVOKED: &str = "the revocation is not done, and the old password may still work";
 
-/// Returns the conditions of `status` with RotationComplete updated. The condition is present while `spec.rotation` is set.
-/// After that field is removed, it stays until the Tenant uses only its original login role again.
+/// Returns the conditions of `status` with RotationComplete updated.
+///
+/// RotationComplete is removed once `spec.rotation` is unset and the Tenant uses only its original login role. (Rotation
+/// alternates between that role and a second one.)
 pub(super) fn conditions(
     planner: &Planner<'_>,
     database: &Database,
@@ -32,8 +34,8 @@ pub(super) fn conditions(
     if tenant.rotation.is_none() && !has_overlap && !uses_twin {
         return status.conditions.iter().filter(|condition| condition.type_ != TYPE).cloned().collect();
     }
-    // Judge progress by the Tenant's status, because it describes the delivered Secret. The last check of the server may not
-    // match that Secret.
+    // Use the Tenant's status to decide whether the rotation is finished, because the status describes the Secret that
+    // applications read. The latest check of the PostgreSQL server may be older or newer than that Secret.
     let is_unfinished =
         has_overlap || tenant.rotation.is_none() || tenant.requests.is_pending(&status.answered());
     let was_unfinished = status

@@ -1,8 +1,8 @@
-//! Plans for a Tenant that no Database names in `spec.tenantRef`: checks whether it can get a Database, then creates one or
-//! sets `spec.tenantRef` on an existing one.
+//! Plans the next step for a Tenant that has no Database yet. If all checks pass, it creates a Database for the Tenant, or
+//! sets `spec.tenantRef` on the existing Database that the Tenant asks for.
 //!
-//! The finalizer and the phase Binding are written only after all checks have passed, so a waiting Tenant stays editable. If
-//! admission has refused the write to the Database before, that write is first retried as a dry run.
+//! The Tenant gets its finalizer and the phase Binding only after the checks, so that the team can still edit a waiting
+//! Tenant. If admission refused an earlier attempt, the write to the Database must first pass a dry run.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -22,7 +22,7 @@ use crate::controller::database::binding::texts;
 use crate::rules::id::RuleId;
 use crate::rules::reserved_by;
 
-/// A planned link between a Tenant and a Database that has passed all checks and can be attempted.
+/// The Database that a Tenant is about to get, and the write that assigns it. Built only after all checks have passed.
 struct Bindable<'a> {
     /// The write that creates the Database or sets its `spec.tenantRef`.
     write: Step,
@@ -58,11 +58,11 @@ fn record_lost(planner: &Planner<'_>) -> Step {
 
 /// Checks whether a Database can be created for the Tenant.
 ///
-/// A Tenant that has the finalizer but no status is treated as new. It may come from a controller crash or a backup, or it
-/// may have lost both its Database and its status. These cases cannot be told apart.
+/// A Tenant with a finalizer but no status also gets a new Database. That state is normal after a controller crash or a
+/// restore from backup. A Tenant that has lost both its Database and its status looks exactly the same.
 ///
-/// The new Database cannot take over existing data: it needs unreserved names, and never adopts a role that is marked with
-/// another Database's UID.
+/// This cannot expose existing data. The new Database needs database and role names that nobody has reserved, and it never
+/// adopts a PostgreSQL role that belongs to another Database.
 fn new<'a>(
     planner: &Planner<'_>,
     instance_name: &str,
@@ -158,8 +158,8 @@ fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable
     Continue(Bindable { write, database: database.metadata.name.clone(), name, login_role })
 }
 
-/// Whether an unbound Database's status says that it is Available, and no other object contradicts that. The caller must
-/// still check that the database was verified.
+/// Whether an unbound Database looks free to bind: its phase is Available, no Tenant's status refers to it, and its Instance
+/// is usable. A status can be stale or forged, so the caller must also check that the database was verified on the server.
 fn reports_available(planner: &Planner<'_>, database: &Database, instance: &Instance) -> bool {
     let (metadata, status) = (&database.metadata, &database.status);
     planner.graph.referrers(database).next().is_none()
@@ -204,10 +204,11 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     Break(bindable.write)
 }
 
-/// Whether the Tenant is already in the phase Binding with these database and role names.
+/// Whether the Tenant's status already has the phase Binding and these database and role names. If not, the caller writes
+/// them.
 ///
-/// False while the Tenant reports DatabaseDeleting, so that the caller clears that reason before it links the Tenant to a
-/// Database. The Database's reconcile takes that reason to mean that the Tenant has given up on the Database.
+/// Also false while the Tenant's Ready reason is DatabaseDeleting, so that the caller's write clears that reason. Otherwise
+/// the Database's reconcile would assume that the Tenant no longer wants the Database.
 pub(super) fn has_frozen_names(planner: &Planner<'_>, name: &str, login_role: &str) -> bool {
     let (tenant, status) = (planner.tenant, &planner.tenant.status);
     tenant.phase() == Some(TenantPhase::Binding)

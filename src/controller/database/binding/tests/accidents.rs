@@ -68,9 +68,10 @@ fn settle(simulation: &mut Simulation) {
     assert!((0..50).any(|_| !simulation.round()), "{:#?}", simulation.log);
 }
 
-/// Binds a Tenant to a Database with the policy Delete, removes the Tenant without running its finalizer, and creates
-/// `successor`. Then sets the `hand-back` annotation, which asks to give the Database to `successor`. Returns the simulation
-/// and the Database's name.
+/// Sets up a simulation in which a Tenant was force-deleted and replaced by `successor`. The old Tenant's Database is
+/// Released and has the policy Delete. Its `hand-back` annotation asks the controller to give it to `successor`.
+///
+/// Returns the simulation and the Database's name.
 fn replaced_by(seed: u64, successor: Tenant) -> (Simulation, String) {
     let mut simulation = Simulation::new(seed, CALM);
     simulation.server.create_tenant(tenant());

@@ -18,8 +18,8 @@ fn stranger() -> Database {
     database
 }
 
-/// Builds a graph with the Database `made()`, the `others`, and a Lease for the database name `orders`. The Lease's holder
-/// has the UID `holder` and the name `database`.
+/// Builds a graph in which a Lease reserves the database name `orders`. `holder` and `database` are the UID and name of the
+/// Database that holds the Lease. The graph also contains the Database from `made()` and those in `others`.
 fn by_lease(holder: &str, database: Option<&str>, others: Vec<Database>) -> Graph {
     let mut graph = Graph::default();
     graph.put(Object::Instance(instance().into()));

@@ -1,5 +1,5 @@
-//! Tests that clearing or forging a status never grants more than a new object would get. At worst, an unprovisioned
-//! Database is deleted.
+//! Tests that a user gains nothing by clearing or forging a status. The worst that can happen is that the controller deletes
+//! a Database that has no data yet.
 
 use super::build::*;
 use super::databases::{self, complete};
@@ -18,8 +18,9 @@ fn both_emptied() -> TenantWorld {
 #[test]
 fn binding_is_restored_directly_if_both_statuses_were_cleared() {
     assert_eq!(tenant_step(&both_emptied()), "CompleteBinding Bound/BindingComplete");
-    // Only the Leases that reserve the database and role names show that the Tenant already had this Database. If they
-    // cannot be found or are held by another Database, the Tenant starts again in the phase Binding.
+    // With both statuses cleared, the controller recognizes the old binding by the Database's Leases, which reserve its
+    // database and role names. Below, the Leases cannot be looked up, or another Database holds one. The Tenant must then
+    // start again in the phase Binding.
     let gone = TenantWorld { instance: None, ..both_emptied() };
     assert_eq!(
         tenant_step(&gone),
@@ -30,8 +31,9 @@ fn binding_is_restored_directly_if_both_statuses_were_cleared() {
     assert_eq!(tenant_step(&taken), "BeginBinding Binding/Binding");
 }
 
-/// A Tenant that lost both its Database and its status has only its finalizer left. It looks like a Tenant after a crash or
-/// a restore from backup, so it is treated as new. That is harmless, because the team could create a new Tenant anyway.
+/// The controller treats a Tenant as new if the Tenant has lost both its Database and its status. Only the finalizer
+/// remains, just as after a crash or a restore from backup. This is harmless, because the team could create a new Tenant
+/// anyway.
 #[test]
 fn tenant_with_a_cleared_status_is_treated_as_new() {
     let free_legacy = || available().seen();
@@ -63,8 +65,8 @@ fn tenant_with_a_cleared_status_is_treated_as_new() {
     assert_ne!(tenant_step(&owed), "BindDatabase");
 }
 
-/// Someone forges a bound Tenant's phase to Binding while its Database is being deleted. The link between the two then looks
-/// incomplete, so an unprovisioned Database is deleted. A provisioned Database must stay until the Tenant is deleted.
+/// A forged Tenant status must not cause data loss. Here a bound Tenant is forged to look as if its binding never finished,
+/// while its Database is being deleted. The deletion may go ahead only if provisioning has not begun.
 #[test]
 fn forged_status_can_lose_only_an_unprovisioned_database() {
     let forged = || tenant().binding().phase("Binding", "DatabaseDeleting");
@@ -77,7 +79,8 @@ fn forged_status_can_lose_only_an_unprovisioned_database() {
 fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
     let forged = tenant().bound_to("legacy", "d9");
     let own = || made().on_record("t1").seen();
-    // The Tenant's real Database exists, so expect Conflict instead of Lost, whether or not the forged reference resolves.
+    // The forged `status.databaseRef` names the Database `legacy`, which exists only in the second case. Both cases must
+    // report Conflict, not Lost, because the Tenant's real Database still exists.
     for databases in [vec![own()], vec![own(), available().seen_with(&["t1"])]] {
         let step = plan_tenant(&claimed(world(forged.clone(), databases)), now());
         assert_eq!(shown(&step), "ReportStatus Bound/Conflict");

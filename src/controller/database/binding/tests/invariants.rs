@@ -9,8 +9,10 @@ use super::simulation::Simulation;
 use crate::api::refs::DatabaseIdentity;
 use crate::controller::database::binding::{Operation, Resource, Status, StepName};
 
-/// The UID of the Tenant's Database, if that Database is a duplicate: it is unprovisioned, and a former Tenant of the same
-/// name left a retained Database. Only in this case may a controller undo a completed link between Tenant and Database.
+/// Returns the UID of the Tenant's Database if that Database is an unused duplicate. A duplicate has not been provisioned,
+/// and exists next to a Database that was retained from a former Tenant of the same name.
+///
+/// A controller may undo a completed binding only for such a duplicate.
 fn duplicate<'a>(server: &'a Server, tenant_uid: &str) -> Option<&'a str> {
     let tenant = server.tenants.values().find(|tenant| tenant.metadata.uid == tenant_uid)?;
     let own = server.databases.values().find(|database| database.is_made_for(tenant_uid))?;
@@ -129,8 +131,9 @@ impl Simulation {
         }
     }
 
-    /// Asserts that the Database `uid` belongs to no Tenant other than `but` (a UID). A Database belongs to its Tenant until
-    /// its status records the Tenant's deletion, even if the two lose their references to each other.
+    /// Asserts that the Database with this `uid` has no Tenant, or only the Tenant whose UID is `but`. Erasing the
+    /// references between the two objects does not free a Database. It is free only once its status records its Tenant's
+    /// deletion.
     fn check_no_unreleased_binding(&self, uid: &str, but: Option<&str>) {
         let owed = self.owed.get(uid).map(String::as_str);
         assert!(owed.is_none() || owed == but, "{uid} is still owed to {owed:?}");

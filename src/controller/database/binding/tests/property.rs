@@ -72,8 +72,8 @@ fn assert_end(simulation: &Simulation) {
                     matches!(reason, "DatabaseDeleting" | "InstanceNotFound" | "InstanceIdentityChanged");
                 assert!(waits, "{key}: {reason}");
             }
-            // A bound Tenant may lack `status.databaseRef` only if the controller cannot restore it: another Tenant's status
-            // names the Database, the Instance is missing or replaced, or no Database names the Tenant any more.
+            // The controller must have restored a cleared `status.databaseRef` by now. The reasons below are the exceptions,
+            // in which the controller cannot tell or cannot trust which Database the Tenant had.
             Some("Bound" | "Lost") => {
                 let waits = matches!(
                     reason,

@@ -69,8 +69,9 @@ pub(super) struct Simulation {
     pub(super) forged: Vec<String>,
     /// The UIDs of Databases whose finalizers were removed by force.
     pub(super) forced: Vec<String>,
-    /// Maps each Database's UID to the UID of the Tenant that it belongs to, until the Database's status records that
-    /// Tenant's deletion. No other Tenant may get these Databases, even if the objects lose their references.
+    /// Which Tenant each Database belongs to, as a map from Database UID to Tenant UID. The simulation asserts that no other
+    /// Tenant gets the Database, even if the references between the two objects are erased. An entry is removed when the
+    /// Database's status records the Tenant's deletion.
     pub(super) owed: BTreeMap<String, String>,
     /// The UIDs of the Tenants that a controller has seen being deleted.
     pub(super) deleted: BTreeSet<String>,

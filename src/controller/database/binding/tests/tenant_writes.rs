@@ -155,11 +155,11 @@ fn release_records_policy_and_completion() {
         (&complete, policy(ReclaimPolicy::Delete, made().on_record("t1")), ("Delete", Some(true))),
         (&complete, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", Some(true))),
         (&half, policy(ReclaimPolicy::Delete, made()), ("Delete", Some(false))),
-        // Leave `completed` unset, because the statuses disagree on whether the two objects are fully linked. The Database's
-        // phase is Bound, but the Tenant's is still Binding.
+        // The Database's status says that the binding finished, but the Tenant's phase is still Binding. The statuses
+        // disagree, so `status.release.completed` must stay unset.
         (&half, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", None)),
-        // The Tenant was never fully linked to this existing Database, so the Database is retained despite the policy
-        // Delete.
+        // The Tenant asked for an existing Database and was deleted before the binding finished. The data never belonged to
+        // the Tenant, so it is retained despite the policy Delete.
         (&half_of_legacy, policy(ReclaimPolicy::Delete, legacy().carrying("t1")), ("Retain", Some(false))),
         // The Tenant's status names a Database with another UID, so ownership is unclear and this one is retained.
         (

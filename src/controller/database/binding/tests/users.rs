@@ -130,8 +130,8 @@ impl Simulation {
         }
     }
 
-    /// Repairs a `spec.tenantRef` that disagrees with `status.tenantRef`, in the ways that the webhook allows: removes a
-    /// wrong value, or copies a missing one from the status.
+    /// Simulates an administrator who repairs a Database whose `spec.tenantRef` differs from its `status.tenantRef`. A wrong
+    /// `spec.tenantRef` is removed, and a missing one is copied from the status. Makes only edits that the webhook allows.
     fn repair(&mut self, name: &str) {
         let Some(database) = self.server.databases.get(name) else { return };
         let record = database.status.tenant_ref.clone().filter(|record| !record.uid.is_empty());
@@ -209,8 +209,9 @@ impl Simulation {
                 self.server.edit_tenant(key, |tenant| tenant.status = PostgreSQLTenantStatus::default());
             }
             1 => {
-                // Clearing the Database's status may erase the last trace of its link to a Tenant. If the Tenant's reconcile
-                // cannot notice that in time, stop checking that the Tenant keeps this Database.
+                // The Database's status may be the only place that still names its Tenant. The controller can repair the
+                // loss only if the Tenant's reconcile notices it in time. Otherwise, stop asserting that the Tenant keeps
+                // this Database.
                 if self.owed.get(&uid).is_some_and(|tenant| !self.will_notice(tenant)) {
                     self.owed.remove(&uid);
                 }
@@ -256,7 +257,7 @@ impl Simulation {
         self.untrack_unrecorded_bindings();
     }
 
-    /// Stops checking the bindings that neither the Tenant nor the Database refers to any more.
+    /// Stops asserting that a Tenant keeps its Database once neither object refers to the other.
     fn untrack_unrecorded_bindings(&mut self) {
         let Server { databases, tenants, .. } = &self.server;
         self.owed.retain(|database, tenant| {

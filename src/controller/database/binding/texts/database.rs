@@ -36,8 +36,8 @@ pub(crate) fn instance_recreated(name: &str, instance: &str, uid: &str) -> Strin
     )
 }
 
-/// The message for a Database that has no `status.instanceUID` and holds unexpected Leases. These Leases do not match its
-/// database and role names on the current Instance.
+/// The message for a Database that holds Leases other than the two that reserve its database and role names on the current
+/// Instance. The extra Leases may mean that the Instance was deleted and created again.
 pub(crate) fn unexpected_claims(name: &str, instance: &str, uid: &str, leases: Vec<&str>) -> String {
     format!(
         "Claims that name this database as their holder do not match its names on PostgreSQLInstance \"{instance}\": Lease {} \
@@ -238,11 +238,11 @@ pub(crate) fn releasing(bound: &TenantRef) -> String {
     format!("{} is being deleted; the release is recorded and ends once it is gone.", tenant(bound))
 }
 
-/// The message for a Database that was kept after its Tenant was deleted (phase Released). `is_awaited` is true if a new
-/// Tenant with the former Tenant's name asks for it.
+/// The message for a Released Database, which was kept after its Tenant was deleted. `is_awaited` is true if a new Tenant of
+/// the same name is waiting for this Database.
 ///
-/// Even if the password was replaced, the message warns that the former team may still have access. `status` does not show
-/// whether that team received the new password.
+/// The message warns that the former team may still have access, even after a password change. The change may have happened
+/// before the Tenant was deleted, and `status` does not show when it did.
 pub(crate) fn released(
     database: &Database,
     bound: &TenantRef,
