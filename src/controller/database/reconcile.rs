@@ -137,7 +137,8 @@ impl<'a> Reconcile<'a> {
     /// Ends a reconcile that cannot make progress, and schedules a retry with backoff.
     fn back_off(self) -> Result<Next, RequestError> {
         let (mut store, now) = (self.shared.store.lock(), Instant::now());
-        // Do not extend the backoff if nothing new has failed, and this reconcile merely skipped a write that is in backoff.
+        // If this reconcile only skipped a write whose retry is not due yet, keep the current delay. Nothing new has failed,
+        // so the delay must not grow.
         let is_backing_off = self.error.is_none()
             && self.failed_write.is_some()
             && store.failed_write(&self.key, now) == self.failed_write;
@@ -194,11 +195,11 @@ impl<'a> Reconcile<'a> {
 
     fn write_succeeded(&mut self, write: &Write) {
         self.reads.written(write, self.shared.store.lock().graph());
-        // Forget the previous write's outcome. Keep a successful dry run, though: the planner needs its outcome until the
-        // Tenant is bound to a Database.
+        // Forget an earlier write failure, but remember a successful dry run. Otherwise the planner would repeat the dry run
+        // before it binds the Tenant to a Database.
         self.context.tried.take_if(|tried| tried.outcome != Outcome::Admitted);
-        // Allow an earlier failed write to be retried, because this write made progress. A status update is not progress: it
-        // may only report the failure.
+        // This write succeeded, so a write that failed earlier may be tried again. Status updates do not count, because they
+        // may do nothing but report that failure.
         if !matches!(write.name, StepName::ReportStatus | StepName::BackToPending) {
             self.failed_write = None;
         }
@@ -269,8 +270,8 @@ impl<'a> Reconcile<'a> {
         }
     }
 
-    /// Logs and counts each change in the backend's `report`, records an Event for the kinds of change that have one, and
-    /// returns the report's result.
+    /// Reports the changes that a backend call made, and returns the call's result. Each change is logged and counted in a
+    /// metric. Some kinds of change also get a Kubernetes Event.
     fn announce<T>(&self, object: &Metadata, report: Report<T>) -> T {
         let (controller, Metadata { namespace, name, .. }) = (&self.shared.controller, object);
         for Change { kind, message } in report.changes {

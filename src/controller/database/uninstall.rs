@@ -1,8 +1,8 @@
-//! Removes finalizers during an uninstall, if the controller starts after one of the three PostgreSQL CRDs was deleted.
+//! Removes Covenant's finalizers during an uninstall, so that they do not block the deletion of objects, namespaces and
+//! CRDs.
 //!
-//! The reconcilers do not start until all three CRDs exist. The finalizers on the remaining objects would then block the
-//! deletion of those objects, their namespaces and their CRDs. No database is dropped here: deleting a CRD is never a
-//! request to drop data.
+//! Normally the reconcilers do this. But they start only if all three PostgreSQL CRDs exist, and the controller may start
+//! after one was deleted. This module never drops a database: deleting a CRD is not a request to drop data.
 
 use std::time::Duration;
 

@@ -33,8 +33,8 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
     let mut unlisted = HashMap::new();
     while let Some(event) = events.next().await {
         match event {
-            // A relist begins. Remember the objects in the store, to remove those that the list does not return. Objects
-            // that are created during the relist are not in this set, so they are kept.
+            // A relist begins. Note which objects are in the store now. Any of them that the relist does not return was
+            // deleted, and is removed at `InitDone`. Objects that enter the store later are not affected.
             Event::Init => {
                 let entry = |object: &Object| (object.metadata().uid.clone(), object.metadata().key());
                 unlisted = shared.store.lock().graph().objects(resource).map(entry).collect();
@@ -71,8 +71,8 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
         None => Api::all_with(client, &secrets),
     };
     let labels = format!("{}={},{}", names::MANAGED_BY_LABEL, names::MANAGED_BY, names::TENANT_UID_LABEL);
-    // Keep this health check out of `/readyz`: the controller can write the Tenants' Secrets without permission to list
-    // them.
+    // Use a separate set of checks, so that a failure of this watch does not fail `/readyz`. The controller can still write
+    // the Tenants' Secrets if it lacks permission to list Secrets.
     let check = Checks::new().register("delivered-secrets", "not listed yet");
     let mut events =
         watch::events(api, Config::default().labels(&labels), "delivered secrets", check).boxed();
@@ -81,8 +81,8 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
             Event::Apply(secret) | Event::Delete(secret) => {
                 let owners = secret.owner_references().iter();
                 let owners = owners.filter(|owner| owner.kind == Kind::PostgreSQLTenant.as_str());
-                // A Secret written by the External Secrets Operator has no owner reference to the Tenant, so use the label
-                // too.
+                // Find the Secret's Tenant by label as well as by owner reference. A Secret that the External Secrets
+                // Operator wrote has no owner reference to the Tenant.
                 let label = secret.labels().get(names::TENANT_UID_LABEL);
                 for uid in owners.map(|owner| &owner.uid).chain(label).collect::<BTreeSet<_>>() {
                     shared.update(|store| store.invalidate_delivery(uid));

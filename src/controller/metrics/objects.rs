@@ -25,7 +25,8 @@ use crate::process::metrics::{Labels, add};
 struct Counted {
     phase: &'static str,
     not_ready: Option<&'static str>,
-    /// The reason and the transition time (Unix seconds) of the RotationComplete condition, unless that condition is True.
+    /// Why the password rotation is incomplete, and since when (in Unix seconds). Both come from the RotationComplete
+    /// condition. `None` if that condition is True or absent.
     rotation: Option<(RotationReason, i64)>,
 }
 

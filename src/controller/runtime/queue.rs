@@ -51,10 +51,10 @@ impl Queue {
         }
     }
 
-    /// Waits until an object is due, and returns it. That object is not returned again before [`done`](Self::done) is called
-    /// for it. Cancel safe.
+    /// Waits until an object is due, and returns it. The same object is not returned again until [`done`](Self::done) is
+    /// called for it. This method is cancel safe.
     ///
-    /// While an urgent reconcile is due or `is_busy` is true, routine reconciles are postponed by up to [`LONGEST_DELAY`].
+    /// Routine reconciles are postponed if an urgent one is due or `is_busy` is true. [`LONGEST_DELAY`] limits that delay.
     pub(super) async fn next(&mut self, is_busy: bool) -> Dequeued {
         let [urgent, routine] = [&self.urgent, &self.routine].map(|objects| objects.first().cloned());
         let is_delayed = is_busy || urgent.as_ref().is_some_and(|(at, _)| *at <= Instant::now());

@@ -57,8 +57,8 @@ impl Session {
             .dbname(login.database)
             .application_name("covenant")
             .options(statements::SESSION_OPTIONS)
-            // `Stream` handles TLS itself. These two settings make tokio-postgres skip its own negotiation and use the
-            // stream's channel binding.
+            // These two settings do not decide whether TLS is used: `Stream` does. They only make tokio-postgres skip its
+            // own TLS negotiation, and take the SCRAM channel binding from `Stream`.
             .ssl_mode(tokio_postgres::config::SslMode::Require)
             .ssl_negotiation(SslNegotiation::Direct);
         let stream = Stream::connect(endpoint).await?;

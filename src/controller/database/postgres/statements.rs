@@ -51,8 +51,15 @@ pub const DATABASES: &str = "SELECT datname::text, oid::int8, datdba::int8 FROM 
 /// Whether CREATE DATABASE has the option `LOCALE_PROVIDER`.
 pub const HAS_LOCALE_PROVIDERS: &str = "SELECT current_setting('server_version_num')::int4 >= 150000";
 
-/// Lists the roles whose comment starts with `$1`. The third column is whether the connected role may manage the role, which
-/// requires the ADMIN OPTION since PostgreSQL 16. The fourth is whether the connected role is a member without that option.
+/// Lists the roles whose comment starts with `$1`. For each listed role, the columns are:
+///
+/// 1. Its name.
+///
+/// 2. Its comment.
+///
+/// 3. Whether the current user may manage it. Since PostgreSQL 16, this requires the ADMIN OPTION.
+///
+/// 4. Whether the current user is a member of it, but lacks the ADMIN OPTION.
 pub const MARKED_ROLES: &str = "
 SELECT rolname::text, comment,
        pg_has_role(oid, 'USAGE') AND (current_setting('server_version_num')::int4 < 160000
@@ -61,8 +68,15 @@ SELECT rolname::text, comment,
   FROM (SELECT oid, rolname, shobj_description(oid, 'pg_authid') AS comment FROM pg_roles) AS roles
  WHERE starts_with(comment, $1)";
 
-/// Returns three rows: the database `$1` with the role `$2`; the database and role that were renamed to `$3` for a drop; and
-/// the twin role `$4`. PostgreSQL sets `datconnlimit` to -2 on a database whose drop was interrupted.
+/// Looks up the roles and databases of one PostgreSQLDatabase. It always returns three rows, in this order:
+///
+/// - The database `$1` and its owner role `$2`.
+///
+/// - The database and the role named `$3`. Covenant gives them this name just before it drops them.
+///
+/// - The second login role, `$4`.
+///
+/// In the query, `datconnlimit = -2` is how PostgreSQL marks a database whose drop was interrupted.
 pub const FIND: &str = "
 SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coalesce(r.rolvaliduntil < now(), false),
        r.rolsuper OR r.rolreplication OR r.rolbypassrls,
@@ -97,8 +111,11 @@ SELECT DISTINCT coalesce(host(client_addr), 'the server itself') FROM pg_stat_ac
    AND NOT (application_name = 'pg_cron' AND coalesce(client_addr IN ('127.0.0.1', '::1', inet_server_addr()), client_addr IS NULL))
  ORDER BY 1";
 
-/// Reads the attributes of the role `$1` that still apply to its sessions after `SET role`. The last column is true if the
-/// connected role may not alter `$1`: before PostgreSQL 16, only a superuser may alter a role with REPLICATION.
+/// Reads the connection limit, the password expiry and the REPLICATION attribute of the role `$1`. These come from the role
+/// that logged in, even after `SET role`.
+///
+/// The last column is true if the current user needs a superuser to alter `$1`. Before PostgreSQL 16, only a superuser may
+/// alter a role that has REPLICATION.
 pub const ROLE_ATTRIBUTES: &str = "
 SELECT nullif(rolconnlimit, -1), nullif(rolvaliduntil, 'infinity')::text, rolreplication,
        rolreplication AND current_setting('server_version_num')::int4 < 160000 AND current_setting('is_superuser') = 'off'
@@ -139,12 +156,14 @@ UNION SELECT 'session', rolname, CASE WHEN rolsuper THEN 'superuser' END
    AND (rolsuper OR NOT (pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')))
 ORDER BY 1, 2, 3";
 
-/// Lists what prevents dropping the roles `$2`: databases that they own, and databases in which they have privileges or
-/// objects. The columns are those of [`DROP_BLOCKERS`]. If the roles own objects, the detail is the role that should take
-/// them over.
+/// Lists the databases that prevent dropping the roles `$2`. Each row has a kind, a database name and a detail. The kind is:
 ///
-/// Privileges on tablespaces and parameters are listed under the current database, because DROP OWNED revokes them from any
-/// database.
+/// - `database` if one of the roles owns the database.
+///
+/// - `dependency` if the roles have privileges or objects in it. For objects, the detail suggests a new owner.
+///
+/// A privilege on a tablespace or parameter belongs to no database. It is listed under the current database, because DROP
+/// OWNED can revoke it from there.
 pub const ROLE_DEPENDENCIES: &str = "
 WITH ours AS (SELECT oid FROM pg_roles WHERE rolname = ANY ($2))
 SELECT 'database', datname::text, NULL FROM pg_database WHERE datdba IN (TABLE ours)
@@ -159,8 +178,10 @@ SELECT 'dependency', datname, CASE WHEN NOT bool_or(deptype = 'o') THEN NULL
  GROUP BY datname, datdba
 ORDER BY 1, 2";
 
-/// Returns the connected role's name, and whether a GRANT to it needs `WITH ADMIN OPTION`. Since PostgreSQL 16, the creator
-/// of a role gets that option automatically, and granting it again is an error.
+/// Returns the current user's name, and whether the server is older than PostgreSQL 16.
+///
+/// On such a server, the creator of a role must grant itself the ADMIN OPTION. Newer servers grant the option automatically,
+/// and granting it again is an error.
 pub const GRANTEE: &str = "SELECT current_user::text, current_setting('server_version_num')::int4 < 160000";
 
 /// Whether the role `$1` can create a table in a schema of the default `search_path`.

@@ -151,8 +151,11 @@ fn client_config(provider: CryptoProvider, verifier: Arc<ServerVerifier>) -> Res
     Ok(config.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth())
 }
 
-/// Computes the `tls-server-end-point` channel binding of RFC 5929: the certificate's digest under its signature's hash
-/// function. Returns `None` for a signature without a hash function, such as Ed25519, for which servers offer no binding.
+/// Hashes the server's certificate for SCRAM channel binding (`tls-server-end-point` in RFC 5929). The certificate's
+/// signature algorithm determines the hash function.
+///
+/// Returns `None` for an algorithm that is not listed below. One example is Ed25519, for which servers offer no channel
+/// binding.
 fn end_point(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
     let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
     let algorithm = match parsed.signature_algorithm.algorithm.to_id_string().as_str() {

@@ -70,7 +70,8 @@ pub fn has_unconstrained_path(
     false
 }
 
-/// Whether `ca` may issue server certificates for any name, with `depth` intermediate CAs between it and the leaf.
+/// Whether `ca` may sign server certificates. Returns false for a CA that is restricted to certain names. `depth` is the
+/// number of intermediate CAs between `ca` and the server's certificate.
 fn may_issue(ca: &X509Certificate<'_>, depth: u32) -> bool {
     (ca.is_ca() || ca.version() == X509Version::V1)
         && ca.extensions().iter().all(|extension| match extension.parsed_extension() {

@@ -10,10 +10,10 @@ use crate::controller::database::rotation::twin_name;
 pub enum DropCause {
     /// The PostgreSQLDatabase is being deleted with the policy Delete.
     Deletion,
-    /// The PostgreSQLDatabase was deleted while the caller was running `CREATE DATABASE`.
+    /// The PostgreSQLDatabase was deleted while Covenant was running `CREATE DATABASE` for it.
     ///
-    /// Only the caller can know this. The stored state is not enough, because it can be the same for a new database and a
-    /// restored one.
+    /// Only the code that ran the statement may use this cause. Other code cannot tell a new database from a restored one,
+    /// because their stored state can be the same.
     Creation {
         /// The OID of the new database.
         database_oid: i64,
@@ -21,7 +21,8 @@ pub enum DropCause {
 }
 
 impl DropCause {
-    /// Whether this cause permits dropping the database in `found`.
+    /// Whether Covenant may drop the database in `found`. `Deletion` always allows it. `Creation` allows it only for the
+    /// database that was just created, which is recognized by its OID.
     pub fn covers(self, found: &Found) -> bool {
         let Self::Creation { database_oid } = self else { return true };
         [&found.database, &found.renamed_database]
@@ -61,7 +62,8 @@ impl DropAction {
     pub const CloseTwin: Self = Self::CloseLogins;
 }
 
-/// Returns the roles in `found` whose comment marks them as belonging to the Database `uid`, each with its current name.
+/// Returns the roles that Covenant created for the Database `uid`, as pairs of current name and role. They are recognized by
+/// the UID in their SQL comment.
 pub(super) fn marked_roles<'a>(uid: &str, owner: &str, found: &'a Found) -> Vec<(String, &'a FoundRole)> {
     let roles = [
         (owner.to_owned(), &found.role),
@@ -99,11 +101,11 @@ pub fn next_drop_action(uid: &str, role_name: &str, found: &Found) -> DropAction
     DropAction::Rename { with_database: database.is_some(), evidence }
 }
 
-/// Returns an error message if the owner role still exists, but has lost the comment that marks it as Covenant's. The role
-/// is recognized by the OID in `recorded`.
+/// Returns an error message that blocks the drop if Covenant's SQL comment is missing from the owner role. The OID in
+/// `recorded` shows that it is still the role that Covenant created.
 ///
-/// This blocks the drop. Covenant must not drop an unmarked role, and must not report success while the data exists and the
-/// password works.
+/// Covenant never drops a role without that comment. Skipping the role would be wrong too: the drop would report success,
+/// although the data still exists and the password still works.
 pub fn lost_marker(
     uid: &str,
     name: &str,

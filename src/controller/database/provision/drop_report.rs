@@ -6,7 +6,8 @@ use crate::api::conditions::DatabaseReason;
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::{counted, first_of};
 
-/// Stop adding blockers to a message at this length, so that the message is not truncated in the middle of an SQL statement.
+/// The length limit for the status message of a blocked drop. Advice that does not fit is left out whole, because truncating
+/// it could cut an SQL statement in half.
 const MAX_BYTES: usize = 780;
 /// The maximum number of role names to list in a message.
 const NAMES: usize = 3;

@@ -46,7 +46,8 @@ pub enum Action {
     StoreCredential,
     /// Create the owner role, with the PostgreSQLDatabase's UID in its comment.
     CreateRole,
-    /// After a cluster restore, move the stored credential and the role's comment to the PostgreSQLDatabase's new UID.
+    /// Reassign the stored credential and the owner role from the PostgreSQLDatabase's former UID to its current UID. The
+    /// UID changes when the cluster is restored from a backup.
     TakeOver,
     /// Create the database, with connections disabled.
     CreateDatabase,
@@ -177,8 +178,8 @@ pub fn reassigned(name: &str, role: &str, database: &FoundDatabase) -> String {
     )
 }
 
-/// The advice for a name conflict. A Tenant's database and role names cannot change after the controller has begun to link
-/// it to a Database.
+/// The advice to show when a database or role name is already taken. The Tenant must be recreated, because both names become
+/// immutable once the controller starts to bind it to a Database.
 const OTHER_NAMES: &str = "choose other names (a PostgreSQLTenant must be recreated for that)";
 
 impl FoundDatabase {

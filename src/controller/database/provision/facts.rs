@@ -92,12 +92,14 @@ impl Found {
         self.twin.as_ref().filter(|twin| twin.comment.as_ref() == Some(marker))
     }
 
-    /// Whether the owner or its twin (second login role) has LOGIN. Both are checked: after a restore, the stored credential
-    /// may name the disabled role.
+    /// Whether the team is allowed to log in: the owner role or the second login role has LOGIN.
+    ///
+    /// Checking only the role in the stored credential is not enough. After a restore from backup, the other role may be the
+    /// enabled one.
     pub fn is_open(&self, uses_twin: bool) -> bool {
         let is_owner_open = self.role.as_ref().is_some_and(|role| role.can_login);
-        // Return true if the twin (second login role) was in use but has been dropped. In that case a rotation disabled the
-        // owner; no administrator meant to lock the team out.
+        // If the second login role was in use and has been dropped, return true although no role has LOGIN. The owner role
+        // was disabled by a rotation, and not by an administrator who wanted to lock the team out.
         is_owner_open || self.own_twin().map_or(uses_twin, |twin| twin.can_login)
     }
 

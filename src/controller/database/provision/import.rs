@@ -57,10 +57,10 @@ pub fn import_note(database: &str, found: &Found) -> Option<String> {
     })
 }
 
-/// Whether the database in `found` still has the OID that was recorded at import.
+/// Whether the database in `found` is still the one that was imported, according to its OID.
 ///
-/// Also returns true if the server has been replaced, because OIDs cannot be compared across servers. By then, an
-/// administrator has already approved the new server.
+/// If the server has been replaced, this returns true, because OIDs differ between servers. That is safe: an administrator
+/// must approve a new server before Covenant uses it.
 pub fn is_still_imported(recorded: &ServerIdentity, found: &Found) -> bool {
     let is_other_server = !recorded.system_identifier.is_empty()
         && !found.server.is_empty()

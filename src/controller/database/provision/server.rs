@@ -43,11 +43,11 @@ pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
     errors
 }
 
-/// Returns warnings about a usable server, such as orphaned roles. `known` holds the UIDs of all PostgreSQLDatabases.
-/// `before` holds the role comments from the previous inspection.
+/// Returns warnings about a usable server, for example about orphaned roles, whose PostgreSQLDatabase no longer exists.
+/// `known` holds the UIDs of all PostgreSQLDatabases. `before` holds the role comments from the previous inspection.
 ///
-/// A role is reported as orphaned only if the previous inspection saw it too. A newer role's PostgreSQLDatabase may not be
-/// in the cache yet.
+/// A role is not reported as orphaned the first time that it is seen. Its PostgreSQLDatabase may be too new to be in the
+/// cache.
 pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTreeSet<String>) -> Vec<String> {
     let mut notes = Vec::new();
     if server.version_number >= (NEWEST + 1) * 10_000 {

@@ -18,14 +18,19 @@ impl Locale {
     }
 }
 
-/// Whether the role's connection limit must be set to `wanted`. `applied` is the limit that Covenant last set. If both are
-/// `None`, a limit that an administrator set by hand is kept.
+/// Whether Covenant must change the role's connection limit to `wanted`.
+///
+/// `applied` is the limit that Covenant last set. If no limit is wanted and Covenant has set none, this returns false, so
+/// that a limit set by hand is kept.
 pub fn needs_connection_limit(wanted: Option<i32>, applied: Option<i32>, role: &FoundRole) -> bool {
     role.connection_limit != wanted && (wanted.is_some() || applied.is_some())
 }
 
-/// Lists the roles on which Covenant's admin role should grant itself the ADMIN OPTION, before an upgrade to PostgreSQL 16.
-/// From that version on, a role needs the option to manage another role, and can no longer grant it to itself.
+/// Lists the managed roles on which Covenant's administrator role lacks the ADMIN OPTION. The list is empty on PostgreSQL 16
+/// and later.
+///
+/// Covenant must grant itself the option before the server is upgraded to 16. After the upgrade, it needs the option to
+/// manage these roles, and can no longer grant it to itself.
 pub fn roles_without_admin_option(server: &ServerInfo) -> impl Iterator<Item = &str> {
     let roles = server.roles.iter().filter(|role| server.version_number < 160_000 && role.lacks_admin_option);
     roles.map(|role| role.name.as_str())

@@ -8,7 +8,8 @@ use crate::rules::text::listed;
 /// PostgreSQL's maximum length of a role name, in bytes.
 const LONGEST_NAME: usize = 63;
 
-/// Returns an error message if `owner` is too long to derive the name of a second login role from it.
+/// Returns an error message if the role name `owner` is too long for rotation. The second login role is named `_<owner>`,
+/// which must fit in PostgreSQL's 63 bytes.
 pub fn name_blocker(owner: &str) -> Option<String> {
     (twin_name(owner).len() > LONGEST_NAME).then(|| {
         format!(
@@ -18,8 +19,10 @@ pub fn name_blocker(owner: &str) -> Option<String> {
     })
 }
 
-/// Returns a message for each problem that makes it unsafe to switch to the other login role. `logins` is `None` if an
-/// unrelated role already has the name of the twin (second login role).
+/// Returns a message for each problem that makes it unsafe to switch to the other login role.
+///
+/// `logins` holds the settings of both login roles. Pass `None` if the second role cannot be created because its name is
+/// taken.
 pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer]) -> Vec<String> {
     let mut blockers = Vec::from_iter(username_blocker(pods));
     if let Some(logins) = logins {

@@ -19,11 +19,13 @@ pub struct Consumer {
     /// The Pod's name.
     pub name: String,
     created_at: Timestamp,
-    /// If Covenant restarted the Pod's workload because the Secret changed, this is the time of that change.
+    /// The time of the Secret change that made Covenant restart this Pod's workload. `None` if there was no such restart.
     restarted_for: Option<Timestamp>,
     is_finished: bool,
-    /// Whether a container takes the password from the Secret without also taking the user name. Terminating Pods are
-    /// ignored. Finished Pods count, because a Job's next Pod has the same spec.
+    /// Whether a container reads the password from the Secret, but not the user name. Its login would fail after a rotation,
+    /// which changes both.
+    ///
+    /// Always false for a terminating Pod. It can be true for a finished Pod, because a Job's next Pod has the same spec.
     pub lacks_username: bool,
 }
 
@@ -50,8 +52,8 @@ impl Consumer {
 
     /// Whether the Pod may still use the old login, because it was created before the Secret was updated at `delivered_at`.
     pub fn is_outdated(&self, delivered_at: Timestamp) -> bool {
-        // Timestamps have a resolution of one second. A Pod created in the same second as the update counts as newer only if
-        // Covenant restarted its workload for that update.
+        // If the Pod was created in the same second as the Secret's update, the timestamps cannot show which came first.
+        // Assume that the Pod is older, unless Covenant restarted its workload because of that update.
         let is_restarted = self.restarted_for.is_some_and(|change| change >= delivered_at);
         let is_older = self.created_at < delivered_at || (self.created_at == delivered_at && !is_restarted);
         is_older && !self.is_finished

@@ -12,8 +12,10 @@ use crate::rules::text::first_of;
 /// The placeholder that messages show instead of a parameter value that may be secret.
 const HIDDEN: &str = "'…'";
 
-/// The settings of a login role that affect its sessions. Attributes such as CREATEDB are omitted: a session takes those
-/// from the role that it acts as (`SET role`).
+/// The settings of a login role that affect its sessions.
+///
+/// Attributes such as CREATEDB are omitted. Both login roles act as the owner role (`SET role`), so the owner's attributes
+/// apply to both.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RoleSettings {
     /// The name of the role.
@@ -118,8 +120,8 @@ impl Logins<'_> {
         })
     }
 
-    /// Builds the statements that move the parameter `name` from the roles to the database, so that its current value
-    /// applies to both logins.
+    /// Builds the SQL that gives both login roles the same value for the parameter `name`. It sets the current value on the
+    /// database, and removes the parameter from both roles.
     fn move_to_database(&self, name: &str) -> Difference {
         let mut difference = Difference { name: identifier(name), ..Difference::default() };
         let Difference { name: quoted, by_team, by_administrator } = &mut difference;
@@ -127,8 +129,8 @@ impl Logins<'_> {
             by_team.push(format!("ALTER DATABASE {} SET {quoted} FROM CURRENT", identifier(self.database)));
         }
         for role in [self.current, self.next] {
-            // The team's sessions always act as the owner role. That role may alter itself, but altering the second login
-            // role needs an administrator.
+            // The team can alter the owner role, because its sessions act as that role. Altering the second login role needs
+            // an administrator.
             let statements = if role.role == self.owner { &mut *by_team } else { &mut *by_administrator };
             let reset = |set: &Parameter| format!("{} RESET {quoted}", self.alter(role, set.is_in_database));
             statements.extend(role.named(name).map(reset));
@@ -136,8 +138,10 @@ impl Logins<'_> {
         difference
     }
 
-    /// Builds the statement that copies the parameter `source` to the role `target`. Removing the parameter would also make
-    /// the roles equal, but could turn off an administrator's setting such as `log_statement`.
+    /// Builds the statement that copies the parameter `source` to the role `target`.
+    ///
+    /// Do not suggest removing the parameter instead. An administrator may have set it on purpose, for example
+    /// `log_statement`.
     fn copy(&self, source: &Parameter, target: &RoleSettings) -> Difference {
         let is_in_database =
             source.is_in_database || target.named(&source.name).any(|set| set.is_in_database);

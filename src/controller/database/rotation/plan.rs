@@ -83,13 +83,16 @@ impl RotationPlanner<'_> {
         self.uses_twin || self.stored.overlap.is_some() || self.has_next
     }
 
-    /// Whether to give the owner role LOGIN again, without a password, after a switch to the twin (second login role).
+    /// Whether to give the owner role LOGIN again, without a password, after a rotation has switched to the second login
+    /// role.
     ///
-    /// Schedulers such as pg_cron run the team's jobs as the owner, and `pg_user` lists only roles with LOGIN. Returns false
-    /// if the twin is disabled too: a locked-out team must stay locked out.
+    /// The owner needs LOGIN because schedulers such as pg_cron run the team's jobs as the owner. Without LOGIN, it is also
+    /// missing from `pg_user`.
+    ///
+    /// Returns false if the second login role is disabled too, because the team has then been locked out.
     pub fn owner_needs_login(&self, found: &Found) -> bool {
-        // Wait while a new password is pending. Another leader may be about to set it on the owner, and restoring LOGIN
-        // would remove that password.
+        // Do not restore LOGIN while a new password is pending, because restoring LOGIN also clears the owner's password.
+        // Around a leader change, another controller process may be setting the new password on the owner.
         let is_settled = self.uses_twin && self.stored.overlap.is_none() && !self.has_next;
         is_settled
             && found.own_twin().is_some_and(|twin| twin.can_login)

@@ -20,15 +20,17 @@ pub enum Reset {
 pub struct ResetPlanner<'a> {
     /// The `rotate` and `revoke` requests, and the stored rotation state.
     pub rotation: RotationPlanner<'a>,
-    /// The UID of the Database's last Tenant that was deleted. If none is recorded and `spec.tenantRef` is unset, the
-    /// Database's own UID is used instead.
+    /// The UID of the deleted Tenant that last used this Database.
+    ///
+    /// A Database without `spec.tenantRef` may have had a Tenant that its status does not show. The Database's own UID is
+    /// then used as a placeholder.
     pub former_tenant: Option<&'a str>,
     /// Whether the twin (second login role) exists on the server, enabled or not.
     pub has_twin: bool,
     /// Whether the owner or the second login role has LOGIN.
     pub is_open: bool,
-    /// The Database's `status.loginWasOpen`. It is set just before a revocation disables the logins while the credential
-    /// store is down, so that the reset can enable the owner role again.
+    /// Whether the team could log in before Covenant revoked access during an outage of the credential store. If so, the
+    /// password reset enables the owner role again. This is the Database's `status.loginWasOpen`.
     pub was_open: bool,
 }
 
@@ -37,8 +39,8 @@ impl ResetPlanner<'_> {
     /// alternates between two login roles.
     pub fn reset(&self) -> Reset {
         match self.rotation.pending() {
-            // If the `revoke` annotation has a new value, restart any password reset in progress: a session with the leaked
-            // password may be blocking that reset.
+            // A new `revoke` request takes priority, even over a password reset in progress. That reset may be blocked by a
+            // session that uses the leaked password, and a revocation terminates such sessions.
             _ if self.rotation.wants_revocation() => Reset::Requested,
             Some(Method::Reset { .. }) => Reset::Begun,
             _ if self.rotation.wants_reset() || self.is_left_closed() || self.is_reopened() => {
@@ -54,29 +56,29 @@ impl ResetPlanner<'_> {
         let is_opening = matches!(rotation.pending(), Some(Method::Reset { opens_owner: true, .. }));
         let is_ending = matches!(rotation.pending(), Some(Method::Reset { ends_sessions: true, .. }));
         let method = Method::Reset {
-            // If there is no Tenant, terminate sessions too. Any session belongs to the former Tenant's team, which could
-            // use it to restore the old password.
+            // Also terminate sessions if the Database has no Tenant. The former Tenant's team could otherwise use an open
+            // session to set the old password again.
             ends_sessions: rotation.wants_revocation()
                 || self.was_open
                 || is_ending
                 || rotation.tenant.is_none(),
             opens_owner: self.is_open || self.was_open || is_opening,
         };
-        // Record that the former Tenant has lost access. Skip this if the Database has a second login role and
-        // `spec.tenantRef` is still set, so that removing `spec.tenantRef` triggers another reset.
+        // Record that the former Tenant has lost access. Exception: a Database with a second login role needs one more
+        // password reset when `spec.tenantRef` is removed. Recording it before that removal would prevent the reset.
         let locked_out = self.former_tenant.filter(|_| !(self.has_twin && rotation.is_taken));
         let answered = rotation.answered();
         Rotation { method, locked_out: locked_out.map(str::to_owned).or(answered.locked_out), ..answered }
     }
 
-    /// Whether a revocation disabled the logins while the credential store was unavailable. If so, a reset must restore
-    /// access, even if the `revoke` annotation is already marked as handled.
+    /// Whether the logins are still disabled after a revocation that ran while the credential store was down. A password
+    /// reset is then needed to restore access, even without a new `revoke` request.
     const fn is_left_closed(&self) -> bool {
         self.was_open && !self.is_open
     }
 
-    /// Whether `spec.tenantRef` has been removed from the Database, but the former Tenant may still have access through the
-    /// twin (second login role).
+    /// Whether a password reset is needed to lock out the former Tenant. This is the case if `spec.tenantRef` has been
+    /// removed, and the former Tenant may still be able to use the second login role.
     fn is_reopened(&self) -> bool {
         let has_access = self.has_twin && self.rotation.stored.locked_out.as_deref() != self.former_tenant;
         !self.rotation.is_taken && (has_access || self.rotation.has_two_logins())

@@ -44,7 +44,8 @@ impl Retirement<'_> {
             |deadline| format!("It is closed at {} in any case.", time(deadline)),
         );
         let polled = next_check(delivered_at, now);
-        // Report outdated Pods first, because the team can restart them without waiting for `minOverlap`.
+        // If Pods may still use the old login, report that before any other reason. The team can restart those Pods now,
+        // while `minOverlap` is still running.
         let (reason, message, until) = if !outdated.is_empty() {
             let message = format!(
                 "The old login {previous:?} stays open for Pods from before the delivery: {}. Restart them, unless a \

@@ -14,7 +14,8 @@ pub struct Rotation {
     pub database: Requests,
     /// The values of the Tenant's `rotate` and `revoke` annotations that were handled last, or are being handled now.
     pub tenant: Requests,
-    /// The UID of the Tenant whose annotation values are in `tenant`. Earlier versions of Covenant did not store it.
+    /// The UID of the Tenant that the field `tenant` refers to. It is missing in state stored by earlier versions of
+    /// Covenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tenant_uid: Option<String>,
     /// The UID of a former Tenant that has lost access because the password was replaced.
@@ -46,7 +47,8 @@ pub enum Method {
 }
 
 impl Default for Method {
-    /// The method to assume for a pending password that was stored without a method.
+    /// Defaults to an immediate password change. This applies if the stored state has a pending password but no `method`
+    /// field.
     fn default() -> Self {
         Self::Reset { ends_sessions: false, opens_owner: false }
     }
@@ -70,11 +72,11 @@ impl Rotation {
         Self { tenant, tenant_uid, ..self.clone() }
     }
 
-    /// Returns this state for the Tenant `uid`. Forgets the `rotate` and `revoke` values that were handled for another
-    /// Tenant.
+    /// Returns a copy of this state for the Tenant `uid`. If the handled `rotate` and `revoke` annotation values came from a
+    /// different Tenant, the copy omits them.
     ///
-    /// A recreated Tenant is the exception, because it comes from the same manifest as the former one. Pass its annotation
-    /// values in `handed_back`: unchanged values then still count as handled.
+    /// Pass the Tenant's annotation values in `handed_back` if it was recreated and is getting its Database back. Unchanged
+    /// values then stay handled, so that reapplying the same manifest does not change the password.
     #[must_use]
     pub fn for_tenant(&self, uid: &str, handed_back: Option<&Requests>) -> Self {
         let Requests { rotate, revoke } = self.tenant.clone();
@@ -96,10 +98,10 @@ impl Rotation {
         Self { method: Method::default(), overlap: None, is_reset: true, ..self.clone() }
     }
 
-    /// Returns the state to store after cancelling a switch to the role `unused`.
+    /// Returns the state to store when a rotation is cancelled before it has switched to the login role `unused`.
     ///
-    /// That role may already have LOGIN, so it is recorded as an old login that must be disabled. `delivered_at` is set to
-    /// 1970 so that Covenant does not wait for any Pod to restart.
+    /// The rotation may already have enabled `unused`, so the returned state schedules that role to be disabled. No Pod uses
+    /// the role. Setting `delivered_at` to 1970 skips the usual wait for Pods to restart.
     #[must_use]
     pub fn abandoned(&self, unused: &str) -> Self {
         let overlap = Overlap { previous: unused.to_owned(), delivered_at: Some(Timestamp::UNIX_EPOCH) };

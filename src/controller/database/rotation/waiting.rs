@@ -37,7 +37,8 @@ impl Waiting {
         Self { reason: RotationReason::RotationBlocked, message, until: after(now, LONGEST_PAUSE / 2) }
     }
 
-    /// Reports that the Tenant's Secret does not yet have the login that became current at `changed_at`.
+    /// Reports that the rotation is waiting for the new login to reach the Tenant's Secret. `changed_at` is when Covenant
+    /// switched to that login.
     pub fn undelivered(changed_at: Timestamp, now: Timestamp) -> Self {
         let message = Self::UNDELIVERED.to_owned();
         Self { reason: RotationReason::DeliveryPending, message, until: next_check(changed_at, now) }

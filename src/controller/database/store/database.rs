@@ -84,7 +84,8 @@ impl DatabaseState {
             || self.last.as_ref().is_none_or(|(last, _)| last != request)
     }
 
-    /// Forces the Tenant's Secret to be checked again, even if a write of that Secret is in progress and succeeds.
+    /// Forces the Tenant's Secret to be checked again. Incrementing `epoch` keeps a write that is already in progress from
+    /// marking the Secret as up to date.
     pub(super) fn invalidate_delivery(&mut self) {
         self.delivery = None;
         self.epoch += 1;
@@ -106,7 +107,8 @@ impl Store {
         let state = self.databases.get(&database.metadata.uid);
         let last = state.map_or(&Observation::NotYet, DatabaseState::observation);
         match self.servers.get(&database.instance).and_then(|server| server.error()) {
-            // Keep reporting `Dropped` while the server is down, so that the Database's deletion can finish.
+            // The server is down, so report `Unreachable`. But if the database is already dropped, keep that result: the
+            // deletion of the Database object can finish without the server.
             Some(error) if !matches!(last, Observation::Dropped { .. }) => {
                 Observation::Unreachable { message: error.to_owned() }
             }
@@ -155,8 +157,8 @@ impl Store {
         exists.then(|| self.databases.entry(uid.clone()).or_default())
     }
 
-    /// Returns the cached result of writing the Tenant's Secret, or `Due` if there is none for the Tenant's current UID and
-    /// generation.
+    /// Returns the cached result of the last write of the Tenant's Secret. Returns `Due` if nothing is cached, or if the
+    /// Tenant was recreated or its spec has changed since that write.
     pub(super) fn last_delivery(&self, tenant: &Tenant, database: &Database) -> Delivery {
         match self.databases.get(&database.metadata.uid).and_then(|state| state.delivery.as_ref()) {
             Some((uid, generation, delivery))
@@ -168,8 +170,9 @@ impl Store {
         }
     }
 
-    /// Turns a successful write of the Tenant's Secret into a failure if the server's certificate was rejected. The Secret
-    /// has the same host and CA that the controller used, so applications cannot connect either.
+    /// Reports the Tenant's Secret as unusable if the controller has rejected the server's certificate. Applications would
+    /// reject the certificate too, because the Secret gives them the same host and CA. In all other cases, returns
+    /// `delivery` unchanged.
     pub(super) fn unless_untrusted(&self, delivery: Delivery, database: &Database) -> Delivery {
         let server = self.servers.get(&database.instance).filter(|server| server.is_certificate_refused);
         match (&delivery, server.and_then(|server| server.error())) {
@@ -249,8 +252,10 @@ fn verify_interval(database: &Database, verification: &Verification) -> Duration
     verification.recheck_at.map_or(interval, |at| until(at).clamp(FIRST_RETRY, interval))
 }
 
-/// Reads the result of the last write of the Tenant's Secret from the Tenant's status. Used when the stored credential
-/// cannot be read, because applications can still use the existing Secret.
+/// Returns the state of the Tenant's Secret as the Tenant's status last reported it.
+///
+/// This is the fallback when the Secret cannot be checked, for example because the stored credential is unreadable.
+/// Applications can still use the existing Secret in that case.
 fn delivery_in_status(tenant: &Tenant) -> Delivery {
     let mut reasons =
         tenant.status.conditions.iter().filter_map(|condition| TenantReason::from_word(&condition.reason));

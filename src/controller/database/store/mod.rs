@@ -30,8 +30,8 @@ const RETRY: Duration = Duration::from_secs(8);
 /// The objects to enqueue after a change to the store.
 pub(super) type Affected = BTreeSet<ObjectKey>;
 
-/// What a reconcile does next. This is the planner's [`Step`], extended with the backend call's arguments or the requeue
-/// time.
+/// What a reconcile does next. It is built from the [`Step`] that the planner chose, and adds what is needed to run that
+/// step, such as the arguments of a backend call.
 #[derive(Debug)]
 pub(super) enum Plan {
     /// Write an object.
@@ -58,8 +58,8 @@ pub(super) enum BackendCall {
         job: Job,
         /// Whether this process has logged in with the database's credential.
         is_verified: bool,
-        /// The invalidation counter `DatabaseState::epoch` when this call was planned. If the counter changes during the
-        /// call, the result may be stale and is not cached.
+        /// A counter that increases whenever the Tenant's Secret may have changed (`DatabaseState::epoch`). This is its
+        /// value before the call. If it increases during the call, the call's result is not cached.
         epoch: u64,
     },
     Withdraw(Metadata),
@@ -149,8 +149,8 @@ impl Store {
                     ),
                     None => Default::default(),
                 };
-                // Retry a failed write of the Tenant's Secret on a timer. It may be blocked by someone else's Secret, which
-                // the controller does not watch.
+                // If writing the Tenant's Secret failed, retry on a timer. The cause may be an unrelated Secret with the
+                // same name. The controller does not watch that Secret, so its deletion would trigger no reconcile.
                 let retry = matches!(delivery, Some(Delivery::Failed { .. })).then_some(now + RETRY);
                 (plan_tenant(tenant, graph, context, time), retry)
             }
@@ -171,8 +171,8 @@ impl Store {
             Step::Act(Act::ReadCrds) => Plan::ReadCrds,
             Step::Act(act) => self.action(act, object).map_or(Plan::Wait, |action| Plan::Run(action.into())),
             Step::Wait => Plan::Wait,
-            // Requeue only if the next check is in the future. An overdue check was skipped on purpose: the database's
-            // Tenant was deleted, or its server is down.
+            // Requeue for the next check, unless that check is overdue. The planner skipped an overdue check on purpose,
+            // because the Tenant was deleted or the server is down. Requeuing for it would cause a busy loop.
             Step::Idle => Plan::Done(match next_check {
                 Some(at) if at > now => Next::After(at - now),
                 _ => Next::Change,

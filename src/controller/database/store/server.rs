@@ -136,8 +136,10 @@ impl Store {
     }
 }
 
-/// Whether `info` shows the database with the same OID and owner as at its last verified login. Returns true for an
-/// unverified database, which is already scheduled for a check.
+/// Returns false if the database was dropped, replaced or given another owner since Covenant last logged in to it. `info` is
+/// the server's current state.
+///
+/// Returns true if no login has been verified, because a check of the database is then already scheduled.
 fn is_confirmed(observation: &Observation, database: &str, info: &ServerInfo) -> bool {
     match observation {
         Observation::Verified { verification: Verification { identity: Some(identity), .. }, .. } => {

@@ -182,7 +182,8 @@ impl Worker<'_> {
             Err(error) => Err(error),
         };
         Ok(match acts_as {
-            // The twin (second login role) must act as the owner. The owner itself may act as any role.
+            // Accept the login if new tables would belong to the owner role: a session of the second login role must act as
+            // the owner. A login as the owner itself is always accepted.
             Ok(acts_as) if role == owner || acts_as == *owner => None,
             Ok(_) => Some(format!(
                 "The server ignores the setting role of {role:?}, so new tables would not belong to {owner:?}. Some releases of \
@@ -230,7 +231,8 @@ impl Worker<'_> {
         let role = if previous == self.database.login_role { found.role.as_ref() } else { found.own_twin() };
         let limits = self.planner(Some(&credential)).limits();
         let retirement = Retirement { previous, delivered_at, limits, now: clock::now() };
-        // If the old role already has NOLOGIN, an earlier attempt was interrupted. Finish it without waiting.
+        // Wait until nothing uses the old login role. Skip the wait after `maxOverlap`, or if the role already has NOLOGIN,
+        // as it does after an interrupted attempt to disable it.
         if role.is_some_and(|role| role.can_login) && !retirement.is_overdue() {
             let clients = connection.administrator().await?.clients_of(previous).await?;
             if let Some(waiting) = retirement.waiting(&self.consumers().await?, &clients) {
@@ -247,8 +249,8 @@ impl Worker<'_> {
 
     /// Gives the disabled owner role LOGIN again, without a password, so that scheduled jobs can run.
     ///
-    /// This cannot be part of [`Self::retire`]. That step relies on NOLOGIN, both to terminate sessions and to resume after
-    /// a crash.
+    /// This must be a separate step after [`Self::retire`], which disables the role. `retire` terminates sessions only while
+    /// the role has NOLOGIN. After a crash, NOLOGIN also shows `retire` that it had already begun.
     async fn restore_owner_login(
         &self,
         connection: &mut Connection<'_>,

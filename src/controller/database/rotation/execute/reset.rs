@@ -46,8 +46,9 @@ impl Worker<'_> {
         let Method::Reset { ends_sessions, opens_owner } = method else {
             return Err(StoreError::Conflict.into());
         };
-        // First move the credential to the configured store, unless the password is being revoked. If the move is
-        // interrupted, the next reconcile resumes it, because the password reset is still pending.
+        // Move the credential to the store that `--credential-store` selects. Skip this for a revocation, which must not be
+        // delayed. Move before changing the password: after an interruption, the pending change makes the next reconcile run
+        // this code again.
         let moved = if self.is_urgent(method) {
             None
         } else {
@@ -73,8 +74,8 @@ impl Worker<'_> {
             }
         }
         self.changed(ChangeKind::PasswordRotated, format!("Set a new password for role {owner:?}"));
-        // The old password no longer works, so make the new one current without testing it. The next step verifies the
-        // login.
+        // Store the new password as the current one without testing it first: the old password no longer works, so there is
+        // nothing to fall back to. The login is verified in the next step.
         let rotation = before.rotation.after_reset();
         let (username, changed_at) = (owner.to_owned(), clock::now());
         self.store(stored, Credential { username, password, next: None, rotation, changed_at, ..before })
@@ -140,8 +141,8 @@ impl Worker<'_> {
         let changes: Vec<LoginChange<'_>> = roles.iter().copied().map(LoginChange::Close).collect();
         let session = connection.administrator().await?;
         let mut closed = session.change_logins(&changes, self.is_current(stored)).await;
-        // A session that locks its own role can block this change indefinitely. On a lock error, terminate the sessions and
-        // try again.
+        // If a role is locked, terminate the sessions of `roles` and try again. Otherwise a client could avoid being
+        // disabled forever, by altering its own role in a transaction that it leaves open.
         if closed.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked)
             && self.is_current(stored).await
         {
@@ -161,8 +162,11 @@ impl Worker<'_> {
         })
     }
 
-    /// Whether a change that was planned from `stored` may commit: the credential must be unchanged in the store. If
-    /// `stored` is `None`, this process must still be the leader.
+    /// Whether it is still safe to commit a change on the PostgreSQL server. It is safe if the credential store still holds
+    /// the credential in `stored`.
+    ///
+    /// `stored` is `None` if the credential store is unavailable. This then checks only that this process is still the
+    /// leader.
     async fn is_current(&self, stored: Option<&Stored>) -> bool {
         let Some(stored) = stored else { return self.check_leadership().is_ok() };
         let read = self.backend.credentials.read(self.uid()).await;

@@ -17,11 +17,14 @@ impl Worker<'_> {
                 || self.tenant.is_some_and(Tenant::awaits_revocation))
     }
 
-    /// Disables both login roles and terminates their sessions. `cause` is the credential store's error.
+    /// Disables both login roles and terminates their sessions, while the credential store is down. `cause` is the store's
+    /// error.
     ///
-    /// If a login is enabled, call this twice. The first call only returns [`Observation::LoginOpen`], which sets
-    /// `status.loginWasOpen`. The second call disables the roles. The status field lets Covenant restore access later: it
-    /// shows that Covenant disabled the roles, and not an administrator.
+    /// If a login is enabled, this takes two calls. The first only returns [`Observation::LoginOpen`], so that the
+    /// reconciler sets `status.loginWasOpen`. The second disables the roles.
+    ///
+    /// Covenant needs that status field to restore access later. Without it, Covenant would assume that an administrator had
+    /// disabled the roles, and would leave them disabled.
     pub(crate) async fn revoke_without_store(&self, cause: &str) -> Result<Observation, Stop> {
         let (owner, status) = (self.database.login_role.as_str(), &self.database.status);
         let (mut connection, found) = self.inspect().await?;
