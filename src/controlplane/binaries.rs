@@ -72,8 +72,8 @@ pub struct Binaries {
 }
 
 impl Binaries {
-    /// Finds the binaries of the Kubernetes version `asked`, and downloads or builds them if they are missing. The default
-    /// is the version in `KUBEBUILDER_ASSETS`, or else 1.34.
+    /// Finds the binaries of the Kubernetes version `asked`, and downloads or builds any that are missing. If `asked` is
+    /// `None`, uses the version that is installed in the folder `$KUBEBUILDER_ASSETS`, and falls back to 1.34.
     pub fn obtain(asked: Option<Version>) -> Result<Self, Error> {
         let assets = cache::variable("KUBEBUILDER_ASSETS");
         let own = assets.as_deref().and_then(Version::in_folder);
@@ -185,8 +185,9 @@ mod tests {
         let program = work.folder().join("kube-apiserver");
         assert_eq!(Version::in_folder(work.folder()), None);
         for (version, expected) in [("1.36.1", Some(36)), ("1.31.0", None)] {
-            // Write the fake kube-apiserver from a subprocess. If this process had the file open for writing, a child forked
-            // by another test could inherit it, and running the file would fail with ETXTBSY.
+            // Let a subprocess write the fake kube-apiserver, to avoid ETXTBSY when the file is run. That error occurs while
+            // any process has the file open for writing. If this process opened the file, a child forked by another test
+            // could inherit the descriptor.
             let mut command = Command::new("/bin/sh");
             command.args(["-c", "printf '#!/bin/sh\\necho Kubernetes v%s' \"$1\" >\"$0\"; chmod 755 \"$0\""]);
             command.arg(&program).arg(version);

@@ -48,8 +48,10 @@ fn programs_in(
     Ok(folder.join("bin"))
 }
 
-/// Returns Covenant's cache folder. For root it is under `/var/cache`: PostgreSQL then runs as `nobody`, and could not reach
-/// its binaries in root's home.
+/// Returns Covenant's cache folder.
+///
+/// For root, the default is under `/var/cache` instead of the home folder. Root runs PostgreSQL as `nobody`, and that user
+/// cannot read binaries in root's home.
 fn folder() -> Result<PathBuf, Error> {
     let missing = "no folder to cache programs in: set XDG_CACHE_HOME or HOME";
     let home = || variable("HOME").ok_or_else(|| Error::Missing(missing.to_owned()));
@@ -122,7 +124,7 @@ pub(super) fn run(what: &str, command: impl Fn() -> Command) -> Result<(), Error
     }
 }
 
-/// Prints progress to standard error. Avoids the print macros, whose output the test runner captures.
+/// Prints a progress message to standard error. `eprintln!` is not used, because the test runner would hide its output.
 pub(super) fn say(line: &str) {
     let _ = writeln!(std::io::stderr(), "{line}");
 }
@@ -138,7 +140,7 @@ mod tests {
         let work = Processes::new().unwrap();
         let made = AtomicU32::new(0);
         let fill = |folder: &Path| {
-            // `create_dir` fails if the folder of the first, failed attempt still exists.
+            // This checks that the folder of the first, failed attempt was removed. Otherwise `create_dir` fails.
             fs::create_dir(folder).unwrap();
             if made.fetch_add(1, Ordering::Relaxed) == 0 { Err(Error::Failed("no".into())) } else { Ok(()) }
         };

@@ -24,8 +24,8 @@ pub fn free_port() -> Result<u16, Error> {
 }
 
 struct Reserved {
-    /// One UDP socket for each block of ports that this process has reserved, bound to the block's first port. The socket
-    /// acts as a lock between processes: it is released on exit, and leaves the TCP port free.
+    /// Sockets that keep other processes from using this process's blocks of ports. A process locks a block by binding a UDP
+    /// socket to the block's first port. The TCP port with that number stays free, and the kernel releases the lock on exit.
     locks: Vec<UdpSocket>,
     unused: Range<u16>,
 }
@@ -51,14 +51,16 @@ impl Reserved {
 fn lock_block() -> Option<(u16, UdpSocket)> {
     let blocks = PORTS.step_by(BLOCK.into());
     let count = blocks.len();
-    // Choose the first block to try by PID, so that a new process rarely reuses the ports of one that has just exited. Old
-    // clients may still be connecting to those.
+    // Start the search at a block that depends on the PID. A new process then rarely gets the ports of a process that has
+    // just exited. This matters because old clients may still be connecting to those ports.
     let mut blocks = blocks.cycle().skip(std::process::id() as usize % count).take(count);
     blocks.find_map(|first| Some((first, UdpSocket::bind((Ipv4Addr::LOCALHOST, first)).ok()?)))
 }
 
-/// Tests a port by binding it, without listening. A child forked by another thread may briefly inherit the socket. If that
-/// socket were listening, the real server could not bind the port.
+/// Whether `port` can be bound.
+///
+/// The test socket must not listen. If another thread forks now, the child process briefly inherits the socket. An inherited
+/// listening socket would keep the real server from binding the port.
 fn is_free(port: u16) -> bool {
     let bound = TcpSocket::new_v4().and_then(|socket| {
         socket.set_reuseaddr(true)?;

@@ -194,8 +194,8 @@ impl PostgreSql {
         let mut psql = Command::new(self.programs.join("psql"));
         psql.args(["--no-psqlrc", "--quiet", "--no-align", "--tuples-only"]);
         psql.args(["--set=ON_ERROR_STOP=1", "--set=VERBOSITY=verbose"]);
-        // Verify the certificate against the name `localhost`: before version 15, libpq ignores a certificate's IP
-        // addresses.
+        // Connect to 127.0.0.1, but verify the certificate against the name `localhost`. Before version 15, libpq ignores
+        // the IP addresses in a certificate.
         psql.env_clear().env("PGHOST", "localhost").env("PGHOSTADDR", "127.0.0.1");
         psql.env("PGPORT", self.port.to_string());
         psql.env("PGUSER", user).env("PGPASSWORD", password).env("PGDATABASE", database);

@@ -70,7 +70,8 @@ impl Output {
 /// A temporary folder and the child processes that run in it. Dropping this value kills them and removes the folder.
 pub struct Processes {
     folder: PathBuf,
-    /// An idle `cat` that leads the process group of all children. Its PID is the group's ID.
+    /// An idle `cat` process that is the process group leader. All child processes join its group, so its PID is their
+    /// process group ID.
     leader: Child,
     guard: Child,
     started: Mutex<BTreeMap<String, Process>>,
@@ -206,9 +207,10 @@ impl Processes {
         }
     }
 
-    /// Waits for the processes `names` to become ready. `blocker` is called at the interval `poll`, and returns why they are
-    /// not ready yet, or `None` when they are. Fails if one of them exits. A timeout error shows the log of the first
-    /// process in `names`.
+    /// Waits until the processes in `names` are ready. Fails if any of them exits.
+    ///
+    /// Calls `blocker` once per `poll` interval. It must return `None` if the processes are ready, or else the reason why
+    /// not. On a timeout, the error includes the log of `names[0]`.
     pub(super) fn wait_until_ready(
         &self,
         names: &[&str],
@@ -251,8 +253,8 @@ impl Drop for Processes {
             let _ = process.child.kill();
             let _ = process.child.wait();
         }
-        // `Child::wait` closes the child's standard input. That makes `leader` exit, and makes the `guard` shell kill the
-        // process group and remove the folder.
+        // These two calls trigger the cleanup, because `Child::wait` first closes the child's standard input. `leader` then
+        // exits. The `guard` shell kills the process group and removes the temporary folder.
         let _ = self.leader.wait();
         let _ = self.guard.wait();
     }

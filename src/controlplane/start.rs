@@ -66,8 +66,8 @@ impl ControlPlane {
         self.wait_until(&[KUBE_APISERVER, ETCD], &["get", "--raw=/readyz", "--request-timeout=10s"])
     }
 
-    /// Repeats a `kubectl` command until it succeeds. Fails if one of `processes` exits. A timeout error shows the log of
-    /// the first process in that list.
+    /// Runs `kubectl` with `arguments` until it succeeds. Fails if any of `processes` exits meanwhile. On a timeout, the
+    /// error includes the log of `processes[0]`.
     pub fn wait_until(&self, processes: &[&str], arguments: &[&str]) -> Result<(), Error> {
         self.processes.wait_until_ready(processes, POLL, || {
             let output = self.kubectl(arguments, None)?;
@@ -89,8 +89,8 @@ impl ControlPlane {
     ) -> Result<Output, Error> {
         let mut kubectl = Command::new(&self.binaries.kubectl);
         kubectl.args(arguments).env("KUBECONFIG", kubeconfig);
-        // Do not share kubectl's discovery cache: it is keyed by address, and an earlier control plane may have used this
-        // port.
+        // Give each control plane a separate kubectl discovery cache. The cache is keyed by host and port, so a shared cache
+        // could hold stale data from an earlier control plane on the same port.
         kubectl.env("KUBECACHEDIR", self.folder().join("kubectl-cache"));
         self.processes.output(kubectl, input.unwrap_or_default())
     }
@@ -98,7 +98,7 @@ impl ControlPlane {
     /// Writes a kubeconfig that authenticates as an existing service account, and returns its path. The token is valid for a
     /// week.
     pub fn kubeconfig_for_service_account(&self, namespace: &str, name: &str) -> Result<PathBuf, Error> {
-        // Use a new file for each call: another caller's process may be reading its kubeconfig.
+        // Write a new file on each call. Overwriting an earlier kubeconfig could break a process that is still reading it.
         static NEXT: AtomicU32 = AtomicU32::new(0);
         let output =
             self.kubectl(&["create", "token", name, "--namespace", namespace, "--duration=168h"], None)?;

@@ -111,8 +111,8 @@ pub(crate) fn label_value(value: &str) -> Vec<String> {
     messages
 }
 
-/// Returns the API server's error message if `value` is longer than `limit` bytes. The message says "characters", but the
-/// API server counts bytes too.
+/// Returns the API server's error message if `value` is longer than `limit` bytes. Counting bytes is deliberate: the API
+/// server does the same, although its message says "characters".
 pub(super) fn too_long(value: &str, limit: usize) -> Vec<String> {
     if value.len() > limit { vec![format!("must be no more than {limit} characters")] } else { Vec::new() }
 }

@@ -33,8 +33,8 @@ fn offset(zone: &str) -> Option<Offset> {
     Some(if zone.starts_with('-') { -offset } else { offset })
 }
 
-/// Whether `text` matches the template `form`, such as `29:59`. A digit in `form` matches any digit up to that value. Other
-/// characters match only themselves.
+/// Whether `text` matches the template `form`. Each digit in `form` is the highest digit allowed at that position, so
+/// `29:59` matches `23:45` but not `30:00`. All other characters must match exactly.
 fn has_form(text: &str, form: &str) -> bool {
     let fits = |(byte, wanted): (u8, u8)| {
         byte == wanted || wanted.is_ascii_digit() && (b'0'..wanted).contains(&byte)

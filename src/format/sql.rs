@@ -23,8 +23,8 @@ pub(crate) fn literal(text: &str) -> String {
     format!("E'{}'", escaped(&quoted, "\\U", 8))
 }
 
-/// Doubles backslashes, and replaces each unprintable character with `prefix` and its code point in hex, padded to `digits`
-/// digits.
+/// Escapes `text` for SQL. Each backslash is doubled. Each unprintable character becomes `prefix` followed by the
+/// character's code point in hex. `digits` is the width to which the hex number is padded with zeros.
 fn escaped(text: &str, prefix: &str, digits: usize) -> String {
     let mut escaped = String::new();
     for character in text.chars() {

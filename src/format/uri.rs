@@ -43,7 +43,8 @@ fn is_http(scheme: &str) -> bool {
     scheme.eq_ignore_ascii_case("http") || scheme.eq_ignore_ascii_case("https")
 }
 
-/// Whether `scheme:rest` is a valid URI when its authority may list several hosts, as in `mongodb://h1:1,h2:2/db`.
+/// Whether `scheme:rest` is a valid URI. Unlike RFC 3986, this allows a comma-separated list of hosts, as in
+/// `mongodb://h1:1,h2:2/db`.
 fn has_host_list(scheme: &str, rest: &str) -> bool {
     let Some(hierarchy) = rest.strip_prefix("//") else {
         return false;
@@ -56,8 +57,8 @@ fn has_host_list(scheme: &str, rest: &str) -> bool {
         Some((user, hosts)) => (Some(user), hosts),
         None => (None, authority),
     };
-    // Reject a second `@`, such as an unescaped one in the password. Each host is parsed separately below, and `x@host`
-    // would pass there as a user name and a host.
+    // Reject a second `@`, such as an unescaped `@` in the password. The code below would miss it: it parses each host
+    // separately, and would accept `x@host` as a user name and a host.
     if hosts.contains('@') {
         return false;
     }

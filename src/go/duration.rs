@@ -67,7 +67,8 @@ const SECOND: u64 = 1_000 * MILLISECOND;
 const MINUTE: u64 = 60 * SECOND;
 const HOUR: u64 = 60 * MINUTE;
 
-/// The absolute value of `i64::MIN`. While parsing, any term or sum above this is an overflow.
+/// The largest number of nanoseconds that the parser accepts before it applies the sign. It is the absolute value of
+/// `i64::MIN`.
 const LIMIT: u64 = 1 << 63;
 
 /// Parses a duration like Go's `time.ParseDuration`: an optional sign, then `0` or numbers with units, such as `1h30m`,

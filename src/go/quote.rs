@@ -62,8 +62,8 @@ pub fn visible(text: &str) -> String {
 /// Escapes unprintable characters in JSON. The result parses to the same value, and cannot control a terminal
 /// or reverse the text direction.
 pub fn visible_json(json: &str) -> Cow<'_, str> {
-    // Leave ASCII control characters alone. In valid JSON they can only be whitespace between values, because those in
-    // strings are already escaped.
+    // Characters below U+007F need no escaping here. In valid JSON, control characters inside strings are already escaped,
+    // and those outside strings are only whitespace.
     escaped_json(json, |character| character >= '\u{7f}' && !is_print(character))
 }
 

@@ -8,8 +8,8 @@ use super::telemetry;
 
 /// The maximum number of worker threads. More would only cost memory.
 const MAX_WORKER_THREADS: usize = 8;
-/// The maximum number of blocking threads. It exceeds the webhook's default limit on concurrent admission reviews, so file
-/// access and DNS still work if all reviews hang.
+/// The maximum number of Tokio's blocking threads. By default, the webhook runs fewer admission reviews than this at once.
+/// So even if all reviews hang, threads remain for file access and DNS.
 const BLOCKING: usize = 32;
 
 /// Why a process failed to start or stopped early. An error message is one line with the problem and how to fix it.

@@ -6,8 +6,10 @@ use super::error::{PatternCode, PatternError};
 use super::escape;
 use super::set::{Named, Set};
 
-/// Parses a bracketed class. The cursor must be at its `[`. `last_name_end` is the position of the last `:]` in the pattern,
-/// after which no POSIX class such as `[:alpha:]` can start.
+/// Parses a character class such as `[a-z]`. The cursor must be at the `[`.
+///
+/// `last_name_end` is the position of the last `:]` in the pattern. Beyond that position, the parser need not look for POSIX
+/// classes such as `[:alpha:]`.
 pub(super) fn class(
     cursor: &mut Cursor<'_>,
     fold: bool,
@@ -30,7 +32,8 @@ pub(super) fn class(
     Ok(bracket)
 }
 
-/// Parses `[:name:]` or `[:^name:]`. Consumes nothing and returns `None` if no `:]` follows in the pattern.
+/// Parses a POSIX class: `[:name:]` or `[:^name:]`. Returns `None`, without moving the cursor, if the opening `[:` or the
+/// closing `:]` is missing.
 fn named_class(
     cursor: &mut Cursor<'_>,
     fold: bool,

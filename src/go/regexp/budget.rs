@@ -16,8 +16,8 @@ pub struct Budget {
 }
 
 impl Budget {
-    /// Creates a budget of `total` steps. A single value can never use more than [`STEPS_PER_VALUE`]. That limit is not
-    /// configurable, because it is part of the API's behaviour.
+    /// Creates a budget of `total` matcher steps. Whatever `total` is, matching one value may use at most
+    /// [`STEPS_PER_VALUE`] steps. The per-value limit is fixed, because it is part of the API's behaviour.
     pub fn new(total: u64) -> Self {
         Self { total }
     }
@@ -27,8 +27,8 @@ impl Budget {
         self.total
     }
 
-    /// Runs one match. `work` gets the number of steps that it may use, and counts it down. The used steps are then deducted
-    /// from the budget.
+    /// Runs one match, and deducts its steps from the budget. `work` performs the match. It gets a counter with the number
+    /// of steps allowed, and must decrement the counter for each step.
     pub(super) fn spend<T>(&mut self, work: impl FnOnce(&mut u64) -> T) -> T {
         let granted = self.total.min(STEPS_PER_VALUE);
         let mut left = granted;

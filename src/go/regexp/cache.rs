@@ -20,7 +20,8 @@ pub struct Cache {
     /// Counts the lookups. It serves as a logical clock for the LRU order.
     uses: u64,
     entries: HashMap<Arc<str>, Entry>,
-    /// The cached patterns, keyed by the value of `uses` at their last lookup. The first one is evicted next.
+    /// The cached patterns, from least to most recently used. The key is the value that the `uses` counter had when the
+    /// pattern was last looked up.
     by_use: BTreeMap<u64, Arc<str>>,
 }
 
@@ -91,7 +92,8 @@ fn cost(pattern: &str, program: &Program) -> usize {
 mod tests {
     use super::*;
 
-    /// Whether looking up `pattern` returns the same allocation as `program`, which shows that it was not evicted.
+    /// Whether the cache still holds `program` for `pattern`. Compares pointers, because an evicted pattern would be
+    /// compiled again into a new allocation.
     fn kept(cache: &mut Cache, pattern: &str, program: &Arc<Program>) -> bool {
         Arc::ptr_eq(&cache.program(pattern).unwrap(), program)
     }

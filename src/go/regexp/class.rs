@@ -1,7 +1,7 @@
-//! Operations on character classes, which are lists of code point ranges: merging, case folding and negation.
+//! Merges, case-folds and negates character classes. A class is a list of code point ranges.
 //!
-//! A class can contain surrogates, because Go's syntax can name them. They match nothing, because no value decodes to a
-//! surrogate.
+//! A class may include the UTF-16 surrogates (U+D800 to U+DFFF), because Go allows them in a pattern. Surrogates never
+//! match, because decoding UTF-8 never produces one.
 
 use std::sync::OnceLock;
 
@@ -108,8 +108,8 @@ fn case_pairs() -> &'static [(u32, u32)] {
                 continue;
             };
             let mut orbit = ClassUnicode::new([ClassUnicodeRange::new(character, character)]);
-            // Ignore the error: it occurs only if `regex-syntax` is built without its case tables, and then the folding
-            // tests fail.
+            // The error can be ignored. It occurs only if `regex-syntax` is built without its case tables, and the tests of
+            // case folding would catch such a build.
             let _ = orbit.try_case_fold_simple();
             let members = orbit.iter().flat_map(|range| u32::from(range.start())..=u32::from(range.end()));
             pairs.extend(members.filter(|&member| member != point).map(|member| (point, member)));
@@ -118,7 +118,8 @@ fn case_pairs() -> &'static [(u32, u32)] {
     })
 }
 
-/// A character class that contains every code point with a case variant, plus a few that have none.
+/// A character class with every code point that has an upper-case or lower-case variant. The class also includes a few code
+/// points without such a variant.
 const CASED: &str = r"[\p{Changes_When_Casemapped}\p{Changes_When_Casefolded}]";
 
 #[cfg(test)]

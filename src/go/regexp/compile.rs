@@ -34,10 +34,10 @@ pub(super) fn compile(root: &Node) -> (Vec<Instruction>, Address) {
     (code, start)
 }
 
-/// Expands each parsed character set to a class, which is a list of ranges.
+/// Expands each parsed character set to a class: a list of code point ranges.
 ///
-/// A class can take kilobytes, so duplicates are left empty. Instructions in `code` that refer to a duplicate are redirected
-/// to the first copy.
+/// Equal classes are stored only once, because a class can take kilobytes. Each later duplicate gets an empty entry, and the
+/// instructions in `code` are updated to use the first copy.
 pub(super) fn classes(sets: &[Set], code: &mut [Instruction]) -> Vec<Class> {
     let mut classes: Vec<Class> = Vec::new();
     let mut firsts = Vec::new();
@@ -56,7 +56,8 @@ pub(super) fn classes(sets: &[Set], code: &mut [Instruction]) -> Vec<Class> {
     classes
 }
 
-/// Compiles the node `this`, so that it continues at `next` after matching. Returns the address of its first instruction.
+/// Compiles the syntax node `this`, and returns the address of its first instruction. `next` is the address of the
+/// instruction to run after the node has matched.
 fn node(code: &mut Vec<Instruction>, this: &Node, mut next: Address) -> Address {
     match &this.kind {
         _ if this.instructions == 0 => next,
@@ -91,8 +92,8 @@ fn repeat(code: &mut Vec<Instruction>, of: &Node, mut min: u32, max: Option<u32>
             entry = emit(code, Instruction::Split { first, second: exit });
         }
     } else {
-        // No maximum, so compile a loop: a split that either enters the body or exits. The body's address is filled in
-        // below.
+        // The repetition has no maximum, so compile a loop. A `Split` instruction either enters the loop's body or exits.
+        // The body is not compiled yet, so `first: 0` is a placeholder for its address.
         let split = emit(code, Instruction::Split { first: 0, second: exit });
         let body = node(code, of, split);
         if let Some(Instruction::Split { first, .. }) = code.get_mut(split as usize) {

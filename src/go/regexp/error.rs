@@ -6,8 +6,9 @@ use super::{MAX_INSTRUCTIONS, MAX_PATTERN_BYTES};
 
 /// Why a pattern does not compile.
 ///
-/// `Display` prints Go's message, ``error parsing regexp: CODE: `EXPRESSION` ``, which spans several lines if the expression
-/// does. [`PatternCode::TooLarge`] and [`PatternCode::TooLong`] are Covenant's own limits, and have different messages.
+/// `Display` prints Go's message: ``error parsing regexp: CODE: `EXPRESSION` ``. Line breaks in the expression are not
+/// escaped. [`PatternCode::TooLarge`] and [`PatternCode::TooLong`] have different messages, because these limits are
+/// Covenant's, not Go's.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PatternError {
     code: PatternCode,

@@ -72,7 +72,8 @@ fn octal(cursor: &mut Cursor<'_>, first: char) -> Option<u32> {
     (digits > 1 || value == 0).then_some(value)
 }
 
-/// Parses the rest of `\x4F` or `\x{…}`. Consumes an invalid digit too, because Go shows it in the error.
+/// Parses a hex escape such as `\x4F` or `\x{4F}`, starting after the `\x`. An invalid digit is consumed too, so that the
+/// error message quotes that digit, as Go's does.
 fn hexadecimal(cursor: &mut Cursor<'_>) -> Option<u32> {
     let first = cursor.next()?;
     if first != '{' {

@@ -56,8 +56,8 @@ struct Parser<'p> {
     cursor: Cursor<'p>,
     sets: Vec<Set>,
     flags: Flags,
-    /// The position of the last `:]` in the pattern. It is computed once, because searching for `:]` after every `[:` would
-    /// take quadratic time.
+    /// The position of the last `:]` in the pattern. `:]` closes a POSIX class such as `[:alpha:]`. Without this position,
+    /// the parser would search for `:]` after every `[:`, which takes quadratic time.
     last_name_end: Option<usize>,
     /// The start of the previous token, if that was a repetition operator. Used to reject `a**`.
     last_repeat: Option<usize>,
@@ -67,7 +67,8 @@ struct Parser<'p> {
 }
 
 impl Parser<'_> {
-    /// Parses the token that begins with `character`. If it is a repetition operator, returns its start position.
+    /// Parses the token that begins with `character`. Returns the token's start position if it is a repetition operator such
+    /// as `*`, and `None` for any other token.
     fn read(&mut self, character: char) -> Result<Option<usize>, PatternError> {
         let start = self.cursor.position();
         // Leave `[` and `\` unconsumed: the functions that parse classes and escapes expect to start at them.
@@ -122,7 +123,8 @@ impl Parser<'_> {
     }
 
     fn push_set(&mut self, set: Set) {
-        // The conversion cannot fail: a pattern has at most as many sets as bytes.
+        // The index always fits in a `u32`: the pattern's length is limited, and each character set takes at least one byte
+        // of it.
         self.push(Kind::Set(u32::try_from(self.sets.len()).unwrap_or(u32::MAX)));
         self.sets.push(set);
     }
@@ -181,8 +183,10 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// If `operator` starts a repetition, parses it and returns its minimum and maximum. Otherwise returns `None` and
-    /// consumes nothing. A `{` that does not start a valid count is a literal.
+    /// Parses a repetition such as `*` or `{2,5}`, and returns its minimum and maximum count. `operator` is its first
+    /// character, which the caller has already consumed.
+    ///
+    /// Returns `None`, without moving the cursor, if this is not a repetition. For example, the `{` in `a{x}` is a literal.
     fn repetition(&mut self, operator: char) -> Option<(u32, Option<u32>)> {
         match operator {
             '*' => Some((0, None)),
@@ -217,7 +221,8 @@ impl Parser<'_> {
         };
         let mut node = self.end_group()?;
         if self.group.capture {
-            // Wrap the node, so that a capturing group counts towards the nesting limit, as in Go.
+            // In Go, a capturing group counts towards the nesting limit. Add one level to the tree so that it counts here
+            // too.
             node = self.parent(Kind::Concat(vec![node]))?;
         }
         self.flags = self.group.flags_outside;
@@ -251,8 +256,8 @@ impl Parser<'_> {
     /// Parses the text after `(?`: a named group, flags as in `(?i)`, or a group with flags as in `(?i:…)`.
     fn special_group(&mut self, start: usize) -> Result<(), PatternError> {
         for opening in ["P<", "<"] {
-            // If the pattern ends right after `(?P<` or `(?<`, go on to the flag parser below, which reports the same error
-            // as Go.
+            // The length check is for a pattern that ends right after `(?P<` or `(?<`. Go reports that as invalid flags, not
+            // as an invalid group name, so leave it to the flag parser below.
             if self.cursor.rest().len() > opening.len() && self.cursor.take(opening) {
                 return self.named_group(start);
             }

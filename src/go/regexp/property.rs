@@ -9,11 +9,11 @@ use std::sync::{LazyLock, OnceLock};
 use super::class;
 use crate::go::unicode::{self, Ranges};
 
-/// Returns the code points of the Unicode property `name`, case-folded if `fold` is set. Returns `None` if Go does not know
-/// the name.
+/// Returns the code points of the Unicode property `name`, such as `Greek`, or `None` if Go does not know the name. If
+/// `fold` is set, the other case of each letter is included.
 ///
-/// As in Go 1.25 and later, names ignore case, spaces, `_` and `-`. Each set is computed on first use and cached, because
-/// the patterns of one contract can contain about 100,000 property names.
+/// As in Go 1.25 and later, the lookup ignores case, spaces, `_` and `-`. Results are cached, because one contract's
+/// patterns can use `\p` about 100,000 times.
 pub(super) fn find(name: &str, fold: bool) -> Option<&'static [(u32, u32)]> {
     static PROPERTIES: LazyLock<HashMap<String, Property>> = LazyLock::new(properties);
     let property = PROPERTIES.get(&key_of(name))?;

@@ -11,8 +11,8 @@ use crate::go::unicode::Ranges;
 pub(super) struct Named {
     /// The class's code point ranges, sorted and merged.
     pub(super) table: &'static [(u32, u32)],
-    /// Whether case variants must still be added to `table`. They are added before `negate` is applied, so a negated class
-    /// excludes them too.
+    /// Whether to add the other case of each letter in `table` when the class is expanded. This happens before negation, so
+    /// `(?i)[[:^lower:]]` matches neither `a` nor `A`.
     pub(super) fold: bool,
     pub(super) negate: bool,
 }

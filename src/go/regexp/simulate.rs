@@ -9,8 +9,8 @@ use crate::go::unicode;
 /// Whether the program matches anywhere in `value`. Decrements `steps` for each executed instruction, and fails if none
 /// remain.
 pub(super) fn is_match(program: &Program, value: &[u8], steps: &mut u64) -> Result<bool, StepsExceeded> {
-    // For each instruction, the last position of the value at which it ran. This keeps it from running twice at one
-    // position.
+    // `entered[i]` is the position in `value` at which instruction `i` last ran. It is used to run each instruction at most
+    // once per position.
     let mut entered = vec![usize::MAX; program.instructions.len()];
     // `waiting` has the instructions to run at the current position, and `following` those for the next position.
     let (mut waiting, mut following) = (Vec::new(), Vec::new());
@@ -86,7 +86,7 @@ fn holds(look: Look, previous: Option<u32>, current: Option<u32>) -> bool {
     }
 }
 
-/// Go's word characters are ASCII, even with case folding.
+/// Whether `code_point` is a word character for `\b`. As in Go, only ASCII letters, digits and `_` count, even under `(?i)`.
 fn is_word(code_point: Option<u32>) -> bool {
     code_point
         .and_then(|point| u8::try_from(point).ok())

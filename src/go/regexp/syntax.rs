@@ -43,8 +43,8 @@ pub(super) struct Node {
     pub(super) instructions: u64,
     /// The height of this subtree. A leaf has height 1.
     pub(super) height: u32,
-    /// How many times nested repetitions copy the most repeated node in this subtree: 6 for `(a{2}){3}`. The parser limits
-    /// this number, so that `instructions` cannot overflow.
+    /// The largest product of nested repeat counts in this subtree. For `(a{2}){3}`, it is 6. The parser limits this number,
+    /// so that `instructions` cannot overflow.
     pub(super) copies: u32,
 }
 

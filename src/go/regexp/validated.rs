@@ -6,8 +6,8 @@ use std::sync::Mutex;
 /// The number of cache slots.
 const SLOTS: usize = 256;
 
-/// A fixed-size cache of valid patterns. A pattern's hash selects its slot, and a new pattern replaces the previous one
-/// there. Unused slots hold the empty string, which is a valid pattern.
+/// A fixed-size cache of valid patterns. Each slot holds one pattern, chosen by hash, so a collision evicts the older
+/// pattern. Slots start as the empty string. That is safe, because the empty string is a valid pattern.
 pub(super) struct Validated([Mutex<String>; SLOTS]);
 
 /// The process-wide cache.
@@ -18,7 +18,8 @@ impl Validated {
         Self([const { Mutex::new(String::new()) }; SLOTS])
     }
 
-    /// Validates `pattern` unless it is cached. Never blocks: a locked slot counts as a miss.
+    /// Validates `pattern` with `check`, unless the cache already has it. Never waits for a lock: if another thread has
+    /// locked the pattern's cache slot, the pattern is validated again.
     pub(super) fn check<E>(&self, pattern: &str, check: impl FnOnce(&str) -> Result<(), E>) -> Result<(), E> {
         let slot = self.slot(pattern);
         if slot.and_then(|slot| slot.try_lock().ok()).is_some_and(|known| *known == pattern) {

@@ -66,7 +66,8 @@ impl ExternalSecretFacts {
             creation_policy: word(target, "creationPolicy"),
             target_manifest: is_of_another_kind(raw::object(target, "manifest")),
             refresh_policy: word(spec, "refreshPolicy"),
-            // Keep an empty string here, unlike in the other fields: it is an invalid duration, not an omitted one.
+            // Keep an empty `refreshInterval`, so that it is treated as an invalid duration. The other fields turn an empty
+            // string into `None`.
             refresh_interval: raw::text(spec, "refreshInterval").map(str::to_owned),
             sync_windows: raw::items(raw::object(spec, "syncWindows"), "windows").next().is_some(),
             bound_name: word(raw::object(status, "binding"), "name"),
@@ -86,9 +87,10 @@ fn is_of_another_kind(manifest: Option<&Value>) -> bool {
     manifest.is_some() && !is_secret
 }
 
-/// Predicts all keys that the ExternalSecret `object` writes to the Secret named `secret`.
+/// Predicts the keys of the Secret named `secret`, from the spec of the ExternalSecret `object`.
 ///
-/// Returns `None` if the ExternalSecret targets another Secret, or if its spec alone does not determine the Secret's keys.
+/// Returns `None` if the ExternalSecret does not create that Secret, or if the Secret may get keys that the spec does not
+/// list.
 pub fn produced_keys(object: &Value, secret: &str) -> Option<BTreeSet<String>> {
     let spec = raw::object(Some(object), "spec");
     let target = raw::object(spec, "target");
@@ -111,8 +113,8 @@ pub(crate) fn written_keys(object: &Value) -> (BTreeSet<String>, bool) {
     let mut keys: BTreeSet<String> = templated.into_iter().flat_map(|data| data.keys().cloned()).collect();
     let has_template = !keys.is_empty() || has(template, "templateFrom");
     let merges = word(template, "mergePolicy").is_some_and(|policy| policy != "Replace");
-    // Decide whether the Secret can get keys that the spec does not list. A key name that contains `{{` is a template, so
-    // the real name is unknown.
+    // Decide whether the Secret can get keys that the spec does not list. For example, a key name with `{{` is a Go
+    // template, so the final name is not known until the template is rendered.
     let has_unknown_keys = has(template, "templateFrom")
         || keys.iter().any(|key| key.contains("{{"))
         || if has_template { merges } else { has(spec, "dataFrom") };

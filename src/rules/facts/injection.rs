@@ -7,19 +7,22 @@ use super::{ContractFacts, Lookup};
 use crate::api::secret_contract::EffectiveContract;
 use crate::rules::injection::{Contract, Coverage};
 
-/// The state outside a contract that decides whether injection works for the contract's workloads.
+/// The cluster state that is needed to check whether the webhook can inject environment variables into a contract's
+/// workloads.
 #[derive(Debug)]
 pub struct InjectionFacts {
-    /// The other contracts that the workloads request variables from, by name (see [`ContractFacts::other_contracts`]). A
-    /// contract that does not enable injection is `Absent`. A name that is missing from the map is treated as `NotInInput`.
+    /// A workload can request variables from several contracts. This map has those contracts by name, except the one being
+    /// evaluated (see [`ContractFacts::other_contracts`]).
+    ///
+    /// A contract with injection disabled is stored as `Absent`. A name with no entry is treated as `NotInInput`.
     pub contracts: BTreeMap<String, Lookup<Contract>>,
-    /// Whether the injection webhook is called for Pods in the contract's namespace. If this is `NotInInput`, the rules
-    /// assume that the webhook is called.
+    /// Whether the injection webhook is called for Pods in the contract's namespace. `NotInInput` means that this is
+    /// unknown. The rules then assume that the webhook is called.
     pub coverage: Lookup<Coverage>,
 }
 
 impl InjectionFacts {
-    /// The value to use when neither the other contracts nor the webhook configuration were looked up.
+    /// The empty value, for callers that have not looked up any facts about injection.
     pub const NONE: Self = Self { contracts: BTreeMap::new(), coverage: Lookup::NotInInput };
 }
 
@@ -29,7 +32,7 @@ impl ContractFacts {
         contract.injects() || self.labelled_requests().next().is_some()
     }
 
-    /// Returns the names of the other contracts that this contract's workloads request variables from.
+    /// Returns the names of all contracts that the workloads request environment variables from, except `contract` itself.
     pub fn other_contracts(&self, contract: &EffectiveContract<'_>) -> BTreeSet<String> {
         self.labelled_requests()
             .flatten()

@@ -99,19 +99,21 @@ pub struct ContractFacts {
     pub external_secret: Option<Lookup<ExternalSecretFacts>>,
     /// The workloads of `spec.workloadRefs`, one per reference, in the same order.
     pub workloads: Vec<Lookup<WorkloadFacts>>,
-    /// The keys of an encrypted Secret (SealedSecret or SOPS) in the input files. `None` if the unencrypted Secret is
-    /// available, and always `None` in a cluster.
+    /// The key names of the Secret, if the CLI's input files contain it only in encrypted form (SealedSecret or SOPS).
+    /// Always `None` in a cluster.
     pub sealed_keys: Option<BTreeSet<String>>,
     /// The object in the input files that will create the Secret, formatted for messages, such as `Certificate "web"`.
     pub made_by: Option<String>,
     /// The keys that the object in `made_by` will write to the Secret, if they are known.
     pub produced_keys: Option<BTreeSet<String>>,
-    /// The `type` that the Secret will have, if the object that creates the Secret determines it.
+    /// The `type` of a Secret that another object will create, such as `kubernetes.io/tls` for a cert-manager Certificate.
+    /// `None` if the type is not known.
     pub future_type: Option<String>,
-    /// The name that kustomize generated for the Secret. Set only if the contract still uses the original name, and so does
-    /// not find the Secret.
+    /// The Secret's name with the hash suffix that kustomize added. Set only if the contract names the Secret without that
+    /// suffix, and therefore cannot find it.
     pub generated_name: Option<String>,
-    /// The other contracts and the webhook configuration, which decide whether variables can be injected into the workloads.
+    /// What is needed to check environment variable injection: the webhook's configuration, and any other contracts that the
+    /// workloads request variables from.
     pub injection: InjectionFacts,
 }
 

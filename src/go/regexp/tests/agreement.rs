@@ -26,8 +26,8 @@ struct Set {
     holds: fn(char) -> bool,
 }
 
-/// A zero-width assertion, written for Go and for the `regex` crate. The naive matcher calls `holds` with the characters
-/// before and after the position.
+/// A zero-width assertion such as `\b`, in three forms: Go's syntax, the `regex` crate's syntax, and the predicate `holds`
+/// for this file's naive matcher. `holds` gets the previous and the next character.
 #[derive(Debug)]
 struct Position {
     go: &'static str,
@@ -144,7 +144,8 @@ fn ends(expression: &Expression, text: &[char], starts: &BTreeSet<usize>) -> BTr
                 reached = ends(of, text, &reached);
             }
             let mut all = reached.clone();
-            // Without a maximum, `text.len() + 1` repetitions are enough: more cannot reach a new position.
+            // If there is no maximum, stop after `text.len() + 1` repetitions. The text has only that many positions, so
+            // further repetitions cannot reach a new one.
             for _ in 0..max.map_or(text.len() + 1, |max| max - min) {
                 reached = ends(of, text, &reached);
                 all.extend(&reached);

@@ -30,8 +30,8 @@ pub struct EnvVar {
     pub name: String,
     /// Where the variable's value comes from.
     pub source: EnvSource,
-    /// The `$(NAME)` references in the variable's literal `value`. If the Pod requests injection, all are kept. Otherwise,
-    /// only references to variables with a `secretKeyRef` are kept. The value itself is not stored.
+    /// The `$(NAME)` references in this variable's literal `value`. Normally, this lists only references to variables that
+    /// come from a Secret (`secretKeyRef`). If the Pod asks the webhook to inject variables, it lists all references.
     pub uses: Vec<Reference>,
 }
 
@@ -83,8 +83,8 @@ pub struct VolumeMount {
     pub mount_path: String,
     /// `subPath`: the path within the volume to mount. `None` if it is absent or empty.
     pub sub_path: Option<String>,
-    /// `subPathExpr`: like `subPath`, but with `$(NAME)` references. It takes precedence if both are set. `None` if it is
-    /// absent or empty.
+    /// `subPathExpr`: a `subPath` that may contain `$(NAME)` references. If both fields are set, `subPathExpr` wins. `None`
+    /// if the field is absent or empty.
     pub sub_path_expr: Option<String>,
 }
 
@@ -116,8 +116,8 @@ fn environment(container: Option<&Value>, is_labelled: bool) -> Vec<EnvVar> {
     env
 }
 
-/// Whether the container must run as a non-root user. `contexts` has the container's `securityContext`, then the Pod's. For
-/// each field, the container's value overrides the Pod's.
+/// Whether the container must run as a non-root user. `contexts` is `[container, pod]`: the `securityContext` of each. A
+/// field that is set on the container overrides the same field on the Pod.
 fn is_non_root(contexts: [Option<&Value>; 2]) -> bool {
     let user = contexts.into_iter().find_map(|context| raw::integer(context, "runAsUser"));
     let never_root = || contexts.into_iter().find_map(|context| raw::flag(context, "runAsNonRoot"));

@@ -1,5 +1,5 @@
-//! Reads the label and the annotation with which a Pod requests *injection*: the webhook then adds the keys of the named
-//! contracts to the Pod as environment variables.
+//! Reads a Pod's request for *injection*, in which the webhook adds a contract's keys to the Pod as environment variables. A
+//! label turns injection on, and an annotation names the contracts.
 
 use serde_json::Value;
 
@@ -14,16 +14,19 @@ const RESTORED_LABEL: &str = "velero.io/restore-name";
 pub struct InjectionRequest {
     /// The label `secrets.codepop.tech/inject`.
     pub label: InjectLabel,
-    /// The contract names in the annotation `secrets.codepop.tech/contracts`, without duplicates. An overlong list is cut to
-    /// `CONTRACTS_PER_POD + 1` names, so that validation still sees the excess.
+    /// The contract names in the annotation `secrets.codepop.tech/contracts`, without duplicates. At most `CONTRACTS_PER_POD
+    /// + 1` names are kept. The one extra name lets validation detect that the list is too long.
     pub contracts: Vec<String>,
 }
 
-/// The value of the label `secrets.codepop.tech/inject`. The webhook's `objectSelector` matches every value except
-/// `"false"`, so that a Pod with a mistyped value is rejected instead of silently ignored.
+/// The value of the label `secrets.codepop.tech/inject`.
+///
+/// The webhook is called for every value except `"false"`. This lets it reject a Pod with a typo such as `"ture"`, which
+/// would otherwise start without its variables.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum InjectLabel {
-    /// The label is absent or `"false"`. Also used for a Pod that Velero has restored, which already has its variables.
+    /// No injection is requested: the label is absent or `"false"`. A Pod that Velero restored from a backup also counts as
+    /// `Off`, because it already has its environment variables.
     #[default]
     Off,
     /// The label is `"true"`.
@@ -33,8 +36,8 @@ pub enum InjectLabel {
 }
 
 impl InjectionRequest {
-    /// Reads the label and the annotation from `metadata`, which belongs to a Pod or to the pod template of a workload of
-    /// this `kind`.
+    /// Reads the injection label and annotation from the `metadata` of a Pod or a pod template. `kind` is the workload's
+    /// kind, such as `Pod` or `Deployment`.
     pub(super) fn of_metadata(kind: &str, metadata: Option<&Value>) -> Self {
         if kind == "Pod" && is_restored(metadata) {
             return Self::default();

@@ -45,8 +45,8 @@ pub struct PodTemplate {
     pub init_containers: Vec<Container>,
     /// `volumes`, in order, except those overridden by a StatefulSet's `volumeClaimTemplates`.
     pub volumes: Vec<Volume>,
-    /// Whether `securityContext.fsGroup` is set. If so, every container can read the files in Secret volumes through that
-    /// group.
+    /// Whether `securityContext.fsGroup` is set. If so, that group owns the files in Secret volumes, and every container can
+    /// read them.
     pub fs_group: bool,
     /// The Secret names in `imagePullSecrets`, in manifest order.
     pub image_pull_secrets: Vec<String>,
@@ -113,7 +113,7 @@ fn objects<'a>(parent: Option<&'a Value>, name: &str) -> impl Iterator<Item = &'
     raw::items(parent, name).map(|item| item.value).filter(|item| item.is_object())
 }
 
-/// Reads a string field. Returns an empty string if the field is absent, which the API server treats the same way.
+/// Reads a string field. An absent field becomes an empty string, because the API server does not distinguish the two.
 fn text(parent: Option<&Value>, name: &str) -> String {
     raw::text(parent, name).unwrap_or_default().to_owned()
 }
