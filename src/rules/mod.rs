@@ -115,11 +115,10 @@ pub const fn stands_beside_others(kind: Kind) -> bool {
     !matches!(kind, Kind::SecretContract)
 }
 
-/// Validates an object against the other objects in `world` and, for an update, against the stored version `old`. The
-/// findings are sorted by field.
+/// Validates an object against the other objects in `world`. The findings are sorted by field.
 ///
-/// Errors that the stored object already has become warnings. Duplicates are not reported once the object's database and
-/// role names are immutable, because no edit of this object could fix them.
+/// On an update, the object is also compared with its stored version, `old`. Errors that `old` already has become warnings.
+/// If the object's database and role names are immutable, name conflicts are not reported, because no edit could fix them.
 pub fn beside(kind: Kind, object: &Value, old: Option<&Value>, world: &dyn World) -> Findings {
     let mut findings = postgresql::among(kind, object, world);
     if let Some(old) = old {

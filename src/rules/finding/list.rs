@@ -1,5 +1,5 @@
-//! A list of findings that can be capped, sorted and ratcheted. Ratcheting means that on an update, errors that the stored
-//! object already has become warnings.
+//! A list of findings that can be limited in length and sorted. On an update, the list can also downgrade errors to warnings
+//! if the stored object already has them. Kubernetes calls this ratcheting.
 
 use std::collections::{HashMap, HashSet};
 
@@ -91,11 +91,11 @@ impl Findings {
         for finding in &old.kept {
             stored.entry(finding.identity()).or_default().push(finding);
         }
-        // `old.more` counts the old errors that were dropped because the list was full. They cannot be compared, so assume
-        // that up to this many unmatched errors already existed.
+        // The old list may have overflowed and dropped `old.more` errors, which cannot be compared. So treat up to that many
+        // of the new errors as pre-existing, even without a match.
         let mut unknown = old.more;
-        // Each old error excuses at most one new error. So if the stored object has a list item twice, an update that adds a
-        // third copy is rejected.
+        // Match each old error with at most one new error. Otherwise an object that already has one duplicate list item
+        // could gain more duplicates without being rejected.
         let mut is_old = |finding: &Finding| {
             let before = stored.get_mut(&finding.identity());
             let known = before.and_then(|before| {

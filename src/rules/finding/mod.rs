@@ -114,8 +114,8 @@ pub struct Finding {
     pub in_body: bool,
     /// How far a count or length exceeds its limit. An update may keep this error as long as the excess does not grow.
     pub excess: Option<u64>,
-    /// A hash of the offending value, used to detect whether an update changed it. Set if the message shows only the value's
-    /// type. The value itself could be too large to keep.
+    /// A hash of the offending value, to detect whether an update changed the value. It is set when the message shows only
+    /// the value's type, so that comparing messages would miss the change.
     pub value: Option<u64>,
     /// For a duplicate, the other object that already uses the value. Admission never names it, because it may belong to
     /// another team.

@@ -9,7 +9,8 @@ use crate::api::names::{CONTRACTS_ANNOTATION, INJECT_LABEL};
 use crate::api::secret_contract::limits;
 use crate::go::quote::{quote_bounded, visible};
 
-/// An injection error. Unnamed fields hold a contract's name.
+/// A reason why variables cannot be injected into a Pod. In variants such as `NoLabel(String)`, the string is the contract's
+/// name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Error {
     /// The cluster has no webhook configuration for injection.

@@ -15,7 +15,8 @@ pub(super) fn has_unescaped_password(text: &str) -> bool {
     if user.starts_with('[') || starts_with_port(after_user) {
         return false;
     }
-    // A `/`, `?` or `#` in the password ends the authority too early. Look for the intended `@host` in the rest of the URL.
+    // A URL parser takes a `/`, `?` or `#` in the password for the end of `user:password@host`. The real `@host` is then in
+    // `tail`, so look for it there.
     let overrun = tail.rsplit_once('@').map(|(before, after)| (before, split_authority(after).0));
     let overrun = overrun.filter(|(_, host)| is_host(host));
     match (after_user.rsplit_once('@'), overrun) {

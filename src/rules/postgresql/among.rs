@@ -84,16 +84,16 @@ pub fn instance(object: &Value, world: &dyn World) -> Findings {
     duplicate(rule, field, own, texts::OWN_DATABASE_IS_TAKEN, holders).into_iter().collect()
 }
 
-/// The Tenants with this index key that have no Database yet. The other Tenants' database and role names are found through
-/// their Databases instead.
+/// Finds the Tenants that match `key` and have no Database yet. A Tenant with a Database is skipped, because callers already
+/// check that Database for name conflicts.
 fn unbound_tenants<'a>(key: &Key, world: &'a dyn World) -> impl Iterator<Item = &'a Value> {
     world
         .having(Kind::PostgreSQLTenant, key)
         .filter(|tenant| stored::recorded_uid(tenant, "databaseRef").is_empty())
 }
 
-/// The Instance, database and role names that a Tenant or Database asks for, each with its field path. Also holds the rule
-/// IDs for the errors about these names.
+/// The names that a Tenant or Database requests, and the rule IDs for reporting errors about them. Each name is stored as
+/// (field path, name).
 struct Claim<'a> {
     duplicate: RuleId,
     reserved: RuleId,
@@ -106,8 +106,10 @@ struct Claim<'a> {
 /// Builds an index key from an Instance's name and a database or role name.
 type MakeKey = fn(String, String) -> Key;
 
-/// Reports database and role names that another object already uses. A Tenant does not conflict with its own Database. To
-/// recognize such a pair, `own` holds the Tenant's UID.
+/// Reports database and role names that another object already uses.
+///
+/// A Tenant and its Database share their names, which is not a conflict. `own` identifies that pair: it is the UID of
+/// `object` if that is a Tenant, or else the UID of the Database's Tenant.
 fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findings: &mut Findings) {
     let is_own = |uid: &str| !own.is_empty() && uid == own;
     let is_other_database = |&other: &&Value| {
@@ -129,8 +131,8 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
         else {
             continue;
         };
-        // Downgrade to a warning if the conflicting Databases belong to a Tenant with this namespace and name. That happens
-        // after a restore from backup: the Tenant has a new UID, and its old Database may still be linked to the old UID.
+        // Only warn if the conflict is probably with this Tenant's own Database. A restore from backup gives the Tenant a
+        // new UID, while its Database may still refer to the old UID. So compare only the Tenant's namespace and name.
         if holders.iter().all(|holder| stored::names_tenant(holder, object)) {
             finding = finding.as_warning();
             finding.detail = texts::KEPT_FROM_FORMER_TENANT;
@@ -141,8 +143,9 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
     }
 }
 
-/// Reports `value` as a duplicate if any object in `holders` uses it. The finding is only a warning if each of them is being
-/// deleted, or is a Database whose Tenant was deleted.
+/// Reports `value` as a duplicate, unless `holders` is empty. `holders` are the other objects that use `value`.
+///
+/// The finding is only a warning if all holders are going away (see `stored::is_leaving`).
 fn duplicate<'a>(
     rule: RuleId,
     field: &'static str,
@@ -176,16 +179,16 @@ fn on_instance(claim: &Claim<'_>, world: &dyn World, findings: &mut Findings) {
     }
 }
 
-/// Reports an error if the requested database `name` is the one that Covenant itself connects to. `own` is that database,
-/// from the Instance's `endpoint.database`. Built-in databases such as `postgres` are left to another rule.
+/// Rejects a request for the database that Covenant itself connects to. `name` is the requested database, and `own` is the
+/// Instance's `endpoint.database`. Built-in databases such as `postgres` are skipped, because another rule rejects them.
 pub fn reserved_by(own: &str, name: &str, rule: RuleId, field: &'static str) -> Option<Finding> {
     let is_reserved = name == own && !texts::RESERVED_DATABASES.contains(&name);
     is_reserved.then(|| invalid(rule, field, name, texts::INSTANCE_OWN_DATABASE))
 }
 
-/// Warns if the Tenant cannot be bound to the Database in `spec.databaseRef` now. The warning omits the reason.
+/// Warns if the Database in `spec.databaseRef` is not available to this Tenant. The warning does not say why.
 ///
-/// If the Database exists, also checks that the generated name `<instance>-<tenant>-postgresql` is not too long.
+/// If the Database exists, also checks the length of the Tenant's default Secret name, `<instance>-<tenant>-postgresql`.
 fn database_ref(
     object: &Value,
     tenant: &EffectiveTenant<'_>,
@@ -228,9 +231,10 @@ fn secret_name(tenant: &EffectiveTenant<'_>, world: &dyn World) -> Option<String
     tenant.declared_secret_name.map(str::to_owned).or_else(|| external_secret_name(tenant, world))
 }
 
-/// The Tenants in `namespace` whose Secret or ExternalSecret might be called `name`. These are the Tenants with that
-/// `secretName`, and those whose default name `<instance>-<tenant>-postgresql` could equal it. Both parts may contain
-/// hyphens, so every split is tried.
+/// Finds the Tenants in `namespace` whose Secret or ExternalSecret might be called `name`.
+///
+/// A Tenant can get that name from `spec.secretName`, or from the default `<instance>-<tenant>-postgresql`. Instance and
+/// Tenant names may contain hyphens, so any hyphen could be where the Tenant's name starts.
 fn candidates<'a>(namespace: &str, name: &str, world: &'a dyn World) -> Vec<&'a Value> {
     let key = Key::Secret(namespace.to_owned(), name.to_owned());
     let mut found: Vec<_> = world.having(Kind::PostgreSQLTenant, &key).collect();

@@ -33,7 +33,7 @@ pub(super) fn fits(name: &str) -> bool {
 /// Suggests a valid, unreserved replacement for `name`, as a message suffix such as `, for example 'orders_db'`. Adds
 /// `prefix` if needed, and returns an empty string if that does not help. The CRDs' CEL rules make the same suggestion.
 fn proposal(name: &str, is_reserved: impl Fn(&str) -> bool, prefix: &str) -> String {
-    // Leaves room for a prefix of five characters within the limit of 63.
+    // Truncate the name so that it still fits PostgreSQL's limit of 63 bytes after adding the longest prefix, `role_`.
     const CUT: usize = 58;
     let cut: String = name.to_ascii_lowercase().replace(['-', '.'], "_").chars().take(CUT).collect();
     let prefixed = format!("{prefix}{cut}");
@@ -66,7 +66,8 @@ pub(super) fn check(
     }
 }
 
-/// Checks that the Tenant's `metadata.name` is usable as the default for an omitted database or role name.
+/// Checks that the Tenant's own name is a valid database or role name. The Tenant's name is the default when the spec omits
+/// `field`.
 pub(super) fn check_default(purpose: Purpose, name: &str, field: &'static str, findings: &mut Findings) {
     if fits(name) && !purpose.is_reserved(name) {
         return;

@@ -49,8 +49,8 @@ pub(super) fn recorded_uid<'a>(object: &'a Value, field: &str) -> &'a str {
     raw::text(raw::object(status(object), field), "uid").unwrap_or_default()
 }
 
-/// A Database's `status.release`. The controller sets it when the Database's Tenant is deleted, as it starts to detach
-/// ("release") the Database from that Tenant.
+/// A Database's `status.release`, which records that its Tenant was deleted. The controller sets this field when it starts
+/// to detach the Database from the Tenant.
 pub(super) fn release(database: &Value) -> Option<&Value> {
     raw::object(status(database), "release")
 }
@@ -67,8 +67,8 @@ pub(super) fn names_tenant(database: &Value, tenant: &Value) -> bool {
         && raw::text(reference, "name") == Some(name(tenant))
 }
 
-/// Whether the object is being deleted, or is a Database whose Tenant was deleted. If so, another object may request the
-/// same database and role names.
+/// Whether the object is going away, so that another object may request its database and role names. This is true for any
+/// object that is being deleted. It is also true for a Database whose Tenant was deleted.
 pub(super) fn is_leaving(object: &Value) -> bool {
     let leaving = [Releasing.as_str(), Released.as_str(), Deleting.as_str()];
     is_deleting(object) || release(object).is_some() || leaving.contains(&phase(object))

@@ -30,8 +30,8 @@ pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
     let mut findings = Findings::new();
     let bound_database = stored::database_of(old, world);
     if stored::has_begun(old) || bound_database.is_some() {
-        // Allow one edit: a Tenant that lost its status may change its spec to match the Database that still belongs to it.
-        // This applies only while the Tenant's phase is empty or Pending.
+        // The fields below are now immutable, with one exception for a Tenant that lost its status (its phase is empty or
+        // Pending). Such a Tenant may change them to match the Database that is still bound to it.
         let is_restored = bound_database.is_some_and(|database| is_target(object, database));
         for path in ["spec.provision", "spec.databaseRef"] {
             if changes(object, old, path) && (stored::has_begun(old) || !is_restored) {
@@ -145,7 +145,8 @@ fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dy
     if stored::is_deleting(old) {
         return Some(refused_binding(Message::new("cannot be set while the database is being deleted", "")));
     }
-    // Allow restoring the `tenantRef` that the Database's status records, even if that Tenant is terminating or deleted.
+    // Skip the Tenant lookup if `world` may be incomplete. Also skip it if the update restores the `tenantRef` from the
+    // Database's status: that is allowed even after the Tenant is deleted.
     if !world.knows_absence() || is_in(stored::release(old)) || is_in(stored::status(old)) {
         return None;
     }
@@ -175,9 +176,10 @@ fn asks_for(tenant: &Value, name: &str) -> bool {
     }
 }
 
-/// Validates an update that removes `spec.tenantRef`, which frees the Database for another Tenant. The removal is allowed if
-/// the Tenant was deleted and the Database's status records that. It is also allowed if the field was set by bypassing
-/// admission.
+/// Validates an update that removes `spec.tenantRef` to free the Database for another Tenant.
+///
+/// Normally the old Tenant must be deleted first, and `status.release` must record the deletion. The exception is a
+/// `spec.tenantRef` that was set by bypassing admission.
 fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     let uid = stored::tenant_uid(old);
     let released =
@@ -226,10 +228,11 @@ fn old_password_warning(old: &Value) -> Option<Finding> {
     (!has("twinRole") && !has("handBackPending")).then(|| finding.as_warning())
 }
 
-/// Whether `spec.tenantRef` was set to `uid` by bypassing admission. Such a reference is safe to remove.
+/// Guesses whether someone bypassed admission to set `spec.tenantRef` to the Tenant `uid`. Such a reference is safe to
+/// remove.
 ///
-/// This is assumed if a status shows that the Database belongs to another Tenant. The result is always false if the Tenant
-/// with `uid` names the Database in its own status.
+/// Returns false if that Tenant's status names this Database. Otherwise, returns true if the Database's status names another
+/// Tenant, or another Tenant's status names this Database.
 fn bypassed_admission(old: &Value, uid: &str, world: &dyn World) -> bool {
     let own = stored::uid(old);
     let has_it = |tenant: &Value| !own.is_empty() && stored::recorded_uid(tenant, "databaseRef") == own;

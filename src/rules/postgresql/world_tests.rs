@@ -129,8 +129,8 @@ fn terminating_holders_and_restored_bindings_only_warn() {
     assert!(found(TENANT, &dynamic("orders"), None, &[instance("postgres"), own]).is_empty());
 }
 
-/// A Tenant and the Database that it already has must stay editable when a newer Tenant asks for the same database and role
-/// names. They could not resolve that conflict, because their names are immutable.
+/// A newer Tenant requests the database and role names of an existing Tenant. Updates to the existing Tenant and its
+/// Database must still be admitted: their names are immutable, so no edit could resolve the conflict.
 #[test]
 fn updates_ignore_duplicates_of_immutable_names() {
     let owned = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");

@@ -29,8 +29,8 @@ pub struct Content {
 }
 
 impl Content {
-    /// Summarizes `secret`. If `plausible_at` is given, also evaluates `policy.requirePlausibleValues` at that time, which
-    /// is needed only to generate contracts.
+    /// Summarizes `secret`. Pass the current time as `plausible_at` to also find the keys that would fail
+    /// `policy.requirePlausibleValues`. Only a scan that generates contracts needs those keys.
     pub fn of_secret(secret: SecretFacts, plausible_at: Option<Timestamp>) -> Self {
         let entries = || secret.data.iter().map(|(key, value)| (key, value.expose()));
         Self {

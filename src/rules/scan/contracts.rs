@@ -1,8 +1,7 @@
-//! Generates starter SecretContracts for `covenant scan --contracts`: one for each Secret and each distinct set of keys that
-//! containers use.
+//! Generates starter SecretContracts for `covenant scan --contracts`.
 //!
-//! A single contract per Secret would require every key in every container. Fixing the resulting findings would give
-//! containers keys that they must not have.
+//! A Secret gets several contracts if containers use different keys of it: one contract per set of keys. A single contract
+//! would require every container to use every key, including keys that the container must not see.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,7 +39,8 @@ pub struct Contract {
 /// Maps each Secret key that a container uses to whether the key is required.
 type Keys<'a> = BTreeMap<&'a str, bool>;
 
-/// An object that uses a Secret, with the names of some of its containers. These containers all use the same keys.
+/// An object that uses a Secret, and the names of a group of its containers. All containers in the group use the same keys
+/// of the Secret.
 type Taker<'a> = (&'a User, Vec<&'a str>);
 
 impl Estate {
@@ -124,8 +124,8 @@ fn all_keys<'a>(row: &'a Row<'_>) -> impl Iterator<Item = (&'a str, bool)> {
     row.keys.iter().flatten().map(move |key| (key.as_str(), is_certain))
 }
 
-/// The keys that would fail `policy.requirePlausibleValues` in a contract that requires the keys in `rules`. The policy
-/// checks `tls.crt` and `tls.key` even if `rules` does not list them.
+/// The Secret's keys that would fail `policy.requirePlausibleValues`. Only the keys in `rules` and the `tls.*` keys are
+/// checked. If `rules` is empty, all keys are checked.
 fn implausible_keys(row: &Row<'_>, rules: &[RequiredKey]) -> Vec<String> {
     let is_inspected = |key: &&String| {
         rules.is_empty() || key.starts_with("tls.") || rules.iter().any(|rule| rule.name == **key)

@@ -25,7 +25,7 @@ use crate::rules::secret_contract::state::mount_errors;
 pub struct Settings {
     /// The Secrets declared with `--made-elsewhere`, which are created outside the scanned manifests.
     pub made_elsewhere: Vec<Declaration>,
-    /// Whether the scanned objects are the only source of Secrets (`--complete`), so that any other Secret is missing.
+    /// Whether `--complete` was given. If so, a Secret counts as missing unless a scanned object creates it.
     pub is_complete: bool,
     /// Whether the objects come from a cluster. If so, references are checked against the actual Secrets, not predicted
     /// ones.
@@ -52,16 +52,17 @@ pub struct Estate {
     /// The cert-manager issuers that use ACME. A ClusterIssuer has an empty namespace.
     pub(super) acme_issuers: BTreeSet<SecretName>,
     pub(super) config_maps: BTreeSet<SecretName>,
-    /// For each object that creates a Secret, the hashes of its spec fields. Used to compare its manifest with its version
-    /// in the cluster.
+    /// Hashes of the spec fields of each object that creates a Secret. They show whether the object's manifest differs from
+    /// the version in the cluster.
     pub(super) specs: HashMap<Identity, HashSet<u64>>,
-    /// The `ObjectRef::id` of each Secret-creating object whose copy in the cluster reports a failure.
+    /// The objects that should create a Secret but report a failure in the cluster, by `ObjectRef::id`.
     pub(super) failed: BTreeSet<usize>,
     pub(super) users: BTreeMap<Identity, User>,
     /// Findings that concern a single object. They are discarded if a later manifest redefines the object.
     pub(super) errors: BTreeMap<Identity, Vec<Finding>>,
     pub(super) duplicates: Vec<Finding>,
-    /// By ExternalSecret id: the keys that it fetches but that its template leaves out of the Secret.
+    /// The keys that each ExternalSecret fetches but does not write to its Secret, because its template omits them. Indexed
+    /// by `ObjectRef::id`.
     pub(super) replaced_keys: HashMap<usize, BTreeSet<String>>,
     /// The Secrets in the scanned manifests whose values could be read.
     pub(super) given: BTreeMap<SecretName, Content>,
@@ -69,8 +70,8 @@ pub struct Estate {
     pub(super) stored: BTreeMap<SecretName, Lookup<Content>>,
     /// The names of the Secrets that exist in the cluster.
     pub(super) listed: BTreeSet<SecretName>,
-    /// Secrets that must not be suggested in place of a missing one. They are used or owned by an object that the scan does
-    /// not report on.
+    /// Secrets that an object outside the scan's scope uses or owns. When a Secret is missing, the scan never suggests one
+    /// of these instead.
     pub(super) reserved: BTreeSet<SecretName>,
     /// Whether some objects in the cluster could not be read. Any Secret might then be in use.
     pub(super) has_unread_users: bool,
@@ -131,13 +132,14 @@ impl Estate {
         }
     }
 
-    /// Adds an object from the cluster, keeping only its references to Secrets that the scanned manifests create. The object
-    /// is ignored if the manifests define it too.
+    /// Adds a cluster object that applying the scanned manifests could affect. Only its references to Secrets from those
+    /// manifests are kept. If the manifests also define this object, the cluster's version is ignored.
     pub fn add_affected(&mut self, object: &Value, reference: &ObjectRef) {
         let mut mentions = Mentions::of_object(object, reference);
         self.mounted_classes.extend(mentions.mounted_classes.drain(..));
         for it in mentions.references.iter_mut().filter(|it| it.secret.is_anywhere()) {
-            // Mark the reference as uncertain. Its namespace is unknown, so it may mean another Secret with the same name.
+            // Mark the reference as uncertain, because its namespace is unknown. It may point to an unrelated Secret that
+            // has the same name as one in the manifests.
             it.grade = it.grade.max(Grade::Weak);
         }
         self.add_user(object, reference, mentions, true);
@@ -214,7 +216,8 @@ impl Estate {
         self.users.values().flat_map(|user| &user.uses)
     }
 
-    /// The names of all referenced Secrets. Never print them: an uncertain reference may really be a password.
+    /// The names of all referenced Secrets. Never print these names: the scan may have mistaken a password for a Secret's
+    /// name.
     pub(super) fn referenced(&self) -> BTreeSet<&SecretName> {
         self.uses().map(|used| &used.secret).collect()
     }
@@ -236,8 +239,8 @@ impl Estate {
         uses.map(|used| &used.secret).filter(|secret| self.is_listed(secret)).cloned().collect()
     }
 
-    /// The referenced Secrets that must be read from the cluster to learn their keys. A reference with an unknown namespace
-    /// expands to all known Secrets of that name, if there are any.
+    /// The referenced Secrets that must be read from the cluster to learn their keys. If a reference's namespace is unknown,
+    /// Secrets with that name in any namespace are considered.
     pub fn secrets_to_read(&self) -> BTreeSet<SecretName> {
         let namesakes = self.namesakes();
         let mut used = BTreeSet::new();
@@ -271,8 +274,8 @@ impl Estate {
         let is_known = known.is_some();
         let mut user = known.unwrap_or_else(|| User::without_uses(object, reference));
         if !is_known && !only_if_affected && has_row(reference.group(), &reference.kind) {
-            // Drop references to the Secret that this object creates. A Certificate's `secretName`, for example, is an
-            // output.
+            // Do not count an object as a user of the Secret that it creates. For example, a Certificate's `secretName`
+            // names the Secret to write, not a Secret to read.
             let made = self.makers.of_object(reference);
             mentions.references.retain(|it| made.iter().all(|maker| maker.target() != it.secret));
         }
@@ -322,8 +325,8 @@ impl Estate {
         true
     }
 
-    /// Whether the scanned manifests also define `stored`, an object from the cluster. A cluster-scoped object matches in
-    /// any namespace, because its manifest may have been given a namespace anyway.
+    /// Whether the scanned manifests also define the cluster object `stored`. For a cluster-scoped object, the manifest's
+    /// namespace is ignored, because tools such as kustomize may have added one.
     fn is_defined(&self, stored: &ObjectRef) -> bool {
         let identity = stored.identity();
         if !stored.namespace.is_empty() {

@@ -183,8 +183,8 @@ pub(super) const fn consequence(user: &User, reference: &Use, exists: bool) -> &
     }
 }
 
-/// Formats keys for a message, such as `the keys "a", "b"`. The empty string stands for a key that is empty or not a string
-/// in the manifest.
+/// Formats keys for a message, such as `the keys "a", "b"`. An empty string in `keys` is printed as `an empty or non-string
+/// key`.
 fn taken_keys(keys: &BTreeSet<&str>) -> String {
     let named: Vec<_> = keys.iter().filter(|key| !key.is_empty()).collect();
     let noun = if named.len() == 1 { "key" } else { "keys" };

@@ -20,7 +20,7 @@ closed_words! {
         MakerLeftOut,
         /// With --base: the change removes the object that creates a Secret, but the Secret is still used.
         MakerRemoved,
-        /// The template of an ExternalSecret reads a field that spec.data does not fetch, so it fails or renders an
+        /// An ExternalSecret's template uses a field that spec.data does not fetch. The template then fails or renders an
         /// incomplete value.
         TemplateFieldMissing,
         /// An object that creates a Secret is defined twice with different content. Only one definition reaches the cluster.
@@ -33,9 +33,9 @@ closed_words! {
         PullSecretIgnored,
         /// A container cannot start because of its mounts, or because a value cannot be an environment variable.
         ContainerCannotStart,
-        /// A value is almost certainly a mistake: a placeholder, a variable that ends in a line break, a URL whose password
-        /// is not percent-encoded, base64 applied twice, or a certificate that is malformed, has expired or does not match
-        /// its private key.
+        /// A value is almost certainly a mistake. This covers placeholders, variables that end in a line break, URL
+        /// passwords that are not percent-encoded, and base64 applied twice. It also covers certificates that are malformed,
+        /// have expired or do not match their private key.
         ImplausibleValue,
         /// An environment variable or an argument names a file in a mounted Secret, but the mount has no such file.
         FileNotMounted,
@@ -58,10 +58,11 @@ closed_words! {
         /// A root, such as a kustomize overlay, cannot be built, so it is not scanned. With --base, this is an error if the
         /// change broke the build.
         RootBroken,
-        /// A build step of a root, such as a remote base, a Helm chart or a plugin, is skipped. Without --complete, the scan
-        /// reports that root's errors as warnings.
+        /// The scan skips a build step, such as a remote base, a Helm chart or a plugin. Errors in the affected root (an
+        /// overlay, for example) are then reported as warnings, unless --complete is given.
         NotFollowed,
-        /// A file that no root includes cannot be read, or Flux or Argo CD name a path in another repository.
+        /// The scan skips a file that it cannot read and that is not part of any root, such as an overlay. This is also
+        /// reported when Flux or Argo CD names a path in another repository.
         FileSkipped,
         /// A pattern of --exclude or an entry of .covenant.yaml matches nothing.
         UnusedSetting,

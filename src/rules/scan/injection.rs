@@ -1,8 +1,8 @@
-//! Applies variable injection during a scan. A workload with the `inject` label uses the Secrets of the contracts that it
-//! names.
+//! Simulates the injection of environment variables during a scan. A workload with the `inject` label names SecretContracts,
+//! and the scan counts it as a user of their Secrets.
 //!
-//! A contract may come after its workload in the input, so such workloads are added a second time once all contracts are
-//! known.
+//! The scan may read a workload before its contracts. So it processes each labelled workload again after reading all
+//! contracts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,12 +25,13 @@ pub(super) struct Injection {
     contracts: BTreeMap<String, Contracts>,
     /// The namespace and name of each contract that does not enable injection.
     others: BTreeSet<(String, String)>,
-    /// Whether the list of contracts is complete, so that an unlisted contract does not exist. `None` until all contracts
-    /// are added.
+    /// Whether the scan has seen every contract. If so, a reference to an unknown contract is an error. `None` while
+    /// contracts are still being added.
     knows_absence: Option<bool>,
     /// The workloads with the `inject` label, held back until all contracts are added.
     pub(super) pending: BTreeMap<Identity, (Value, ObjectRef)>,
-    /// The workloads from the cluster that were added only because they may use Secrets that the scanned manifests create.
+    /// Workloads that exist in the cluster but not in the scanned manifests. They are included because they may use Secrets
+    /// that the manifests create.
     pub(super) affected: BTreeSet<Identity>,
     /// For each namespace, whether the cluster's injection webhook covers it.
     coverage: BTreeMap<String, Coverage>,
@@ -79,8 +80,11 @@ impl Injection {
     }
 }
 
-/// Whether to evaluate injection for this object, which is true only for top-level workloads. A workload's Pods already have
-/// their variables. A custom resource is skipped because the name of the workload that its operator creates is unknown.
+/// Whether to simulate injection for this object. True only for top-level workloads.
+///
+/// A Pod that belongs to a workload is skipped, because the webhook has already injected its variables. Most custom
+/// resources are skipped too: contracts list workloads by name, and the scan cannot know what an operator will name its
+/// workload.
 fn is_evaluated(object: &Value, kind: &str) -> bool {
     match kind {
         "Pod" | "ReplicaSet" | "Job" => controller(object).is_none(),

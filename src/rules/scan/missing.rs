@@ -56,8 +56,8 @@ impl Estate {
                 candidates.insert(secret, candidate);
             }
         }
-        // Match Secrets from other parts of the repository by name, not by keys. Among so many Secrets, some would have the
-        // same keys by coincidence.
+        // Also suggest Secrets from other parts of the repository, but only for a similar name. Their keys are not compared:
+        // in a large repository, unrelated Secrets often have the same keys.
         for secret in self.spare.keys().filter(|it| !made.contains(it) && !used.contains_key(it)) {
             candidates.insert(secret, Candidate { has_namespace: true, ..Candidate::default() });
         }

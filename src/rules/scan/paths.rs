@@ -62,8 +62,8 @@ pub(super) fn mounted_paths(object: &Value, user: &User) -> Vec<MountedPath> {
     paths
 }
 
-/// Yields the absolute paths that are the whole value of a variable, an argument or a `--flag=value`. A path from a variable
-/// comes with the variable's name.
+/// Yields the absolute paths in a container's variables and arguments, as (variable name if any, path). A path must be the
+/// entire value, or follow `--flag=`.
 fn literal_paths(container: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
     let variables = items_at(container, "/env");
     let variables = variables.filter_map(|it| Some((Some(word_at(it, "/name")?), word_at(it, "/value")?)));
@@ -95,7 +95,8 @@ fn resolve<'a>(
     });
     let (mount, below) = around.min_by_key(|(_, below)| below.len())?;
     let file = *below.first()?;
-    // `file` also exists if another volume is mounted at or below that path, because mounting creates the parent folders.
+    // Check whether another volume is mounted at or below `file`. If so, the mount creates that path, and the Secret does
+    // not need to provide it.
     let on_the_way = path.get(..=path.len() - below.len())?;
     let is_folder = container
         .volume_mounts
@@ -113,7 +114,8 @@ fn segments(path: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Estate {
-    /// Warns about each path that names a file that the mounted Secret is known not to provide.
+    /// Warns if a container expects a file in a mounted Secret, but the file will not be there. Stays silent if the files in
+    /// the mount are unknown.
     pub(super) fn missing_files(&self, rows: &[Row<'_>]) -> Vec<Finding> {
         let keys: HashMap<_, _> =
             rows.iter().filter_map(|row| Some((row.secret, row.keys.as_ref()?))).collect();

@@ -15,8 +15,8 @@ pub struct Rollout {
     pub generation: i64,
     /// `spec.selector`.
     pub selector: Value,
-    /// The time of the Secret change that caused Covenant's last restart of this workload. Read from a pod template
-    /// annotation.
+    /// Covenant restarts a workload when its Secret changes. This is the time of the change that caused the last restart, as
+    /// recorded in a pod template annotation.
     pub restarted_for: Option<Timestamp>,
     /// Why a change of the pod template would not replace all Pods.
     pub obstacle: Option<Obstacle>,

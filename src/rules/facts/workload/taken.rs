@@ -21,13 +21,14 @@ pub(crate) struct Taken<'a> {
 /// Which part of a Secret a container uses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Part<'a> {
-    /// Every key, or a part that is known only at run time.
+    /// The whole Secret. Also used if the keys are not known until the container starts.
     All,
     /// A single key, named by a `secretKeyRef` or in a volume's `items`.
     Key(&'a str),
-    /// A key in `items` that the mount's `subPath` leaves out. The Pod needs it, but this container does not see it.
+    /// A key that must exist although this container cannot see it. The volume lists the key in `items`, but the container's
+    /// `subPath` mounts a different part of the volume.
     Hidden(&'a str),
-    /// The key that a `subPath` selects from a volume without `items`.
+    /// A single key that is mounted with `subPath`. The volume has no `items`, so the `subPath` is the key's name.
     File {
         key: String,
         /// Whether the file must come from this Secret. False in a projected volume, where another source may provide it.

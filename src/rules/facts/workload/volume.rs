@@ -59,7 +59,8 @@ pub enum ProjectedSource {
     Other {
         /// The file paths that the source lists explicitly.
         paths: Vec<String>,
-        /// Whether the source adds files with unknown names. True for a ConfigMap without `items`, whose keys are not read.
+        /// Whether the source may add files that are not in `paths`. This is true for a ConfigMap without `items`: each of
+        /// its keys becomes a file, and Covenant does not read those keys.
         open: bool,
     },
 }

@@ -56,8 +56,8 @@ pub(in crate::rules::scan) fn of_annotations(annotations: &Value, tls: Option<&V
     makers
 }
 
-/// Adjusts `makers` for annotations that copy a Secret to other namespaces or add keys to it. `pointers` are the JSON
-/// pointers at which `object` holds the annotations for its Secrets.
+/// Updates the predicted Secrets in `makers` according to their annotations. An annotation can ask an operator to copy a
+/// Secret to other namespaces, or to add keys to it. `pointers` are the JSON pointers to those annotations in `object`.
 pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -> Vec<Maker> {
     let own = object.pointer("/metadata/annotations");
     let template = word(own, "cert-manager.io/secret-template");

@@ -27,7 +27,7 @@ pub struct Maker {
     pub secret: String,
     /// The namespaces in which the Secret appears.
     pub reach: Reach,
-    /// Every key that the Secret may have; `None` if the object does not determine them all.
+    /// The complete set of keys that the Secret can have. `None` if the object's manifest does not reveal all of them.
     pub keys: Option<BTreeSet<String>>,
     /// The Secret's type; `None` if the object does not determine it.
     pub type_: Option<String>,
@@ -63,7 +63,7 @@ pub enum Reach {
     /// In the object's namespace.
     #[default]
     Namespace,
-    /// In the object's namespace, but the Secret's name is known only as a wildcard pattern.
+    /// In the object's namespace. Part of the Secret's name is unknown, so `Maker::secret` contains a `*` wildcard.
     Pattern,
     /// In other namespaces, as a copy.
     OtherNamespaces,
@@ -77,8 +77,8 @@ impl Maker {
         Self::with_outputs(object, reference, Mentions::of_object(object, reference).outputs)
     }
 
-    /// Combines the Secrets that `table` predicts for the object's kind with `outputs`, the Secrets found by searching its
-    /// fields.
+    /// Lists the Secrets that `object` creates, from two sources. The `table` module predicts Secrets for known kinds.
+    /// `outputs` are the Secrets that the caller found by searching the object's fields.
     pub(super) fn with_outputs(object: &Value, reference: &ObjectRef, outputs: Vec<Self>) -> Vec<Self> {
         let mut makers = table::read(object, reference);
         makers.retain(|maker| !maker.secret.is_empty());
@@ -161,10 +161,10 @@ pub(super) fn of_embedded(object: &Value, reference: &ObjectRef) -> impl Iterato
 #[derive(Debug, Default)]
 pub struct Makers {
     definitions: BTreeMap<Identity, Vec<Maker>>,
-    /// Maps a Secret's index key (`Maker::slot`) to the objects that create the Secret. Redefining an object does not remove
-    /// its old entries.
+    /// The objects that create each Secret, by the Secret's namespace and name (see `Maker::slot`). Entries can be stale,
+    /// because they are not removed when an object is redefined.
     slots: HashMap<SecretName, BTreeSet<Identity>>,
-    /// Maps each Secret name to the index keys in `slots` that have this name.
+    /// The keys of `slots`, grouped by Secret name, for finding a Secret in any namespace.
     by_name: HashMap<String, BTreeSet<SecretName>>,
 }
 

@@ -10,16 +10,18 @@ use crate::rules::facts::WorkloadFacts;
 use crate::rules::scan::references::is_skipped_kind;
 use crate::rules::scan::{ObjectRef, SecretName, items_at, word_at};
 
-/// A custom resource is presumed to create a Secret with its own name, except in these API groups. Their objects are often
-/// named after an application, but create no such Secret.
+/// API groups that are exempt from the guess that a custom resource named `x` creates a Secret named `x`. Objects in these
+/// groups often share an application's name with its Secret, but do not create that Secret.
 const OTHER_GROUPS: [&str; 5] =
     ["*.fluxcd.io", "argoproj.io", "*.openshift.io", "operators.coreos.com", "*.k8s.io"];
 
-/// Kinds that are not presumed to create a Secret with their own name.
+/// Kinds that are exempt from the guess that a custom resource named `x` creates a Secret named `x`.
 const OTHER_KINDS: [&str; 5] = ["*Monitor", "*Route", "*Rule", "*Policy", "Probe"];
 
-/// Maps Secret names to the object that probably creates them. A name may be any word from a Job's script, even a password,
-/// so print it only if something refers to that Secret.
+/// Guesses about which object creates each Secret.
+///
+/// Print a guessed Secret name only if something refers to that Secret. The name can be any word from a Job's script, even a
+/// password.
 #[derive(Debug, Default)]
 pub(in crate::rules::scan) struct Presumptions {
     objects: Vec<ObjectRef>,
@@ -41,7 +43,8 @@ impl Presumptions {
             ("rbac.authorization.k8s.io", "Role") if may_create_secrets(object) => {
                 self.creating_roles.insert(SecretName::new(&reference.namespace, &reference.name));
                 let names = secret_rules(object).flat_map(|rule| items_at(rule, "/resourceNames"));
-                // RBAC cannot restrict `create` to certain names, so take the Secret names from the Role's other rules.
+                // Guess that the Secrets in the Role's `resourceNames` are the ones that get created. Search all rules about
+                // Secrets, because RBAC cannot limit the `create` rule itself to certain names.
                 names.filter_map(Value::as_str).collect()
             }
             ("rbac.authorization.k8s.io", "Role") => return,
@@ -69,7 +72,7 @@ impl Presumptions {
         self.objects.get(*self.by_secret.get(secret)?)
     }
 
-    /// Whether `self` has a Role in `namespace` that allows creating Secrets and that `other` lacks.
+    /// Whether `self` has a Role that `other` lacks. Only Roles that allow creating Secrets in `namespace` count.
     pub(in crate::rules::scan) fn has_extra_creator(&self, other: &Self, namespace: &str) -> bool {
         self.creating_roles.difference(&other.creating_roles).any(|role| role.namespace == namespace)
     }

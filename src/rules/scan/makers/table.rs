@@ -162,8 +162,8 @@ fn certificate(object: &Value, _: &str) -> Vec<Maker> {
 
 fn tenant(object: &Value, _: &str) -> Vec<Maker> {
     let tenant = EffectiveTenant::of_object(object);
-    // The default Secret name contains the Instance's name. A Tenant with `databaseRef` does not name its Instance, so use a
-    // wildcard for that part.
+    // The default Secret name is `<instance>-<tenant>-postgresql`. A Tenant with `databaseRef` does not name its Instance,
+    // so use `*` for `<instance>`.
     let is_named = tenant.declared_secret_name.is_some() || tenant.instance().is_some();
     let secret = tenant.secret_name(tenant.instance().unwrap_or("*")).unwrap_or_default();
     let reach = if is_named { Reach::Namespace } else { Reach::Pattern };

@@ -41,8 +41,8 @@ pub(super) enum Meaning {
     SecretOrConfigMap,
 }
 
-/// A rule is a meaning, a value shape and a list of field name patterns. A field gets the meaning if it has that shape and
-/// matches a pattern. The pattern `parent>field` also matches on the parent field's name.
+/// A rule for recognizing fields that name a Secret: (what the field means, the shape of its value, patterns for its name).
+/// A field must have the shape and match one of the patterns. The pattern `a>b` matches a field `b` inside a field `a`.
 type Rule = (Meaning, Shape, &'static [&'static str]);
 
 /// The first rule that matches applies.
@@ -121,8 +121,8 @@ const SKIPPED_KINDS: &[(&str, &str)] = &[
     (DATABASE_GROUP, "PostgreSQLTenant"),
 ];
 
-/// The groups and kinds that read Secrets from a namespace that the object does not state, such as an operator's or a
-/// gateway's.
+/// The (group, kind) patterns of objects whose Secrets may be in any namespace. For example, the Secret may be in the
+/// operator's namespace, which the manifest does not show.
 const ANY_NAMESPACE: &[(&str, &str)] = &[
     ("*", "Cluster*"),
     ("*", "*Class"),
@@ -132,8 +132,9 @@ const ANY_NAMESPACE: &[(&str, &str)] = &[
     (DATABASE_GROUP, "PostgreSQLInstance"),
 ];
 
-/// API groups whose objects read Secrets from their own namespace, except for the kinds in `ANY_NAMESPACE`. An object of any
-/// other group might be cluster-scoped, even if kustomize has given it a namespace.
+/// API groups whose objects read Secrets from their own namespace. The kinds in `ANY_NAMESPACE` are exceptions.
+///
+/// For other groups, `metadata.namespace` proves nothing: kustomize also adds it to cluster-scoped custom resources.
 const OWN_NAMESPACE: &[&str] = &[
     "",
     "*.fluxcd.io",
@@ -244,7 +245,7 @@ pub(super) fn reads_any_namespace(group: &str, kind: &str) -> bool {
     kind != "Cluster" && is_listed(ANY_NAMESPACE, group, kind)
 }
 
-/// Whether, in this API group, a reference without a namespace is known to mean the object's own namespace.
+/// Whether objects in this API group are known to look for a Secret in their own namespace by default.
 pub(super) fn reads_own_namespace(group: &str) -> bool {
     OWN_NAMESPACE.iter().any(|groups| matches(groups, group))
 }

@@ -13,7 +13,8 @@ pub(super) fn of_map(map: &Map<String, Value>) -> Vec<Key<'_>> {
     collect(map, |field| KEY_FIELDS.contains(&field), true)
 }
 
-/// The keys named by the siblings of `field`, a string field that holds a Secret's name.
+/// Finds the Secret keys that a reference asks for. `field` holds the Secret's name, and the keys are in neighbouring
+/// fields, as in `{secretName: db, key: password}`.
 pub(super) fn beside<'a>(field: Field<'_>, siblings: &'a Map<String, Value>, is_sure: bool) -> Vec<Key<'a>> {
     // Return no keys if the map names a second Secret, because a key could then belong to either one.
     let is_reference = |(name, value): &(&String, &Value)| {
@@ -25,8 +26,8 @@ pub(super) fn beside<'a>(field: Field<'_>, siblings: &'a Map<String, Value>, is_
     };
     let is_alone = siblings.iter().filter(is_reference).count() == 1;
     let is_key = |name: &str| match name {
-        // Accept `key` only next to `*secretName` or `*secretRef`. Next to `existingSecret`, Helm charts use it for a
-        // literal value.
+        // A field called `key` names a Secret key only next to `*secretName` or `*secretRef`. In Helm charts, a `key` next
+        // to `existingSecret` holds the secret value itself.
         "key" => is_sure && field.is_any(&["*secretname", "*secretref"]),
         "secretkey" => is_sure && field.name == "secretname" && siblings.len() == 2,
         _ if name.starts_with("existingsecret") => {
