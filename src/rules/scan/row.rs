@@ -146,7 +146,7 @@ impl Row<'_> {
 pub struct Tally {
     /// References that were checked against the Secret, or against the objects that create it.
     pub evaluated: usize,
-    /// References to a key that the object creating the Secret does not list, but may still provide.
+    /// References to a key that may or may not exist, because only some of the Secret's keys are known.
     pub keys_unknown: usize,
     /// References to a Secret whose source could only be guessed.
     pub maker_presumed: usize,
@@ -229,8 +229,8 @@ impl Estate {
         namesakes
     }
 
-    /// Resolves a reference to a Secret. If the reference may point to any namespace, prefers a Secret that has all the keys
-    /// that `user` needs, and then one in the namespace of `user`.
+    /// Returns the Secret that the reference `wanted` points to. If its namespace is unknown, several Secrets may match by
+    /// name. The best match has all the keys that `user` needs. On a tie, the Secret in the namespace of `user` wins.
     fn resolve<'a>(&self, user: &User, wanted: &'a SecretName, namesakes: &Namesakes<'a>) -> &'a SecretName {
         let Some(secrets) = namesakes.get(wanted.name.as_str()).filter(|_| wanted.is_anywhere()) else {
             return wanted;
@@ -249,14 +249,15 @@ impl Estate {
         secrets.iter().copied().min_by_key(rank).unwrap_or(wanted)
     }
 
-    /// Whether `used` counts as a reference to a Secret. An ambiguous field could hold a password, which must not be
-    /// printed. Such a field counts only if a Secret with that name is known.
+    /// Whether to treat `used` as a real reference to a Secret. Some fields can hold either a Secret's name or a password,
+    /// and the scan must never print a password. So such a field counts only if its value is the name of a known Secret.
     pub(super) fn counts(&self, used: &Use, secret: &SecretName) -> bool {
         match used.origin.grade {
             Grade::Sure | Grade::MaybeIdle => true,
             Grade::SecretOrConfigMap if self.config_maps.contains(secret) => false,
             _ if self.listed.contains(secret) => true,
-            // Ignore Secrets whose name is known only as a wildcard pattern: a password could match the pattern too.
+            // Require an exact name. A wildcard is not enough: it could also match a password, which the scan would then
+            // print.
             _ => {
                 let (makers, _) = self.makers_of(secret);
                 !self.settings.is_cluster && makers.iter().any(|maker| maker.secret == secret.name)

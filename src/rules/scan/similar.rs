@@ -24,12 +24,12 @@ const COMMON_KEYS: [&str; 12] = [
 /// A Secret that exists or will be created, and so can be suggested in place of a missing one.
 #[derive(Default)]
 pub(super) struct Candidate<'a> {
-    /// The keys that other objects reference in this Secret, or `None` if the Secret is unused.
+    /// The keys that other objects read from this Secret. `None` if no object references the Secret.
     pub(super) taken: Option<BTreeSet<&'a str>>,
     /// The keys that the Secret is known to have. The set may be incomplete.
     pub(super) keys: BTreeSet<String>,
-    /// Whether an operator creates this Secret as a side effect. People often give their own Secrets similar names on
-    /// purpose, so such a Secret is suggested only for a one-letter typo.
+    /// Whether an operator creates this Secret as a side effect. If so, it is suggested only for a one-letter typo. Other
+    /// similar names are usually deliberate: people name their own Secrets after the operator's.
     pub(super) is_byproduct: bool,
     /// Whether the Secret's namespace is set explicitly rather than defaulted.
     pub(super) has_namespace: bool,
@@ -50,7 +50,7 @@ enum Feature<'a> {
 /// An index of the Secrets that can be suggested in place of missing ones.
 #[derive(Default)]
 pub(super) struct Candidates<'a> {
-    /// The namespaces of the missing Secrets. `names` has their names.
+    /// The namespaces in which a Secret is missing.
     namespaces: HashSet<&'a str>,
     names: HashSet<&'a str>,
     all: HashMap<&'a SecretName, Candidate<'a>>,
@@ -115,10 +115,10 @@ impl<'a> Candidates<'a> {
         found
     }
 
-    /// Returns the candidates whose name is similar to that of `secret`.
+    /// Returns the Secrets whose name is similar to that of the missing `secret`.
     ///
-    /// For an unused candidate, a typo or two shared words can be enough. A candidate that is already in use needs three
-    /// shared words, and its users must read exactly `keys`.
+    /// An unused Secret can match if the names differ by a typo, or share two words. A Secret that is in use must meet a
+    /// stricter test: the names share three words, and the keys read from it are exactly `keys`.
     fn alike(&self, secret: &SecretName, keys: &BTreeSet<&str>) -> impl Iterator<Item = SecretName> + use<> {
         let mut found = Vec::new();
         for (variant, shared) in variants(&secret.name) {
@@ -148,7 +148,8 @@ impl<'a> Candidates<'a> {
     }
 }
 
-/// Whether the two names share at most one word, and each has a word that the other lacks. The word "secret" is ignored.
+/// Whether two names have too little in common to be confused, like `shop-db` and `shop-mail`. They share at most one word,
+/// and each has a word of its own. "secret" does not count as a word.
 fn share_one_word(name: &str, other: &str) -> bool {
     let [words, others] = [name, other].map(|name| {
         name.split(['-', '.', '_'])

@@ -66,8 +66,10 @@ fn started_at(pod: &Value, container: &str) -> Option<Timestamp> {
     word_at(status, "/state/running/startedAt")?.parse().ok()
 }
 
-/// Estimates from `managedFields` when `key` (or any key, if `None`) was last written. The estimate can be too late, because
-/// the API server keeps only one timestamp for all fields of a field manager.
+/// Estimates when the Secret's `key` was last written. With `None`, considers all keys.
+///
+/// The real write may be earlier. `managedFields` has one timestamp per field manager, which also moves when that manager
+/// changes another field.
 fn last_write(managed_fields: &[Value], key: Option<&str>) -> Option<Timestamp> {
     let manages_key = |entry: &&Value| {
         let fields = keys_at(entry, "/fieldsV1/f:data").chain(keys_at(entry, "/fieldsV1/f:stringData"));
@@ -77,8 +79,8 @@ fn last_write(managed_fields: &[Value], key: Option<&str>) -> Option<Timestamp> 
 }
 
 impl Estate {
-    /// Uses a Secret's `metadata.managedFields` to mark the containers that started before it was last written. Add the Pods
-    /// before calling this.
+    /// Marks the containers that started before `secret` was last written. The time of that write comes from the Secret's
+    /// `metadata.managedFields`. Call this only after all Pods have been added.
     pub fn add_managed_fields(&mut self, secret: &SecretName, managed_fields: &[Value]) {
         for reader in self.running.readers.get_mut(secret).into_iter().flatten() {
             let written = last_write(managed_fields, reader.key.as_deref());

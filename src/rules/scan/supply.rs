@@ -36,13 +36,15 @@ impl Estate {
         };
         let (active, mut ineffective): (Vec<_>, Vec<_>) =
             self.makers.of_secret(&secret.namespace, &secret.name).into_iter().partition(is_active);
-        // Skip conflict resolution if the namespace is unknown: the objects may write different Secrets that share a name.
+        // When several objects write one Secret, `overrule` decides which of them take effect. Skip that if the namespace is
+        // unknown: the objects may write separate Secrets in different namespaces.
         let (makers, overruled) = if secret.is_anywhere() { (active, Vec::new()) } else { overrule(active) };
         ineffective.extend(overruled);
         (makers, ineffective)
     }
 
-    /// The objects that write `secret`, ignoring other parts of the repository. Empty if they only merge keys into it.
+    /// The objects in this set of manifests that write `secret`. Returns an empty list unless at least one of them creates
+    /// the Secret; merging keys into it is not enough.
     pub(super) fn own_makers(&self, secret: &SecretName) -> Vec<&Maker> {
         let (makers, _) = self.split_makers(secret);
         if any_creates(&makers) { makers } else { Vec::new() }
@@ -89,8 +91,10 @@ impl Estate {
         Some(sets.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect())
     }
 
-    /// The `--made-elsewhere` declarations that apply to `secret`. If one of `makers` creates the Secret, only declarations
-    /// that list keys apply. This keeps a broad pattern such as `*` from hiding missing keys.
+    /// The `--made-elsewhere` declarations that apply to `secret`.
+    ///
+    /// A declaration without keys is ignored if one of `makers` creates the Secret. Otherwise a broad pattern such as `*`
+    /// would make the Secret's keys unknown, and missing keys would go unreported.
     pub(super) fn declarations(
         &self,
         secret: &SecretName,
@@ -100,13 +104,14 @@ impl Estate {
         self.settings.made_elsewhere.iter().filter(applies)
     }
 
-    /// Checks whether an object that should create a Secret is failing in the cluster. If it is, and its scanned manifest
-    /// has the same spec, marks it as failed. Applying that manifest would not create the Secret either.
+    /// Records that an object such as an ExternalSecret is failing in the cluster. `object` is the cluster's copy. The
+    /// failure is recorded only if the scanned manifest has the same spec, because a changed spec might fix it.
     pub(crate) fn add_stored_maker(&mut self, object: &Value, reference: &ObjectRef) {
         let has_failed = has_condition(object, &["Ready", "Synced"], "False");
         let given = self.makers.of_object(reference);
         let Some((first, spec)) = given.first().zip(self.specs.get(&reference.identity())) else { return };
-        // Compare as a subset, because the API server adds default values to the stored spec.
+        // The cluster's copy of the spec may have extra fields, because the API server adds defaults. So only check that it
+        // contains the manifest's spec.
         let is_same = || {
             let stored = Maker::of_object(object, reference);
             spec.is_subset(&fingerprints(object))

@@ -1,5 +1,5 @@
-//! Finds the fields that an ExternalSecret's Go template reads. This is not a full parser: it stops at the first action that
-//! may rebind `.` to something other than the fetched data.
+//! Finds the fields that an ExternalSecret's Go template reads, such as `user` in `{{ .user }}`. This is not a full parser.
+//! It stops at the first `range`, `with`, `define` or `block`, because these can change what `.` means.
 
 use std::collections::BTreeSet;
 

@@ -142,8 +142,8 @@ impl User {
         }
     }
 
-    /// Adds the references that the generic field search found. If a reference is already known from the pod template or TLS
-    /// section, only its field path is recorded.
+    /// Adds the `references` found by searching all fields of the object. Some were already collected from the pod template
+    /// or the TLS section. Those are not added twice; the existing entry just gets their field path.
     pub(super) fn add_references(&mut self, references: Vec<Reference>) {
         let section = match self.workload {
             Some(_) => format!("/{}/", WorkloadFacts::pod_spec_path(&self.object.kind).join("/")),
@@ -249,8 +249,8 @@ impl Owners {
         if user.object.kind != "Pod" {
             self.roots.insert(uid.to_owned(), root.clone());
         }
-        // Deduplicate only these kinds, which are copies of their owner's pod template. Two Deployments with the same owner
-        // are checked separately.
+        // Pods, ReplicaSets and Jobs copy their owner's pod template, so drop their duplicate references. Other owned
+        // objects, such as an operator's Deployments, keep all their references.
         let is_copy = matches!(user.object.kind.as_str(), "Pod" | "ReplicaSet" | "Job");
         let is_first = !self.seen.contains_key(&root);
         let seen = self.seen.entry(root).or_default();

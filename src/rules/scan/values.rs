@@ -78,8 +78,8 @@ impl Estate {
         findings
     }
 
-    /// The object to attach a finding to: the Secret's manifest or, for a Secret read from the cluster, the first object
-    /// that uses it.
+    /// Returns the object on which to report a suspicious value. Normally that is the Secret's manifest. A Secret read from
+    /// the cluster has no manifest, so the first object that uses it is returned.
     fn object_to_edit<'a>(&'a self, secret: &SecretName, row: Option<&Row<'a>>) -> Option<&'a ObjectRef> {
         if let Some(row) = row.filter(|row| row.presence == Presence::Stored) {
             return row.users.first().map(|(user, _)| &user.object);
@@ -88,8 +88,8 @@ impl Estate {
         makers.map(|maker| &maker.object).find(|it| it.kind == "Secret" && it.namespace == secret.namespace)
     }
 
-    /// Decides whether to report a suspicious value. Returns the problem and a suffix for the message, which is empty or
-    /// names the affected object.
+    /// Returns the problem with a suspicious value, or `None` if it should not be reported. The string is extra text for the
+    /// message, such as which workload is affected. It may be empty.
     fn confirm(
         &self,
         suspicion: Suspicion,

@@ -30,8 +30,8 @@ fn portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
     }
 }
 
-/// Checks that no two keys map to the same environment variable. A key without `envName` maps to its own name. If that name
-/// equals another key's `envName`, the error is always reported on the `envName`.
+/// Checks that no two keys use the same environment variable name. A key's variable is named by its `envName`, or else by
+/// the key itself. A clash is always reported on an `envName` field.
 fn unique(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     let written = written(object, &["requiredKeys"]).and_then(Value::as_array);
     let has_own = |key: &EffectiveKey<'_>| {

@@ -65,8 +65,8 @@ fn bounds(key: &EffectiveKey<'_>, findings: &mut Findings) {
 
 fn check_pattern(pattern: &str, field: impl Fn() -> FieldPath, findings: &mut Findings) {
     if pattern.len() > limits::PATTERN_BYTES {
-        // The limit is in bytes, but the schema counts code points. Skip patterns that the schema already rejects, to avoid
-        // a duplicate error.
+        // Report the pattern only if the schema check has not already done so. The schema counts characters, not bytes, so
+        // it can miss a pattern with multi-byte characters.
         if pattern.chars().count() <= limits::PATTERN_BYTES {
             let limit = limits::PATTERN_BYTES as u64;
             findings.push(Finding::too_long(RuleId::ContractPattern, field(), pattern.len(), limit, "byte"));

@@ -14,8 +14,8 @@ mod tests;
 
 pub use shape::{ORDER, shape};
 
-/// Returns the raw value at `path` under `spec`, even if it has the wrong type. Callers use it to avoid reporting a
-/// malformed field as missing too.
+/// Returns the raw JSON at `path` under `spec`, whatever its type. This lets callers tell a missing field from a malformed
+/// one, so that they do not report a malformed field as missing.
 fn written<'a>(object: &'a Value, path: &[&str]) -> Option<&'a Value> {
     path.iter().try_fold(object.get("spec")?, Value::get).filter(|value| !value.is_null())
 }

@@ -1,6 +1,7 @@
-//! Finds the Secrets that an object of any kind reads and writes, by the names and shapes of its fields.
+//! Finds the Secrets that an object reads and writes. It works for any kind, because it looks only at the names and shapes
+//! of fields.
 //!
-//! `grammar` has the rules as data, `walk` applies them to an object, and `schema` to the schema of a kind.
+//! `grammar` defines the rules. `walk` applies them to an object. `schema` applies them to a kind's OpenAPI schema.
 
 mod grammar;
 mod keys;

@@ -28,8 +28,8 @@ pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
     };
     let scope = Scope {
         namespace: if is_anywhere { SecretName::ANY_NAMESPACE } else { &reference.namespace },
-        // A template or an operator-owned object can be an old revision or an unused copy, so its references may have no
-        // effect.
+        // Templates and operator-owned objects are often old revisions or unused copies. A broken reference in them may do
+        // no harm.
         may_be_idle: kind.ends_with("Template") || controller(object).is_some(),
         ..Scope::default()
     };
@@ -173,8 +173,9 @@ impl<'a> Walk<'a> {
         }
         if let (Some((meaning, shape)), Some(name)) = (rule, text(map, "name")) {
             let is_list_of_secrets = field.name == "secrets";
-            // The reference is uncertain in two cases. If the map has `create` or `data`, a chart may create the Secret
-            // itself. If a `secrets` list is deeply nested, it often names entries of an external store.
+            // Treat the reference as uncertain if it may not need an existing Secret. With `create` or `data`, a chart may
+            // create the Secret itself. A deeply nested `secrets` list often names entries of an external store, not
+            // Kubernetes Secrets.
             let is_uncertain = ["create", "data"].iter().any(|field| map.contains_key(*field))
                 || (is_list_of_secrets && self.depth() > 2);
             let meaning = if is_uncertain { Meaning::Weak } else { meaning };
@@ -221,8 +222,8 @@ impl<'a> Walk<'a> {
         if meaning == Meaning::Output || scope.below == Below::Output {
             return self.output(name, namespace, None, scope);
         }
-        // The reference is uncertain in two cases. With `create: true`, a chart may create the Secret itself. And
-        // `spec.secretName` is an input for some kinds, but an output for others.
+        // Treat the reference as uncertain if the Secret may be created here rather than read. A chart may do that with
+        // `create: true`. Some kinds also use `spec.secretName` to name a Secret that they create.
         let is_uncertain = siblings.get("create") == Some(&Value::Bool(true))
             || (field.is_any(&["spec>secretname"]) && self.depth() == 2);
         let meaning = if is_uncertain { Meaning::Weak } else { meaning };

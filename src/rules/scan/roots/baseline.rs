@@ -20,7 +20,7 @@ use crate::rules::scan::{Finding, ObjectRef, Presence, Row, ScanReason, SecretNa
 pub struct Baseline {
     /// The results for each root (such as an overlay), by its id.
     roots: BTreeMap<String, BaseRoot>,
-    /// The Secrets that were required somewhere in the base revision, but that nothing created.
+    /// The Secrets that were already missing in the base revision: an object required them, but nothing created them.
     unmade: HashSet<SecretName>,
 }
 
@@ -42,15 +42,15 @@ struct BaseRoot {
 struct Key {
     reason: &'static str,
     secret: Option<SecretName>,
-    /// The kind, namespace and name of the finding's object. `None` if the finding reports a missing Secret, because each
-    /// revision may report it on a different object.
+    /// The kind, namespace and name of the object that the finding is reported on. `None` for a missing Secret: that is the
+    /// same problem in both revisions, even if it is reported on different objects.
     object: Option<[String; 3]>,
     /// The name of the affected Secret key. For a finding that is not about a Secret, the finding's message instead.
     detail: Option<String>,
 }
 
-/// Returns the identifiers by which a finding is compared between revisions. A `KeyNotMade` finding gets one identifier per
-/// missing Secret key, so that a newly missing key counts as a change.
+/// Returns the identifiers used to look for the same finding in the other revision. A `KeyNotMade` finding gets one for each
+/// missing Secret key. So if one more key goes missing, the finding counts as new.
 fn keys(root: &Root, finding: &Finding, rows: &[Row<'_>]) -> Vec<Key> {
     let ObjectRef { kind, namespace, name, id, .. } = &finding.object;
     let name = root.hashed_names.get(name).unwrap_or(name);
@@ -88,8 +88,8 @@ impl Baseline {
                 if let Some(maker) = row.makers.first().filter(|_| row.presence == Presence::Made) {
                     let lender = foreign.get(row.secret).and_then(|maker| roots.all.get(maker.root));
                     let made = (maker.object.clone(), lender.unwrap_or(root).id.clone());
-                    // Store the Secret under the name that each reference uses, even if its namespace is unknown. A lookup
-                    // must still work after the change removes the Secret, when the namespace can no longer be resolved.
+                    // Also store the Secret as each reference names it, possibly with an unknown namespace. If the change
+                    // removes the Secret, the scan can no longer work out its namespace, and has to look it up in this form.
                     let wanted =
                         row.users.iter().flat_map(|(_, uses)| uses).map(|used| root.unhashed(&used.secret));
                     former.made.extend(wanted.map(|secret| (secret, made.clone())));
@@ -151,8 +151,8 @@ impl Baseline {
     }
 }
 
-/// An index key for pairing a new, broken reference with a new, unused Secret. The two match if they have the same name, or
-/// the same root (such as an overlay) and namespace.
+/// A lookup key for finding the new, unused Secret that a broken reference probably meant. Such a Secret is looked up in two
+/// ways: by its name, and by its namespace within the same set of manifests.
 #[derive(Hash, PartialEq, Eq)]
 enum Near<'a> {
     Name(&'a str),
@@ -214,7 +214,7 @@ impl<'a> Changes<'a> {
         let secret = root.unhashed(row.secret);
         let (maker, holder) = former.made.get(&secret)?;
         if root.estate.is_presumed(row.secret) && !former.presumed.contains(&secret) {
-            // Not an error: after the change, a Job or an operator probably creates the Secret instead.
+            // Report nothing. The change also adds a Job or an operator that probably creates the Secret now.
             return None;
         }
         let remedy = "restore the maker or remove the reference; if something else makes the Secret now, declare it with \
@@ -225,8 +225,8 @@ impl<'a> Changes<'a> {
             return Some(finding);
         }
         if !self.baseline.roots.contains_key(&root.id) {
-            // Report only a warning if this root (a set of manifests applied together) is new. Deleting the last overlay of
-            // a kustomize base makes that base look like a new root, although nothing applies it.
+            // Only warn, because these manifests are new to the scan and may never be applied. For example, after the last
+            // overlay of a kustomize base is deleted, the scan treats the unused base as a new overlay.
             finding.severity = Severity::Warning;
         } else if self.current.get(holder.as_str()).is_some_and(|holder| holder.has_skipped(Skipped::Step)) {
             downgrade_to_warning(&mut finding);
@@ -234,8 +234,8 @@ impl<'a> Changes<'a> {
         Some(finding)
     }
 
-    /// Warns about a likely typo: the change adds a reference to a Secret that nothing creates, and also a Secret that
-    /// nothing uses.
+    /// Warns about a likely typo. The change adds a reference to a missing Secret, and it also adds an unused Secret. The
+    /// author probably meant these to be the same Secret.
     fn mismatched(&self, root: &'a Root, row: &Row<'a>) -> Option<Finding> {
         let SecretName { namespace, name } = row.secret;
         if self.baseline.unmade.contains(row.secret) || root.estate.is_presumed(row.secret) {

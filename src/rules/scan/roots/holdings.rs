@@ -19,7 +19,8 @@ impl Holdings {
     /// from generated names, because the suffix differs between overlays.
     pub fn insert(&mut self, object: &Value, namespace: &str, hashed_names: &BTreeMap<String, String>) {
         let reference = ObjectRef::new(object, namespace, 0);
-        // Skip Namespace objects: different sets of manifests for the same cluster often define the same Namespace.
+        // Skip Namespace objects. Two sets of manifests that share an object are assumed to be for different clusters. But
+        // sharing a Namespace is common within one cluster.
         if object.pointer("/metadata/name").is_some() && !matches!(reference.kind.as_str(), "" | "Namespace")
         {
             let name = hashed_names.get(&reference.name).unwrap_or(&reference.name);
@@ -29,7 +30,8 @@ impl Holdings {
         }
     }
 
-    /// Whether the two sets of manifests define a common object. If they do, they are assumed to target different clusters.
+    /// Whether the two sets of manifests are for different clusters, like staging and production. The scan assumes so if
+    /// both define the same object.
     pub fn is_alternative_to(&self, other: &Self) -> bool {
         !self.0.is_disjoint(&other.0)
     }

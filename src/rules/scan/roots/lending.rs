@@ -46,13 +46,13 @@ impl<'a> Lenders<'a> {
         Self { roots, creating, merging }
     }
 
-    /// `root` is a set of manifests, such as an overlay. Searches the other roots for objects that write the Secrets that
-    /// `root` references. Returns two maps.
+    /// Finds out which Secrets `root` can get from other roots. A root is a set of manifests, such as an overlay. Returns
+    /// two maps, both keyed by the Secrets that `root` references:
     ///
-    /// The first has the objects that `root` can rely on, because they can be in the same cluster.
+    /// `Borrowed` lists the objects that write the Secret and can be in the same cluster as `root`.
     ///
-    /// The second covers the Secrets that only other roots create. It has one creating object per Secret, possibly from a
-    /// different cluster.
+    /// `Foreign` names one object that creates the Secret, even in another cluster. It is omitted if `root` creates the
+    /// Secret.
     pub fn lend_to(&self, root: &Root) -> (BTreeMap<SecretName, Borrowed>, BTreeMap<SecretName, Foreign>) {
         let (mut all, mut foreign) = (BTreeMap::new(), BTreeMap::new());
         for secret in root.estate.referenced() {
@@ -77,8 +77,8 @@ impl<'a> Lenders<'a> {
         (all, foreign)
     }
 
-    /// Finds the objects in other roots (sets of manifests) that create `secret`, and returns one of them. Objects that can
-    /// be in the same cluster as `root` are preferred, and are all added to `borrowed`.
+    /// Returns an object that creates `secret` in another root (a set of manifests). Prefers an object that can be in the
+    /// same cluster as `root`. Also adds all such preferred objects to `borrowed`.
     fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<Foreign> {
         let (mut in_reach, mut out_of_reach) = (None, None);
         for (number, holder) in self.holders(&self.creating, secret) {

@@ -53,16 +53,16 @@ pub enum Role {
     /// The manifests are assumed to be applied.
     #[default]
     Applied,
-    /// Nothing in the repository applies the manifests; they may be just an example. `Applied` manifests cannot rely on
-    /// their Secrets.
+    /// The manifests may be just an example: nothing in the repository applies them. A Secret defined here does not satisfy
+    /// a reference in `Applied` manifests.
     Stray,
-    /// The manifests are files named on the command line. They may rely on Secrets even from manifests that nothing applies
-    /// (`Stray`).
+    /// The user named these manifest files on the command line. Their references may be satisfied by Secrets in `Stray`
+    /// manifests too.
     Named,
 }
 
-/// The steps that Covenant skipped when it built a set of manifests. Each variant relaxes a check, and also the checks of
-/// all earlier variants. With `--complete`, no check is relaxed.
+/// What Covenant had to skip when it built a set of manifests. The more it skipped, the more lenient the scan is: each
+/// variant also has the effects of the variants above it. `--complete` turns off this leniency.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Skipped {
     /// No build step was skipped.
@@ -70,7 +70,8 @@ pub enum Skipped {
     Nothing,
     /// A build step was skipped, so errors are downgraded to warnings.
     Step,
-    /// Some manifests could not be loaded. They may create any Secret, so `MakerLeftOut` is not reported.
+    /// Some manifests could not be loaded. A Secret that seems to be missing could be defined in them, so the scan does not
+    /// report `MakerLeftOut`.
     Manifests,
     /// Kustomize replacements were skipped. They may change any name, so `SimilarSecret` is not reported.
     Replacements,
@@ -81,8 +82,8 @@ impl Root {
         self.skipped >= skipped && !self.estate.is_complete()
     }
 
-    /// Whether a program deployed by these manifests may create `secret` at run time. `holder` is a variant of these
-    /// manifests for another cluster, and has an object that creates the Secret.
+    /// Whether a program in these manifests may create `secret` at run time, so that no manifest has to. `holder` is the
+    /// same application, configured for another cluster. There, a manifest does create the Secret.
     ///
     /// For example, an operator issues its own certificate in this overlay, but uses cert-manager in `holder`.
     fn may_create_instead_of(&self, holder: &Self, secret: &SecretName) -> bool {
@@ -108,8 +109,8 @@ impl Root {
 #[derive(Debug, Default)]
 pub struct Roots {
     all: Vec<Root>,
-    /// One map per root, in the order of `all`. For each Secret that the root uses but does not create, the map has an
-    /// object in another root that creates it.
+    /// Records where each root (a set of manifests) could get the Secrets that it does not create. `foreign[i]` belongs to
+    /// `all[i]`. It maps each such Secret to an object in another root that creates the Secret.
     foreign: Vec<BTreeMap<SecretName, Foreign>>,
     /// The Secrets that one set of manifests provides and another uses, as (id of the providing object, Secret name).
     lent: HashSet<(usize, String)>,
@@ -173,7 +174,8 @@ impl Roots {
     fn evaluate_root<'a>(&self, root: &'a Root, foreign: &BTreeMap<SecretName, Foreign>) -> Evaluated<'a> {
         let rows = root.estate.rows();
         let mut findings = root.estate.findings(&rows);
-        // Do not suggest a Secret as the fix for a mistyped name if another set of manifests already uses that Secret.
+        // Drop "did you mean" findings that suggest a Secret which another set of manifests uses. That Secret has its own
+        // purpose, so the similar name is probably not a typo.
         let lent: HashSet<usize> =
             root.estate.makers.iter().filter(|it| self.is_lent(it)).map(|it| it.object.id).collect();
         findings.retain(|finding| {
@@ -208,8 +210,8 @@ fn lacks_maker(row: &Row<'_>) -> bool {
     row.presence == Presence::NoMaker && row.is_required()
 }
 
-/// Builds a finding for a Secret that nothing creates, and attaches it to the worst affected reference. The summary is
-/// `start`, followed by the Secret's name and the object that needs it.
+/// Builds a finding for a Secret that nothing creates. The finding is reported on the object that is hit hardest by the
+/// missing Secret. `start` is the first words of the message.
 fn unmade(row: &Row<'_>, reason: ScanReason, start: &str, remedy: &str) -> Option<Finding> {
     let (user, reference) = row.neediest()?;
     // Only describe the consequence for the workload if the Secret is certain to be missing.
@@ -224,8 +226,8 @@ fn unmade(row: &Row<'_>, reason: ScanReason, start: &str, remedy: &str) -> Optio
     Some(finding.about(row.secret, None).with_severity(severity))
 }
 
-/// Whether only Flux's own objects use the Secret. Flux needs such Secrets before it can apply anything, so they are usually
-/// applied by a script, and it is normal that no kustomization includes them.
+/// Whether the Secret is used only by Flux itself, for example to clone the repository. Flux needs such a Secret before it
+/// can apply anything. So a script usually creates the Secret, and no kustomization has to include it.
 fn is_only_for_flux(row: &Row<'_>) -> bool {
     let is_of_flux =
         |user: &ObjectRef| user.group().ends_with(".toolkit.fluxcd.io") && user.kind != "HelmRelease";
@@ -253,8 +255,8 @@ fn not_listed(row: &Row<'_>, root: &Root) -> Option<Finding> {
     Some(unmade(row, reason, "nothing in this environment makes", &remedy)?.related_to(Some(&maker.object)))
 }
 
-/// Reports a Secret that this cluster needs but will not get. Only the manifests in `holder` create it, and they are not
-/// applied to this cluster.
+/// Reports a Secret that is created in the wrong place. `holder` is the set of manifests that creates the Secret. It is not
+/// applied to the cluster that needs the Secret.
 fn left_out(row: &Row<'_>, maker: &ObjectRef, holder: &Root, is_complete: bool) -> Option<Finding> {
     if holder.role == Role::Stray && !is_complete && is_only_for_flux(row) {
         return None;

@@ -7,9 +7,9 @@ use super::{Role, Root, Skipped};
 use crate::rules::scan::SecretName;
 use crate::rules::scan::makers::{Maker, Reach};
 
-/// Gives each root (a set of manifests) suggestions for its missing Secrets, in `estate.spare`. A suggestion is another
-/// root's unused Secret with the same namespace or name. `lent` lists the Secrets that are used across roots, which are
-/// never suggested.
+/// Collects "did you mean" candidates for the missing Secrets of each root (a set of manifests), in `estate.spare`. A
+/// candidate is an unused Secret in another root. It must share its namespace or name with a missing Secret. The Secrets in
+/// `lent` count as used.
 pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
     let mut index: HashMap<SecretName, Vec<(&Root, &Maker)>> = HashMap::new();
     for root in roots.iter().filter(|root| root.role != Role::Stray) {

@@ -189,7 +189,8 @@ fn not_owned(
     let mut owners = secret.owner_references.iter();
     let owned = match producer.uid.as_deref() {
         Some(uid) => owners.any(|owner| owner.uid == uid),
-        // A manifest has no UID, so compare names. A mismatch rules out ownership, but a match leaves it unknown.
+        // An ExternalSecret from a manifest has no UID, so look for an owner with its name. Finding none proves that it does
+        // not own the Secret. Finding one proves nothing, because names can be reused.
         None => owners.any(|owner| owner.kind == "ExternalSecret" && owner.name == name),
     };
     match (owned, &producer.uid) {

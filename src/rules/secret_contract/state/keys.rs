@@ -163,8 +163,8 @@ impl Keys<'_> {
         }
     }
 
-    /// Whether the key's `format` or `pattern` already decides if a trailing line break is valid. If so, no separate warning
-    /// is needed.
+    /// Whether the contract already has a rule about a trailing line break in this value, which makes a warning redundant.
+    /// Any `format` counts as such a rule. A `pattern` counts if the line break changes whether it matches.
     fn has_rule_for_line_break(&mut self, key: &EffectiveKey<'_>, value: &[u8]) -> bool {
         let line = without_line_break(value).unwrap_or(value);
         key.format != Format::None
@@ -278,7 +278,8 @@ impl Keys<'_> {
             let problem = format!("has a certificate that is not valid for another {validity}");
             self.violation(name, ViolationRule::MinValidity, &problem);
         } else {
-            // The rule starts to fail one nanosecond after the remaining validity equals `minValidity`.
+            // Record when this check will start to fail: as soon as less than `minValidity` remains. Exactly `minValidity`
+            // still passes, hence the extra nanosecond.
             self.changes_at(expiry.checked_sub(required - SignedDuration::from_nanos(1)).ok());
         }
     }

@@ -253,8 +253,8 @@ pub struct WorkloadFinding {
     pub key: Option<String>,
     /// The finding's machine-readable reason.
     pub reason: WorkloadFindingReason,
-    /// The end of the message, such as `is not in any file that it mounts`. It follows the key's name, or the workload's
-    /// name if `key` is `None`.
+    /// What is wrong, as a sentence without its subject, such as `is not in any file that it mounts`. The message puts the
+    /// key in front as the subject, or the workload if `key` is `None`.
     pub fault: String,
     /// Advice on how to fix the problem. Usually the default advice for `reason`.
     pub remedy: &'static str,

@@ -79,7 +79,8 @@ pub(super) fn missing_from(contract: &EffectiveContract<'_>, keys: &BTreeSet<Str
     required.filter(|name| !keys.contains(*name)).map(str::to_owned).collect()
 }
 
-/// Builds the Unknown verdict for a Secret that could not be read. The message says whether the manifests reveal its keys.
+/// Builds an Unknown result for a Secret that could not be read. If the manifests show which keys the Secret will have, the
+/// message mentions that.
 fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts: &ContractFacts) -> Verdict {
     let name = contract.secret_name.unwrap_or_default();
     let made = format!("made by {} of the input", facts.made_by.as_deref().unwrap_or("an ExternalSecret"));

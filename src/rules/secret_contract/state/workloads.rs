@@ -94,8 +94,8 @@ impl Declared<'_> {
 
 /// Computes the `WorkloadsConfigured` condition.
 ///
-/// `content` is the Secret, if it could be read. Without it, the Secret's predicted keys in `future` are used. `workloads`
-/// has one lookup per entry of `workloadRefs`, in the same order.
+/// `content` is the Secret, if it could be read. `future` is the fallback: the keys that the Secret is expected to have.
+/// `workloads[i]` is the result of looking up `workloadRefs[i]`.
 pub(super) fn evaluate(
     contract: &EffectiveContract<'_>,
     content: Option<&SecretFacts>,
@@ -192,8 +192,8 @@ impl Outcome {
             );
         }
         if !injected.errors.is_empty() && !injected.pod.injection.is_labelled() {
-            // Report wrong container names before the user adds the `inject` label. With that label, these names would make
-            // the webhook reject the Pods.
+            // Report unknown container names now, although the pod template has no `inject` label yet. Once the user adds
+            // the label, the webhook would reject the Pods because of these names.
             for (container, finding) in selection::faults(reference, &injected.pod) {
                 self.finding(reference, container, finding);
             }
@@ -243,8 +243,8 @@ impl Outcome {
             }
         }
         if terminating {
-            // Skip the remaining checks for a terminating workload. Do this only after collecting its environment variables,
-            // because its containers may still restart.
+            // Skip the remaining checks for a terminating workload. Its variables were still collected above: its containers
+            // may restart, so the Secret's values must remain usable as variables.
             let summary = format!("{workload} is being deleted");
             return self.add_verdict(Verdict::no(ContractReason::WorkloadTerminating, summary));
         }

@@ -24,7 +24,8 @@ pub(super) fn evaluate(
     // Treat an unknown `refreshPolicy` as Periodic, which has the strictest checks.
     let is_periodic = !matches!(facts.refresh_policy.as_deref(), Some("CreatedOnce" | "OnChange"));
     let interval = interval(facts);
-    // With CreatedOnce or a zero interval, the operator syncs only once, so an old synced generation is expected.
+    // With CreatedOnce or a zero interval, the operator syncs only once and ignores later spec changes. So skip the check
+    // that it has synced the current generation.
     let syncs_once = facts.refresh_policy.as_deref() == Some("CreatedOnce")
         || is_periodic && interval.is_some_and(|interval| !interval.is_positive());
     if !syncs_once && !is_synced(facts) {

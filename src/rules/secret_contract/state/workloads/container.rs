@@ -61,7 +61,7 @@ pub(super) fn evaluate(
     evaluated
 }
 
-/// Reports a key that is optional in the contract, but that the Pod needs in order to start.
+/// Reports a key that the contract marks as optional, although the Pod cannot start without it.
 fn mandatory(
     environment: &Environment<'_>,
     files: &Files<'_>,
@@ -85,8 +85,8 @@ pub(super) struct Ways<'a> {
     pub(super) consumption: Consumption<'a>,
     pub(super) variables: Vec<Variable>,
     pub(super) file: File<'a>,
-    /// Whether any `secretKeyRef` to this key is non-optional. If so, the key exists whenever the container starts, and
-    /// optional references get its value too.
+    /// Whether the container has a non-optional `secretKeyRef` to this key. Such a container cannot start without the key.
+    /// So its optional references to the same key are sure to get a value too.
     has_mandatory_variable: bool,
 }
 

@@ -103,15 +103,16 @@ impl<'a> Environment<'a> {
         variable
     }
 
-    /// Returns the effect of an entry that sets a variable from the contract's Secret. `from` is the key that the entry
-    /// reads, and `key` is the key that we are looking for. `through_source` is true for an `envFrom` entry.
+    /// Decides whether an `env` or `envFrom` entry puts `key` into a variable, or overwrites it with another key. The entry
+    /// reads the key `from` of the contract's Secret. `through_source` is true for `envFrom`.
     fn own(&self, from: &str, key: &str, optional: bool, through_source: bool) -> Write {
         if from == key {
             return Write::Key { optional };
         }
         let required = self.declared.required(from);
         if through_source && required.is_none() {
-            // Assume that this `envFrom` does not set the variable, because the contract does not list a matching key.
+            // This `envFrom` sets the variable only if the Secret has the key `from`. The contract does not list that key,
+            // so assume that the Secret lacks it.
             Write::Nothing
         } else if required != Some(true) && (optional || through_source) {
             Write::Unknown
@@ -129,8 +130,8 @@ enum Write {
     },
     /// The entry sets the variable to a different value.
     Another,
-    /// The entry may set the variable to a different value. That depends on an object that Covenant does not read, or on an
-    /// optional key.
+    /// The entry may or may not overwrite the variable. For example, it reads an optional key, or a ConfigMap whose keys
+    /// Covenant does not know.
     Unknown,
     Nothing,
 }
@@ -138,7 +139,8 @@ enum Write {
 impl Variable {
     fn write(&mut self, write: Write) {
         match write {
-            // The variable already holds this key. A second reference that is optional does not weaken the first one.
+            // An earlier entry already set the variable from this key. Keep `arrival`: if that entry is mandatory, this
+            // optional one does not make the key optional.
             Write::Key { optional: true } if self.arrival >= Arrival::Optional => self.uncertain = false,
             Write::Key { optional } => {
                 self.arrival = if optional { Arrival::Optional } else { Arrival::Demanded };

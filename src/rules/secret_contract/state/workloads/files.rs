@@ -23,8 +23,8 @@ pub(super) struct File<'a> {
     /// Whether the file is sure not to be overwritten. False if, for example, a projected ConfigMap might have the same
     /// path.
     pub(super) certain: bool,
-    /// Why the key is not available as a file, with the volume's name. `None` if it is available, or if no volume references
-    /// the Secret.
+    /// Why the container does not get the key as a file, and the name of the volume concerned. `None` if the container gets
+    /// the file. Also `None` if the Pod has no volume for the Secret.
     pub(super) miss: Option<(Miss, &'a str)>,
 }
 
@@ -197,8 +197,8 @@ impl<'a> Files<'a> {
         File { arrival, certain: replaced == Replaced::No, miss: None }
     }
 
-    /// Whether the kubelet replaces the volume's file at `path` with a directory, because a nested mount needs it as a mount
-    /// point.
+    /// Whether the volume's file at `path` is lost because another mount is nested at that path. The kubelet then replaces
+    /// the file with a directory, to use as the mount point.
     fn is_a_folder(&self, mount: &VolumeMount, path: &[&str]) -> bool {
         let same = self.mounts.iter().filter(|(other, _)| other.name == mount.name);
         let mut around = same.filter_map(|(other, _)| components(&other.mount_path));

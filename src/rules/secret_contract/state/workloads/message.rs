@@ -76,10 +76,10 @@ pub fn has_note(message: &str) -> bool {
     message.contains(NOTE)
 }
 
-/// Appends a few sentences from `first` to `message`, up to the size limit. Then says how many of the `total` sentences were
-/// left out, as in "And 3 more findings", where `noun` is "finding".
+/// Appends the first few sentences of a list to `message`, and counts the rest, as in "And 3 more findings." `first` yields
+/// the sentences, `total` is the length of the whole list, and `noun` is the word for one item.
 ///
-/// An empty `message` always gets at least one sentence.
+/// Stops at the size limit, but always adds one sentence to an empty `message`.
 pub(super) fn append(
     message: &mut String,
     noun: &str,

@@ -27,8 +27,9 @@ pub(super) fn evaluate(pod: &PodTemplate, declared: &Declared<'_>) -> Vec<(Findi
     findings
 }
 
-/// Chooses the remedy for a container's finding. If the Pod uses the Secret to pull images, the default remedy is replaced:
-/// it would expose the registry credentials to the container.
+/// Chooses the advice for a container's finding. For a missing reference, the usual advice is to give the container the key.
+/// That is wrong for an image pull Secret, because it would expose the registry credentials. Such a Secret gets different
+/// advice.
 pub(super) fn remedy(
     reason: WorkloadFindingReason,
     pod: &PodTemplate,

@@ -159,12 +159,13 @@ fn missing_variable(mounts: &[VolumeMount], variables: &Variables<'_>) -> Option
     })
 }
 
-/// Finds a mount that fails because it is nested in a read-only Secret or projected volume. There are two cases:
+/// Finds a mount that fails because it lies inside another mount, of a read-only Secret or projected volume.
 ///
-/// If the outer mount has no `subPath`, mounting a single file fails, because the kubelet creates the mount point as a
-/// directory.
+/// If the outer mount has no `subPath`, the kubelet creates the inner mount point as a directory. Mounting a single file
+/// there fails.
 ///
-/// If the outer mount has a `subPath`, the mount fails unless the mount point already exists.
+/// If the outer mount has a `subPath`, the inner mount point is not created. The inner mount fails unless that path already
+/// exists.
 fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'_>) -> Option<String> {
     let places: Vec<Option<Vec<&str>>> =
         mounts.iter().map(|(mount, _)| components(&mount.mount_path)).collect();
@@ -179,8 +180,8 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
         let fails = if outer.has_sub_path() {
             lacks_mount_point(volume, &part_of(outer), rest, declared)
         } else {
-            // Allow a file to be mounted at the path that it already has in the same volume. The kubelet turns that file
-            // into a directory first, so the mount succeeds.
+            // Exception: both mounts use the same volume, and the inner one mounts a file onto itself. The kubelet replaces
+            // that file with a directory first, so the mount succeeds.
             let is_folder = outer.name == inner.name
                 && part_of(inner).first().map(String::as_str) == rest.first().copied();
             !matches!(volume, VolumeSource::Other)
@@ -194,8 +195,8 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
     })
 }
 
-/// Whether a nested mount is known to have no mount point in `volume`. `part` is the outer mount's `subPath`, and `rest` is
-/// the mount point's path relative to `part`. Returns false if the volume lists no files under `part`.
+/// Whether the mount point of a nested mount is known to be missing. The outer mount shows the directory `part` of `volume`.
+/// The nested mount needs the path `rest` inside that directory. Returns false if the directory's contents are unknown.
 fn lacks_mount_point(volume: &VolumeSource, part: &[String], rest: &[&str], declared: &Declared<'_>) -> bool {
     let paths = listed(volume, declared).into_iter().filter_map(components);
     let is_in_part = |path: &Vec<&str>| {
