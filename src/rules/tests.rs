@@ -71,7 +71,8 @@ fn dropped_errors_are_counted_and_still_reject() {
 #[test]
 fn items_beyond_the_limit_are_one_error() {
     let (kind, keys) = contract("requiredKeys", json!(vec![json!({"name": "a/b"}); 300]));
-    // One error for the list's length. Only the first 256 items are checked: 256 invalid names and 255 duplicates.
+    // Expect 1 error because the list is too long, 256 for invalid names and 255 for duplicates. Items after the first 256
+    // are not checked.
     assert_eq!(validate(kind, &keys).error_count(), 1 + 256 + 255);
     let workload =
         json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "w", "containers": vec!["A"; 300]});

@@ -20,7 +20,7 @@ pub trait World {
     /// way to list all objects, so that a rule's cost does not grow with the cluster.
     fn having<'a>(&'a self, kind: Kind, key: &Key) -> Box<dyn Iterator<Item = &'a Value> + 'a>;
 
-    /// Whether this view is complete, so that a failed lookup means that the object does not exist.
+    /// Whether this view contains all objects. If it does not, an object may exist even though a lookup does not find it.
     fn knows_absence(&self) -> bool;
 }
 
@@ -64,8 +64,8 @@ impl Indexed {
 }
 
 impl Objects {
-    /// Creates an empty store. Until [`Self::set_complete`] says otherwise, a missing object counts as unknown rather than
-    /// nonexistent.
+    /// Creates an empty store that is marked as incomplete: rules must not assume that a missing object does not exist. See
+    /// [`Self::set_complete`].
     pub fn new() -> Self {
         Self::default()
     }

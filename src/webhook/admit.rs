@@ -20,7 +20,7 @@ pub struct Decision {
     pub findings: Findings,
     /// The number of errors that were downgraded to warnings because the object already had them before this update.
     pub ratcheted: usize,
-    /// The reason for denying a deletion or the creation of a Pod. Validation errors are in `findings` instead.
+    /// Why the request is denied, if it is a DELETE request or creates a Pod. Validation errors are in `findings` instead.
     pub refusal: Option<Refusal>,
     /// The comma-separated identifiers of the rules that had findings.
     pub rule_ids: String,

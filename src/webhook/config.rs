@@ -35,8 +35,10 @@ impl Default for Limits {
 pub struct Timeouts {
     /// The time allowed for the TLS handshake on a new connection. The API server itself gives up after 10 s.
     pub handshake: Duration,
-    /// How long a connection may wait for the next request's complete headers. This must exceed the API server's idle
-    /// timeout of 90 s. Otherwise the API server could send a request on a closing connection, and it does not retry those.
+    /// How long an idle connection stays open. The time runs until all headers of the next request have arrived.
+    ///
+    /// Keep this above the API server's idle timeout of 90 s, so that the API server closes the connection first. Otherwise
+    /// the webhook could close it just as a request is sent, and that request would not be retried.
     pub idle: Duration,
     /// The time allowed for receiving a request's body, after its headers have arrived.
     pub body: Duration,

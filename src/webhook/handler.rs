@@ -27,8 +27,10 @@ use crate::cluster::view::View;
 use crate::process::health::{Check, Checks};
 use crate::rules::Installation;
 
-/// The body size above which a review counts as large. Large reviews run one at a time on a blocking thread, because each
-/// can need thirty times its size in memory. Small reviews stay on the async runtime to avoid a thread switch.
+/// A review counts as large if its body has more bytes than this.
+///
+/// A large review can need thirty times its size in memory, so only one runs at a time. It runs on a blocking thread. Small
+/// reviews stay on the async runtime, which saves a thread switch.
 const LARGE: usize = 64 * 1024;
 
 /// How long a review waits for a referenced object to appear in the cache. Meanwhile, the review is evaluated again every
@@ -36,8 +38,8 @@ const LARGE: usize = 64 * 1024;
 const CACHE_WAIT: Duration = Duration::from_secs(1);
 const CACHE_POLL: Duration = Duration::from_millis(50);
 
-/// How long a review may overrun its deadline before readiness fails. After a further `NOT_ALIVE`, liveness fails too. All
-/// rules have a bounded cost, so only a bug can cause such an overrun.
+/// The readiness check fails if a review is still running this long after its deadline. The liveness check fails `NOT_ALIVE`
+/// later. Only a bug can make a review this slow, because every rule has a bounded cost.
 const NOT_READY: Duration = Duration::from_secs(10);
 const NOT_ALIVE: Duration = Duration::from_secs(20);
 const HANGS: &str = "a review is stuck; see the log";
@@ -196,8 +198,11 @@ impl Handler {
         Ok((json, Body::from(answer)).into_response())
     }
 
-    /// Returns the time allowed for a review: at most half of the request's `?timeout=`. That parameter can overstate the
-    /// remaining time, because the API server rounds it up to whole seconds and does not lower it on retries.
+    /// Returns the time allowed for a review: the configured timeout, or half of the request's `?timeout=` if that is
+    /// shorter.
+    ///
+    /// Only half is used because the API server may give up sooner than `?timeout=` says. It rounds the value up to whole
+    /// seconds, and sends the same value again on a retry.
     fn review_timeout(&self, query: Option<&str>) -> Duration {
         let mut parameters = query.unwrap_or_default().split('&');
         let asked =

@@ -62,8 +62,8 @@ fn describe(errors: &[Error]) -> String {
     sentences.chain(rest).collect::<Vec<_>>().join(" ")
 }
 
-/// Builds the JSON patch from `add` operations only. Replacing `env` would copy its literal values into the patch, which the
-/// API server writes to the audit log.
+/// Builds the JSON patch. It adds each variable separately instead of replacing the whole `env` list. A replacement would
+/// contain the Pod's existing values, and they would leak because the API server writes patches to the audit log.
 fn patch(pod: &Value, plan: &Plan<'_>) -> Patch {
     let mut operations = Vec::new();
     let mut add = |path, value| operations.push(PatchOperation::Add(AddOperation { path, value }));

@@ -137,8 +137,8 @@ fn object<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D
     Ok((!object.is_null()).then_some(object))
 }
 
-/// A deserializer that skips `metadata.managedFields`. That field is half of a typical object, and validation never uses it.
-/// The variant says which level of the object is being read.
+/// A deserializer that skips `metadata.managedFields`, which is half of a typical object and is not needed for validation.
+/// `Object` reads the whole object, and `Metadata` reads its `metadata`.
 #[derive(Clone, Copy)]
 enum Part {
     Object,

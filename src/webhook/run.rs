@@ -66,8 +66,8 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let stop = signals.stop.clone();
     tokio::spawn(async move {
         stop.cancelled().await;
-        // Stay ready during the drain delay. If every Pod of a Service is terminating, traffic goes only to the Pods that
-        // still pass their readiness probe.
+        // Stay ready during the drain delay, so that this Pod can still get requests if all webhook Pods are terminating at
+        // once. In that case, the Service sends traffic only to Pods that still pass their readiness probe.
         tokio::time::sleep(arguments.drain_delay).await;
         serving.fail("the process is stopping");
     });

@@ -36,8 +36,8 @@ const IDLE_GRACE: Duration = Duration::from_secs(1);
 /// The size of the socket's read buffer, which fits a typical request. Without it, TLS reads only 4 KiB at a time.
 const READ_BUFFER: usize = 8 * 1024;
 
-/// How often a helper thread wakes the Tokio runtime, so that one hung request cannot stall the server. Tokio may leave all
-/// idle workers asleep while one is busy, and then nothing polls timers or sockets.
+/// How often a helper thread wakes the Tokio runtime. Without these wake-ups, one hung request could stall the whole server:
+/// while its worker is busy, Tokio may leave all other workers asleep, so no worker polls timers or sockets.
 const WAKE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The webhook's HTTPS server. Its fields are shared by all connections.

@@ -21,9 +21,9 @@ use super::metrics::Metrics;
 use crate::api::names;
 use crate::process::clock;
 
-/// The capacity of the span queue, and the largest batch.
+/// The maximum number of spans in the queue. It is also the maximum number of spans in one batch.
 const QUEUE: usize = 2048;
-/// The interval between batches, and the first retry delay.
+/// How long to wait between two batches of spans. It is also the delay before the first retry of a batch.
 const PAUSE: Duration = Duration::from_secs(1);
 /// The maximum number of attempts to send a batch while the collector responds with a retryable status.
 const ATTEMPTS: u32 = 5;

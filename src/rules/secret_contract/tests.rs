@@ -233,7 +233,8 @@ fn a_non_portable_key_warns_if_consumed_as_a_variable() {
 fn existing_errors_are_ratcheted_and_new_ones_are_not() {
     let stored = validate(json!({"secretRef": {"name": "s"}, "requiredKeys": [
         {"name": "a", "envName": "9BAD"}, {"name": "b", "minLength": 5, "maxLength": 1}]}));
-    // The update reorders both invalid keys and changes `minLength` of `b`. Only the changed key must remain an error.
+    // The update moves both invalid keys, but edits only `b`. So `b` must still be an error, while the old error of `a`
+    // becomes a warning.
     let edited = validate(json!({"secretRef": {"name": "s"}, "requiredKeys": [
         {"name": "new"}, {"name": "b", "minLength": 6, "maxLength": 1}, {"name": "a", "envName": "9BAD"}]}));
     let ratcheted = edited.ratcheted(&stored);

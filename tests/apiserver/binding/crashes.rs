@@ -134,8 +134,8 @@ fn the_tenant_is_labelled_before_the_completion() {
     lab.check();
 }
 
-/// Force-deletes the Tenant just before the controller marks it Bound, and recreates it if `again` is set. Waits until the
-/// Database is in phase Released, which shows that its Tenant was deleted. Returns the first Tenant's UID.
+/// Force-deletes the Tenant just before the controller marks it Bound, then waits until the Database is Released. If `again`
+/// is true, a new Tenant with the same name is created right after the deletion. Also returns the deleted Tenant's UID.
 fn force_delete_before_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
     let lab = lab(id, Asks::Existing);
     let vanish = just_before(&lab, move |lab| {

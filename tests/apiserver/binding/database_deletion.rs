@@ -97,8 +97,8 @@ fn cached_state_is_confirmed_by_a_live_read() {
     lab.rig.hold("postgresqltenants");
     lab.delete(DATABASE, "orders");
     lab.until_reason(DATABASE, "orders", "DeletionBlocked");
-    // Let running reconciles finish before deleting the Tenant. Otherwise one could bypass the paused cache, see the
-    // deletion, and remove the finalizer too early for this test.
+    // Let running reconciles finish before deleting the Tenant. A running reconcile could read the Tenant directly from the
+    // API server and see the deletion. It would then remove the Database's finalizer too early for this test.
     lab.quiet();
     lab.delete(TENANT, "shop");
     std::thread::sleep(std::time::Duration::from_secs(2));

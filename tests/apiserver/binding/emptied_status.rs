@@ -100,8 +100,8 @@ fn a_forged_record_of_release_deletes_nothing() {
     );
 }
 
-/// The Tenant's status is cleared and the Instance is deleted. Only the Database still records that it belongs to the
-/// Tenant.
+/// The Tenant must stay bound to its Database after the Tenant's status is cleared and the Instance is deleted. Deleting the
+/// Tenant afterwards must not delete the Database.
 #[test]
 #[ignore = "slow"]
 fn database_is_retained_without_tenant_status_and_instance() {
@@ -184,8 +184,8 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     assert_eq!(shop["status"]["databaseRef"], json!({"name": name, "uid": before}));
     let text = message(&shop);
     assert!(text.contains("stays bound") && text.contains(&name) && !text.contains("other\""), "{text}");
-    // Both Databases' messages must advise deleting the Lease, not a Database. The Database `other` holds the Lease, but
-    // does not use the name that the Lease reserves.
+    // The status messages of both Databases must advise deleting the Lease. Deleting the Database `other` is unnecessary: it
+    // holds the Lease, but does not use the reserved name.
     let text = message(&lab.until_reason(DATABASE, &name, "Conflict"));
     assert!(text.contains(&lease) && text.contains("its holder is PostgreSQLDatabase \"other\""), "{text}");
     assert!(text.contains("delete that Lease") && !text.contains("delete the PostgreSQLDatabase"), "{text}");
@@ -218,7 +218,8 @@ fn database_deleted_while_its_tenants_status_says_pending() {
     lab.until_gone(DATABASE, &name);
 }
 
-/// The Database is force-deleted and the Tenant's `status.databaseRef` is cleared. Only the phase still says Bound.
+/// A Tenant that was once bound must not get a second Database. The test force-deletes the Database and clears the Tenant's
+/// `status.databaseRef`, but leaves the Tenant's phase at Bound.
 #[test]
 #[ignore = "slow"]
 fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
@@ -311,8 +312,8 @@ fn database_is_retained_when_its_tenants_status_was_forged() {
     lab.quiet();
 }
 
-/// A Lease that reserves a name for a Database is edited by hand, so that it no longer says which Database. The Database's
-/// status reports this and advises deleting the Lease, which fixes it.
+/// A Database must report Conflict if a Lease that reserves one of its names has no known holder. The status message must
+/// advise deleting the Lease, and doing so must resolve the conflict.
 #[test]
 #[ignore = "slow"]
 fn claim_without_database_name_blocks_until_deleted() {

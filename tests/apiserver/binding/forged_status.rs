@@ -1,5 +1,5 @@
-//! A Tenant's `status.databaseRef` is forged, or a second Database names the same Tenant. The Tenant and its Database must
-//! both report Conflict immediately, and recover when the cause is fixed.
+//! Tests that a Tenant and its Database both report Conflict immediately when their references disagree, and recover once
+//! that is fixed. The tests either forge the Tenant's `status.databaseRef`, or point a second Database at the Tenant.
 
 use serde_json::{Value, json};
 

@@ -17,8 +17,8 @@ fn a_new_database_is_bound_in_the_order_of_the_protocol() {
     let steps = lab.steps();
     let mut order: Vec<_> =
         steps.iter().filter(|step| *step != "database-status" && !step.starts_with("instance")).collect();
-    // Sort the last writes, because their order varies. Once Leases reserve the database and role names, either the Tenant
-    // or the Database may be reconciled first.
+    // Sort the last writes, because their order varies: the controller may reconcile either the Tenant or the Database
+    // first.
     order[5..].sort();
     assert_eq!(
         order,

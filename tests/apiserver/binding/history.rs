@@ -28,8 +28,10 @@ pub struct Version {
     pub is_gone: bool,
 }
 
-/// Object versions, ordered by resourceVersion, which is a single counter for all of etcd. The key's `bool` is true for a
-/// deletion detected by a relist, so that the deletion sorts after the object's last version.
+/// Object versions in the order in which they were stored. The key is (resourceVersion, deletion found by a relist).
+///
+/// All objects share one resourceVersion counter. A deletion found by a relist has no resourceVersion of its own, so the
+/// `true` sorts it after the object's last version.
 type Versions = BTreeMap<(u64, bool), Version>;
 
 /// Records every version of all Tenants and Databases until [`History::stop`] is called.
@@ -136,8 +138,8 @@ impl History {
         self.tasks.iter().for_each(JoinHandle::abort);
     }
 
-    /// Declares that the test will forge or clear fields that link a Tenant and a Database, such as `status.databaseRef`.
-    /// The invariants on that field then apply only to the controllers' writes.
+    /// Tells the invariant checker that the test will forge or clear a Tenant's `status.databaseRef`. The checker then
+    /// checks only the controllers' changes to that field.
     pub fn forges(&self) {
         self.forges.store(true, Ordering::Relaxed);
     }

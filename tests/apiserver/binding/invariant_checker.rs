@@ -214,15 +214,16 @@ fn a_database_is_dropped_only_with_policy_delete() {
 #[test]
 fn release_is_required_even_if_database_records_are_lost() {
     let taken_off = json!({"spec": {"tenantRef": null}});
-    // The Database's status never recorded its Tenant, and then its `spec.tenantRef` is removed.
+    // In this history, the Database has no reference to its Tenant: `status.tenantRef` was never written, and
+    // `spec.tenantRef` is removed.
     let lost = || Story::begin().binds("t").completes().database(taken_off.clone(), false).goes();
     lost().ends().breaks(&["verified and free"]);
     let left = json!({"status": {"phase": "Bound", "tenantRef": reference("t")}});
     lost().database(left.clone(), true).ends().breaks(&[]);
     lost().database(left.clone(), true).ends().available().breaks(&["verified and free"]);
-    // Clear the Database's status while its Tenant exists: the Database must still become Released (the phase after its
-    // Tenant is deleted). Then clear it after the Tenant is deleted: the Database may become Available, because no object
-    // shows that it had a Tenant.
+    // Two cases in which the Database's status is cleared. In the first, the Tenant still exists, so the controller must
+    // still record the Tenant's deletion. In the second, the Tenant is already gone. No object shows that the Database was
+    // ever bound, so the Database may become Available.
     let emptied = json!({"status": {"phase": null, "tenantRef": null}});
     let empty = |story: Story| story.database(emptied.clone(), false);
     empty(Story::begin().binds("t").records().completes())
@@ -231,6 +232,7 @@ fn release_is_required_even_if_database_records_are_lost() {
         .ends()
         .breaks(&["verified and free"]);
     empty(lost().database(left, true).ends()).available().breaks(&[]);
-    // Force-delete the Tenant, the only object that shows the Database was bound. The Database may then become Available.
+    // The Database may also become Available after its Tenant is force-deleted. Only the Tenant showed that the two were
+    // bound.
     lost().tenant(json!({"metadata": {"finalizers": null}}), false).available().breaks(&[]);
 }

@@ -30,9 +30,13 @@ use crate::fault::{Write, point};
 /// Identifies one successful verification of a Database: the Database's UID, its generation, and the Instance's UID.
 pub type Verified = (String, i64, String);
 
-/// Returns the invariant violations in `versions`, each prefixed with the invariant's name. `requests` are the controllers'
-/// writes. `verified` lists the Databases that the fake server reported as verified, if known. Set `forges` if the test has
-/// written `status.databaseRef` itself.
+/// Returns the invariant violations in `versions`. Each message starts with the invariant's name.
+///
+/// `requests` lists the controllers' writes.
+///
+/// `verified` lists the Databases that the fake server reported as verified. `None` skips the verification check.
+///
+/// Set `forges` if the test itself has written a Tenant's `status.databaseRef`.
 pub fn broken(
     versions: &[Version],
     requests: &[Write],
@@ -46,8 +50,8 @@ pub fn broken(
     checker.broken
 }
 
-/// Returns a violation for each write that the controllers should never make. They may write Covenant's objects, their
-/// Leases and Events, and delete ExternalSecrets.
+/// Returns a violation for each write that the controllers should never make. Only two kinds of write are allowed: writing a
+/// Tenant, Database, Instance, Event or Covenant Lease, and deleting an ExternalSecret.
 pub fn outside(requests: &[Write]) -> Vec<String> {
     let is_ours = |request: &&Write| match request.resource().as_slice() {
         ["postgresqltenants" | "postgresqldatabases" | "postgresqlinstances" | "events", ..] => true,
@@ -168,8 +172,8 @@ impl<'a> Checker<'a> {
         is_own
     }
 
-    /// Whether the controllers wrote `version`. It looks for a controller request that targets the previous version
-    /// (`before`) and has the same content as `version`.
+    /// Whether the controllers wrote `version`. For an update, one of their requests must match in two ways: it targets the
+    /// previous version (`before`), and its content equals `version`.
     fn is_own(&self, before: Option<&Value>, version: &Version) -> bool {
         let after = &version.object;
         let Some(before) = before else {
@@ -202,8 +206,8 @@ impl<'a> Checker<'a> {
         if !is_own {
             let owed = self.owed.get(uid).is_some_and(|tenant| !self.now.contains_key(tenant));
             if owed && before["status"] != after["status"] {
-                // The Tenant is deleted and the test has overwritten the Database's status. The controller cannot know that
-                // the Database had a Tenant, so do not expect the phase Released.
+                // Stop expecting this Database to reach the phase Released. Its Tenant no longer exists, and the test has
+                // overwritten the Database's status. So the controller cannot know that there ever was a Tenant.
                 self.owed.remove(uid);
             }
             return;
@@ -269,8 +273,8 @@ impl<'a> Checker<'a> {
             .map(|(uid, _)| uid)
     }
 
-    /// Whether the Tenant in the Database's `spec.tenantRef` exists, is not terminating, and points back in
-    /// `status.databaseRef`.
+    /// Whether a Tenant is using this Database. The two objects must refer to each other, and the Tenant must not be
+    /// terminating.
     fn is_in_use(&self, uid: &str, database: &Value) -> bool {
         self.now
             .get(text(database, "/spec/tenantRef/uid"))
@@ -292,8 +296,8 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Checks the removal of a Database's finalizer. The Database must not be in use, and must not have a PostgreSQL
-    /// database that still needs to be dropped.
+    /// Checks that the controller did not remove a Database's finalizer too early. It is too early if a Tenant still uses
+    /// the Database, or if the PostgreSQL database still has to be dropped.
     fn check_finalizer_removal(&mut self, uid: &str, before: &Value) {
         let captured = &before["status"]["release"]["policy"];
         let policy = if captured.is_null() { &before["spec"]["reclaimPolicy"] } else { captured };
@@ -368,8 +372,11 @@ impl<'a> Checker<'a> {
         self.owed.insert(database.to_owned(), uid.to_owned());
     }
 
-    /// Checks that the controller did not remove a Tenant's finalizer too early. The Tenant's Database must already record
-    /// the Tenant's deletion in `status.release`, or at least name the Tenant in `status.tenantRef`.
+    /// Checks that the controller did not remove a Tenant's finalizer too early. The Database must first record the Tenant's
+    /// deletion in `status.release`.
+    ///
+    /// There is one exception. If the Database's `spec.tenantRef` was removed or changed, it is enough that
+    /// `status.tenantRef` is set.
     fn released(&mut self, uid: &str) {
         let mut unrecorded = Vec::new();
         for (database, _) in self.owed.iter().filter(|(_, tenant)| *tenant == uid) {
@@ -383,8 +390,9 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Handles a Tenant whose finalizer was removed by force. If its Database no longer names a Tenant, the controller
-    /// cannot know that it had one. So the Database is no longer expected to record the Tenant's deletion.
+    /// Relaxes the checks after a test force-removes a Tenant's finalizer. Normally the Database must record the Tenant's
+    /// deletion. That is no longer required if the Database has lost its references to the Tenant, because the controller
+    /// cannot know that the Tenant existed.
     fn forced(&mut self, uid: &str) {
         let now = &self.now;
         let records_binding = |database: &Value| {

@@ -1,6 +1,8 @@
-//! Claim Leases reserve a Database's database and role names. If they are lost while the controller is down, the same
-//! Database must get them back. That happens when a cluster is restored without them, when the controller moves to another
-//! namespace, or when an administrator deletes them.
+//! Tests that a Database gets its claim Leases back if they are lost while the controller is down. A claim Lease reserves a
+//! database name or a role name for one Database.
+//!
+//! Leases can be lost in three ways: a cluster is restored without them, the controller moves to another namespace, or an
+//! administrator deletes them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,8 +29,8 @@ fn with_rival(id: &str) -> (Arc<Lab>, String) {
     (lab, name)
 }
 
-/// Deletes all Leases that reserve database and role names while the controller is down, and restarts it. Delays the
-/// requests that recreate the Leases of the Database `held_up`, to give a competitor the chance to take them.
+/// Stops the controller, deletes all Leases that reserve database and role names, and starts the controller again. The
+/// Database `held_up` gets its new Leases late, so that a competing Tenant has a chance to take the names first.
 fn lose_claims(lab: &Lab, held_up: &str) {
     lab.quiet();
     lab.kill();

@@ -70,7 +70,8 @@ fn a_namespace_is_deleted_while_the_webhook_is_down() {
     let away = lab.admission_away(Narrowing::None);
     lab.delete_namespace("doomed-no-webhook");
     let tried = |at: &str| lab.steps().iter().filter(|step| *step == at).count();
-    // Without `matchConditions`, even the finalizer removal goes to the unreachable webhook, so the deletion is stuck.
+    // The namespace's deletion is stuck, because the controller cannot remove the Tenant's finalizer. Without
+    // `matchConditions`, the API server sends even that update to the unreachable webhook.
     eventually("RemoveTenantFinalizer is refused again and again", || {
         (tried("RemoveTenantFinalizer") > 2).then_some(())
     });

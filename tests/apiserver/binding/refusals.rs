@@ -63,7 +63,8 @@ fn denial_that_dry_run_misses_causes_no_retry_storm() {
     assert!(tries <= 3, "{late:?}");
 }
 
-/// `spec.tenantRef.uid` may contain characters that are special in a field selector.
+/// A Database whose Tenant does not exist must become Released, even if `spec.tenantRef.uid` contains `=`, `,` or `\`. These
+/// characters have a special meaning in field selectors.
 #[test]
 #[ignore = "slow"]
 fn uid_with_special_characters_does_not_block_release() {
@@ -75,8 +76,8 @@ fn uid_with_special_characters_does_not_block_release() {
     lab.check();
 }
 
-/// Changing a Database's `spec.database` leaves behind the Lease that reserved the old name. The controller reports this as
-/// InstanceIdentityChanged, because it looks the same as a Lease left by a recreated Instance.
+/// After `spec.database` is changed, the Database must report the leftover Lease that still reserves the old name. The
+/// reported reason is InstanceIdentityChanged, because the controller cannot tell this case from a recreated Instance.
 #[test]
 #[ignore = "slow"]
 fn corrected_database_reports_its_leftover_lease() {

@@ -1,5 +1,5 @@
-//! Tests of Released Databases, whose Tenant was deleted: reopening them for a new Tenant, restoring them from a backup, and
-//! recreating related objects under the same name.
+//! Tests of Released Databases. A Database is Released after its Tenant is deleted. The tests make such a Database available
+//! to a new Tenant, restore it from a backup, or recreate related objects under the same name.
 
 use std::sync::Arc;
 

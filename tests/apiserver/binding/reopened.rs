@@ -56,8 +56,8 @@ fn a_terminating_tenant_keeps_its_database() {
     lab.until(DATABASE, "orders", "Releasing", |database| database["status"]["phase"] == "Releasing");
     let text = denied(lab.reopen("orders", &first));
     assert!(text.contains("covenant-database-reopen") && text.contains("being released"), "{text}");
-    // Forge the phase Released, which says that the Tenant was deleted. The admission policy then allows removing
-    // `spec.tenantRef`. The controller must still notice that the Tenant exists.
+    // The controller must notice that the Tenant still exists, even if the Database's status says otherwise. Forge the phase
+    // Released, so that the admission policy allows removing `spec.tenantRef`.
     lab.kill();
     lab.patch_status(DATABASE, "orders", &json!({"phase": "Released"}));
     lab.reopen("orders", &first).unwrap();

@@ -13,8 +13,8 @@ use crate::support::eventually;
 
 /// How many clients create Tenants concurrently.
 const USERS: usize = 16;
-/// The maximum number of API reads to bind one Tenant to a Database, excluding watches. About five are normal, for the
-/// Tenant, the Database, the Instance and the namespace. Some are repeated when a watch lags.
+/// The maximum number of API reads per Tenant, not counting watches. Binding a Tenant to a Database normally takes about
+/// five reads. The limit is higher because the controller repeats reads when a watch lags.
 const READS: usize = 10;
 
 fn count() -> usize {

@@ -23,7 +23,8 @@ enum Found {
     Silence,
     /// Connecting to the server fails with this error message.
     Fault(String),
-    /// The server works, and has this system identifier and version. `generation` and `uid` are those of its Instance.
+    /// A working server. `identifier` is its PostgreSQL system identifier. `generation` and `uid` come from the Instance
+    /// object.
     Server { identifier: String, version: String, generation: i64, uid: String },
 }
 

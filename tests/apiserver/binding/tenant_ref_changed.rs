@@ -55,8 +55,8 @@ fn delete_original_tenant(lab: &Lab) {
     assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict");
 }
 
-/// Recovers as the status message advises: restores the Database's `spec.tenantRef` and waits for the phase Released, which
-/// means that its Tenant was deleted. Then removes the field, and asserts that the waiting Tenant `thief` gets the Database.
+/// Follows the advice in the Database's status message, and asserts that the waiting Tenant `thief` then gets the Database.
+/// The steps are: restore `spec.tenantRef`, wait for the phase Released, and remove `spec.tenantRef` again.
 fn restore_and_reopen(lab: &Lab) {
     let record = lab.get(DATABASE, "orders")["status"]["tenantRef"].clone();
     set_tenant_ref(lab, &record);
@@ -161,8 +161,8 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
     set_tenant_ref(&lab, &Value::Null);
     lab.patch_status(DATABASE, "orders", &Value::Null);
     lab.delete(TENANT, "shop");
-    // The link between Tenant and Database is now recorded only in the Tenant's status. To survive a crash, the controller
-    // must copy the link to the Database's status before removing the Tenant's finalizer.
+    // The controller must record the Tenant in the Database's status before it removes the Tenant's finalizer. Only the
+    // Tenant still shows that the two are bound, so with the opposite order a crash could lose that fact.
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RecordBinding");
     lab.start();
     eventually("it is killed", || (!lab.is_running()).then_some(()));

@@ -16,8 +16,9 @@ fn read_errors() -> [Fault; 5] {
     [Fault::Answer(403), Fault::Answer(429), Fault::Answer(500), Fault::Answer(503), Fault::FailBefore]
 }
 
-/// Asserts that the controllers write nothing while the reads selected by `matches` fail. Tries each kind of read error, and
-/// calls `act` each time to trigger a reconcile. Finally lets the reads succeed and calls `act` again.
+/// Asserts that the controllers write nothing while their reads fail. `matches` selects which reads fail.
+///
+/// `act` must trigger a reconcile. It is called once for each kind of read error, and once more after the reads work again.
 #[track_caller]
 fn while_reads_fail(
     lab: &Lab,
@@ -185,8 +186,8 @@ fn a_free_database_that_was_emptied_is_verified_again() {
 #[ignore = "slow"]
 fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     let lab = Arc::new(Lab::running("later-rule"));
-    // Use a very long Tenant name. The Secret's name includes both the Tenant's and the Instance's name, so it becomes too
-    // long when the test switches to a longer Instance name.
+    // Prepare a Tenant that will become invalid. The Secret's name contains the names of the Tenant and the Instance. With
+    // this long Tenant name, switching to a longer Instance name makes the Secret's name too long.
     let long = "s".repeat(200);
     let asks = |instance: &str| json!({"provision": {"instanceRef": {"name": instance}, "database": "shop", "loginRole": "shop"}});
     lab.create(TENANT, &long, &asks("main"));

@@ -19,8 +19,8 @@ fn is_persisted(write: &Write) -> bool {
     matches!(write.resource().as_slice(), ["secrets" | "validatingwebhookconfigurations", _])
 }
 
-/// Kills the controller twice for each write: first before the write is sent, then after its retry is stored. Returns a
-/// counter of the kills.
+/// Kills the controller twice for each write. The first kill comes before the write reaches the API server. The restarted
+/// controller retries, and the second kill comes after the write is stored. Returns a counter of the kills.
 fn kill_at_every_write(rig: &Rig, place: &Place) -> Arc<AtomicUsize> {
     let kill: Arc<dyn Fn() + Send + Sync> = {
         let place = place.clone();
@@ -31,8 +31,8 @@ fn kill_at_every_write(rig: &Rig, place: &Place) -> Arc<AtomicUsize> {
     rig.on(usize::MAX, Fault::KillBefore(kill.clone()), move |write| {
         is_persisted(write) && first.fetch_add(1, Ordering::Relaxed).is_multiple_of(2)
     });
-    // Kill the controller again after it retries the write. The proxy evaluates this rule only if the rule above did not
-    // match.
+    // Kill the controller again after the retried write is stored. Only retries reach this rule, because the rule above
+    // catches every first attempt.
     rig.on(usize::MAX, Fault::KillAfter(kill), move |write| {
         is_persisted(write) && second.load(Ordering::Relaxed).is_multiple_of(2)
     });
@@ -51,8 +51,8 @@ impl Drop for End {
 /// Restarts the controller each time it is killed, until `done` returns true.
 fn restart_until(rig: &Rig, place: &Place, lifetimes: Lifetimes, what: &str, done: impl Fn() -> bool) {
     eventually(what, || {
-        // Hold the lock until the new controller is stored in `place`. Otherwise a kill at its first write could find no
-        // controller to stop.
+        // Hold the lock until the new controller is stored in `place`. The proxy may kill the controller at its very first
+        // write, and needs to find it in `place` to do so.
         place.lock().unwrap().get_or_insert_with(|| authority(&rig.kubeconfig, lifetimes));
         done().then_some(())
     });

@@ -99,8 +99,8 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     cluster.patch(&legacy, &bind(&second, &second_uid), &[]).success();
     let unrecorded = remove().failure();
     assert!(unrecorded.contains("cannot be removed before the release"), "{unrecorded}");
-    // Bind the Tenant `second`, but name the Tenant `first` in the Database's status. Removing `spec.tenantRef` must still
-    // be rejected, because the field names the bound Tenant.
+    // Removing `spec.tenantRef` must be rejected while the Tenant that it names (`second`) is bound. This holds even if the
+    // Database's status names another Tenant (`first`).
     cluster.set_status(&second, &has_it);
     cluster.set_status(&legacy, &json!({"phase": "Bound", "tenantRef": tenant_ref(&first, &first_uid)}));
     refused("the removal", || {
@@ -113,8 +113,8 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     let printed = cluster.patch(&legacy, &bind(&second, &second_uid), &[]).failure();
     assert!(printed.contains(recorded_only), "{printed}");
     cluster.patch(&legacy, &bind(&first, &first_uid), &[]).success();
-    // Repeat with an empty Database status. `spec.tenantRef` now names `first`. Removing the field must be rejected while
-    // `first` is bound, and allowed when `second` is bound instead.
+    // The same rule applies if the Database's status is empty. `spec.tenantRef` now names `first`, so the field can be
+    // removed only while `first` is not bound. It does not matter whether `second` is bound.
     cluster.set_status(&first, &has_it);
     cluster.set_status(&legacy, &json!({"phase": null, "tenantRef": null}));
     let printed = remove().failure();
@@ -163,8 +163,9 @@ fn targets_are_frozen_from_phase_binding_on() {
             assert!(printed.contains(field) && printed.contains(words), "{phase}: {printed}");
         }
     }
-    // The Tenant's database and Secret name are also immutable once a Database's `spec.tenantRef` names it, even if it has
-    // no status yet. Only the webhook can reject the edit then, because CEL rules cannot see the Database.
+    // A Tenant's database and Secret name become immutable as soon as a Database refers to the Tenant in `spec.tenantRef`.
+    // The Tenant may have no status yet. In that case only the webhook can reject the edit, because CEL rules cannot see the
+    // Database.
     let legacy = database("legacy", "main", "old", "owner");
     cluster.create(&legacy).success();
     let asks = existing(&shop, "asks", "legacy");

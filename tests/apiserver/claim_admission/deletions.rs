@@ -1,5 +1,5 @@
-//! The webhook rejects the deletion of a Database or Instance that is in use, so that it never starts terminating. Other
-//! deletions are allowed, and so are all deletions while the webhook is down.
+//! Tests that the webhook rejects deleting a Database or Instance that is in use. The object then does not even start
+//! terminating. All other deletions are allowed. While the webhook is down, every deletion is allowed.
 
 use std::process::Command;
 

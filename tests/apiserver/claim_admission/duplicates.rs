@@ -141,9 +141,9 @@ fn instance_admin_database_cannot_be_claimed() {
     cluster.patch(&instance("main"), &json!({"spec": {"endpoint": {"database": "other"}}}), &[]).success();
 }
 
-/// A new Tenant requests the database and role names of an existing Database. That Database is terminating, or its Tenant
-/// was deleted (phase Releasing or Released). The new Tenant must be admitted with one warning per name. Each warning must
-/// be short enough not to be truncated.
+/// A new Tenant may request the database and role names of a Database that is going away. The Tenant is admitted with one
+/// warning per name, and no warning is truncated. "Going away" covers three cases: terminating, phase Releasing and phase
+/// Released.
 #[test]
 fn name_of_a_departing_holder_is_only_a_warning() {
     let cluster = cluster();

@@ -19,16 +19,16 @@ use crate::support::running::Running;
 /// Fake PostgreSQL servers. The test decides whether they report databases as verified.
 #[derive(Default)]
 pub struct Observer {
-    /// The fake reports every Database as verified on the Instance whose UID is first in this list. An empty list makes it
-    /// report every Database as not observed.
+    /// Controls whether the fake reports Databases as verified. If the list holds an Instance's UID, every Database is
+    /// verified on that Instance. If it is empty, every Database is reported as not observed. Only the first entry is used.
     verified: Mutex<Vec<String>>,
     /// The Databases that this fake has reported as verified. `None` until the controllers first query it about a Database.
     said: Mutex<Option<HashSet<Verified>>>,
 }
 
 impl Observer {
-    /// Gives a test write access to `verified`. Store an Instance's UID to have all Databases reported as verified, or clear
-    /// the list to stop that.
+    /// Lets a test choose whether the fake reports Databases as verified. Put an Instance's UID in the list to verify all
+    /// Databases. Clear the list to verify none.
     pub fn verified_mut(&self) -> MutexGuard<'_, Vec<String>> {
         self.verified.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -84,8 +84,8 @@ impl AdmissionAway<'_> {
         let mut configuration: Value = serde_json::from_str(&text).unwrap();
         for webhook in configuration["webhooks"].as_array_mut().unwrap() {
             webhook["clientConfig"] = json!({"url": "https://127.0.0.1:1/validate"});
-            // Set `failurePolicy: Fail`, as the controller does in production. The `if` skips the deletion webhook, which
-            // has no `matchConditions`.
+            // Set `failurePolicy: Fail`, as the controller does in production. Leave the deletion webhook unchanged. It is
+            // the only webhook without `matchConditions`.
             if !webhook["matchConditions"].is_null() {
                 webhook["failurePolicy"] = "Fail".into();
             }

@@ -50,8 +50,8 @@ fn unchanged<T>(result: T) -> Report<T> {
 impl Backend for FakeBackend {
     async fn inspect(&self, instance: &Instance) -> Report<Inspection> {
         loop {
-            // Use the fake's state as the host name. When the state changes, the controller sees a new endpoint and checks
-            // all Databases again.
+            // Make the controller check all Databases again whenever the fake's results change. It does that when the
+            // endpoint changes, so use the fake's state string as the host name.
             let endpoint = Endpoint {
                 host: self.servers.state(),
                 address: None,

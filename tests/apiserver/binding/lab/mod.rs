@@ -90,8 +90,8 @@ impl Lab {
 
     /// Starts the controllers behind the fault-injecting proxy.
     ///
-    /// Holds the lock during startup, so that an injected fault cannot try to kill the controllers before their handle is
-    /// stored.
+    /// Holds the lock until the controllers' handle is stored. Otherwise, a fault that kills them during startup would find
+    /// nothing to kill.
     pub fn start(&self) {
         let mut running = self.running_lock();
         assert!(running.is_none(), "they run already");
@@ -121,8 +121,8 @@ impl Lab {
         self.start();
     }
 
-    /// Returns a fault that kills the controllers at a write. If `after` is set, the API server stores the write first;
-    /// otherwise it never receives it.
+    /// Returns a fault that kills the controllers when they send a write. If `after` is true, they are killed after the API
+    /// server has stored the write. If false, they are killed before the write reaches the API server.
     pub fn kill_at(self: &Arc<Self>, after: bool) -> Fault {
         let lab = Arc::downgrade(self);
         let kill: Arc<dyn Fn() + Send + Sync> = Arc::new(move || {
@@ -139,8 +139,8 @@ impl Lab {
         *self.observer.verified_mut() = vec![uid];
     }
 
-    /// Makes the fake server stop reporting Databases as verified. Then waits until `database` shows this in its status,
-    /// because the controller caches the previous result until it next polls the server.
+    /// Makes the fake server stop reporting Databases as verified, and waits until the status of `database` shows the
+    /// change. The wait is needed because the controller only notices at its next poll of the server.
     #[track_caller]
     pub fn no_longer_verified(&self, database: &str) {
         self.observer.verified_mut().clear();
@@ -158,7 +158,7 @@ impl Lab {
     /// Waits until the controllers are idle: no new requests for 700 ms, and none in flight.
     #[track_caller]
     pub fn quiet(&self) {
-        // Count reads and in-flight requests too. On a busy machine, a reconcile can run for 700 ms without writing.
+        // Watching only the writes is not enough: on a busy machine, a reconcile can run for 700 ms without writing.
         let requests = || self.rig.writes().len() + self.rig.reads();
         let mut before = requests();
         eventually("nothing is written any more", || {

@@ -29,8 +29,8 @@ impl Lab {
         }
     }
 
-    /// Returns an administrator's client for one of Covenant's kinds, and the bare object name. A Tenant outside the test's
-    /// namespace is named as `namespace/name`.
+    /// Returns an administrator's client for `kind`, and `name` without its namespace prefix. For a Tenant outside the
+    /// test's namespace, pass `name` as `namespace/name`.
     fn ours<'a>(&self, kind: &str, name: &'a str) -> (Api<DynamicObject>, &'a str) {
         let (namespace, name) = name.split_once('/').unwrap_or((&self.namespace, name));
         (self.api(GROUP, "v1alpha1", kind, (kind == TENANT).then_some(namespace)), name)
@@ -177,8 +177,8 @@ impl Lab {
         self.wait(async { api.delete(name, &DeleteParams::default()).await }).expect("it is deleted");
     }
 
-    /// Makes a Database whose Tenant was deleted available again. Removes `spec.tenantRef` with the JSON patch that the
-    /// Database's status message suggests. The patch fails unless `uid` matches the former Tenant.
+    /// Makes a Database available again after its Tenant was deleted, by removing `spec.tenantRef`. Uses the JSON patch that
+    /// the Database's status message suggests. Fails unless `uid` is the deleted Tenant's UID.
     pub fn reopen(&self, database: &str, uid: &str) -> Result<(), kube::Error> {
         let edit = json!([
             {"op": "test", "path": "/spec/tenantRef/uid", "value": uid},
