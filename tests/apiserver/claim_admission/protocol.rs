@@ -115,8 +115,8 @@ fn a_terminating_tenant_still_keeps_its_database() {
         cluster.until(&of_database, "is Releasing", |database| database["status"]["phase"] == "Releasing");
     let printed = reopen(&cluster, &name).failure();
     assert!(printed.contains("covenant-database-reopen") && printed.contains("being released"), "{printed}");
-    // Forge the Database's phase Released, which means that its Tenant is gone. The webhook must still reject the removal of
-    // `tenantRef`, because the Tenant exists.
+    // Set the Database's phase to Released, which falsely claims that its Tenant is gone. The webhook must still refuse to
+    // let `spec.tenantRef` be removed.
     drop(controller);
     cluster.set_status(&releasing, &json!({"phase": "Released"}));
     let text = not_reopened(&name, "cannot be removed while the tenant still exists; wait until it is gone");
@@ -154,9 +154,8 @@ fn reopening_is_refused_before_the_release_is_recorded() {
     assert_eq!(opened["status"]["lastRelease"]["tenantRef"]["uid"], name.trim_start_matches("tenant-"));
 }
 
-/// The webhook rejects the write that sets the Database's `spec.tenantRef`, because the Tenant is not in its cache yet. The
-/// controller must treat that as temporary: it keeps the Tenant in the phase Binding, and reports an error only after the
-/// third attempt.
+/// The controller must retry if the webhook's cache does not have a new Tenant yet. Until then, the webhook refuses to let a
+/// Database reference that Tenant. The Tenant stays in the phase Binding, and shows an error only after three refusals.
 #[test]
 #[ignore = "slow"]
 fn a_webhook_that_lags_behind_is_waited_for() {
@@ -224,12 +223,13 @@ fn a_credential_location_belongs_to_one_database() {
     {
         cluster.rehearse(&import("path-other", "kv", path)).failure();
     }
-    // The Database that owns the path can still be edited. The same path in another mount does not conflict.
+    // The duplicate check must not block edits to the Database that already uses the credential path. It must also allow the
+    // same path under a different `mount`.
     cluster.patch(&owner, &json!({"metadata": {"labels": {"a": "b"}}}), &[]).success();
     cluster.patch(&owner, &json!({"spec": {"reclaimPolicy": "Delete"}}), &[]).success();
     cluster.rehearse(&import("path-other", "secret", "team/orders")).success();
-    // A duplicate credential path is only a warning if `spec.tenantRef` names a Tenant that no longer exists, as after a
-    // restore from a backup. The controller will treat such a Database like any other whose Tenant was deleted.
+    // The webhook must admit a Database that was restored from a backup, and only warn about its duplicate credential path.
+    // It recognizes such a Database by its `spec.tenantRef`, which points to a Tenant that no longer exists.
     let gone = dynamic(&shop, "gone", "main");
     let mut restored = import("path-restored", "kv", "team/orders");
     restored["spec"]["tenantRef"] = tenant_ref(&gone, "00000000-0000-4000-8000-000000000000");

@@ -104,8 +104,8 @@ fn replacing_an_immutable_secret_emits_an_event() {
         apply(&made.to_string());
         until(&object, "Ready", "True", "ContractSatisfied");
     };
-    // Each round creates the Secret and deletes it again. The controller reports a replacement only if the previous Secret
-    // was immutable. `expected` is the number of reports so far.
+    // Each round creates the Secret and deletes it again. Creating it causes an ImmutableSecretReplaced Event only if the
+    // previous round's Secret was immutable. `expected` is the total number of these Events.
     for (immutable, expected) in [(false, 0), (true, 0), (true, 1), (false, 2)] {
         make(immutable);
         eventually("the replaced Secret is told of", || (reported() >= expected).then_some(()));
@@ -162,7 +162,8 @@ fn second_reconcile_and_restart_write_nothing() {
     assert_eq!(controller.stop(), Some(0));
 
     let controller = Controller::alone(namespace);
-    // Wait for at least one reconcile per contract. A contract may be reconciled twice, because two watches enqueue it.
+    // Wait for ten reconciles, one per contract. The count can be higher, because two different watches enqueue each
+    // contract at startup.
     eventually("every contract was looked at again", || (controller.passes() >= 10.0).then_some(()));
     // Make changes that do not affect any contract's result. They must not cause status writes.
     let passes = controller.passes();

@@ -53,7 +53,8 @@ fn idle_contracts_are_written_only_when_their_check_is_scheduled() {
     let before = status_writes(namespace).len();
     std::thread::sleep(idle());
     let written = status_writes(namespace).len() - before;
-    // Allow one write per contract for each periodic recheck. Those run every 5 minutes, or as early as 270 s with jitter.
+    // The controller rechecks each of the 100 contracts periodically, at least 270 seconds apart (5 minutes minus jitter).
+    // Allow one status write per recheck.
     let due = usize::try_from(idle().as_secs() / 270).unwrap() * 100;
     assert!(written <= due, "{written} writes in {:?}, {due} were due", idle());
     assert_eq!(controller.stop(), Some(0));
@@ -152,7 +153,7 @@ fn expensive_patterns_hit_the_limit_without_blocking_others() {
     let found = until(&object, "KeysValid", "Unknown", "EvaluationLimitExceeded");
     assert_eq!(condition(&found, "Ready"), Some(("Unknown".into(), "EvaluationLimitExceeded".into())));
     assert_eq!(found["status"]["violationCount"], 0);
-    // Cheap patterns are evaluated in full, even on a Secret of the maximum size.
+    // Switch to cheap patterns. They must stay within the evaluation limit, even though the Secret has the maximum size.
     let keys: Vec<Value> =
         (0..256).map(|number| json!({"name": format!("K{number}"), "pattern": "b$"})).collect();
     apply(&contract(namespace, "costly", &json!({"secretRef": {"name": "costly"}, "requiredKeys": keys})));

@@ -209,8 +209,8 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
         assert_eq!(condition(&found, "Ready"), Some(("True".into(), "ContractSatisfied".into())));
     }
 
-    // Stop serving `v1` again. Updates must still reach the contracts, although the API server leaves an existing `v1` watch
-    // open until it times out.
+    // Stop serving `v1` again. The API server does not close the controller's `v1` watch until it times out. Even so, the
+    // contracts must keep following changes to the ExternalSecrets.
     site.serve([false, true]);
     site.report_through(
         "v1beta1",
@@ -231,8 +231,8 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     site.kubectl(&["delete", "crd", "externalsecrets.external-secrets.io"]);
     site.until("web", "Unknown", "APINotServed");
     site.until("old", "Unknown", "APINotServed");
-    // Wait until the ExternalSecret watch has logged that the CRD is gone. The watch can lag behind the contracts' statuses,
-    // and would miss the deletion if the test reinstalled the CRD too soon.
+    // Before reinstalling the CRD, wait until the controller's ExternalSecret watch has logged the deletion. Otherwise the
+    // watch could miss it, even though the contracts already report it.
     let absent = "the API server does not serve externalsecrets";
     eventually("that it is gone is told", || {
         states(&controller.log()).last().is_some_and(|state| state.starts_with(absent)).then_some(())
@@ -327,8 +327,8 @@ fn a_contract_follows_its_external_secret() {
     site.secret("web", Some(&uid));
     site.until("web", "True", "ExternalSecretReady");
 
-    // Change the spec, which makes the ExternalSecret stale. Then report a sync so old that it counts as stale again in 20
-    // s. The controller must notice that without waiting for its periodic recheck.
+    // The controller must notice on time when a sync becomes stale, without waiting for its periodic recheck. Shorten the
+    // refresh interval, then report a sync that will be too old in 20 seconds.
     site.external_secret("web", V1, &json!({"refreshInterval": "1m"}));
     site.until("web", "Unknown", "ExternalSecretStale");
     let almost = clock::now() - SignedDuration::from_mins(6) + SignedDuration::from_secs(20);

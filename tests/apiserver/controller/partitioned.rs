@@ -230,8 +230,8 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         }
         eventually("the other leads", || next.leads().then_some(()));
         let taken = taken_by(&next);
-        // Keep the partition until the old leader has exited. This shows that it exits without seeing the new leader in the
-        // Lease.
+        // The old leader must exit by itself, without learning that another replica holds the Lease. So end the partition
+        // only after the exit.
         leader.until_exited();
         leader.heal();
         tenants += 12 + 8 - to_go.len();
@@ -255,9 +255,13 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
     history.stop();
 }
 
-/// The network may deliver the old leader's requests after it has exited and a new leader has taken over. That must be
-/// harmless. Stale updates fail on their resourceVersion, and repeated creations fail on their fixed names. A Database that
-/// is created for a deleted Tenant moves to the phase Released, like any Database whose Tenant is gone.
+/// Requests from the old leader must do no harm if they arrive after a new leader has taken over.
+///
+/// - A late update fails, because its resourceVersion is stale.
+///
+/// - A duplicate create fails, because both leaders choose the same object name.
+///
+/// - A late create of a Database succeeds if its Tenant was deleted meanwhile. That Database then becomes Released.
 #[test]
 #[ignore = "slow"]
 fn delayed_requests_of_a_partitioned_leader_are_harmless() {
@@ -274,8 +278,8 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     create_tenants(plane, &names);
     eventually("the way is cut", || leader.rig.is_cut().then_some(()));
     eventually("what was let through is done", || leader.rig.is_answered().then_some(()));
-    // Find the Tenants that are in phase Binding but have no Database yet, and delete them. The proxy is still holding back
-    // the Database creation for at least one of them.
+    // Delete the Tenants that are still waiting for their Database to be created. For at least one of them, the old leader
+    // has sent the create request, and the proxy is holding it back.
     let made = items(plane, &["postgresqldatabases"]);
     let is_made = |tenant: &Value| {
         made.iter().any(|database| text(database, "/spec/tenantRef/uid") == text(tenant, "/metadata/uid"))

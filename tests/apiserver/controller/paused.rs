@@ -142,8 +142,8 @@ fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
             .filter(late)
             .map(|event| format!("{} {} {}", event.request_received_timestamp, event.verb, event.request_uri))
             .collect();
-        // Allow one late write per running reconcile: up to eight for Tenants and eight for Databases. The other kinds are
-        // idle.
+        // Each reconcile that was running when the old leader was paused may still send one write. At most 16 were running:
+        // eight for Tenants and eight for Databases.
         assert!(late.len() <= 16, "round {round}: after {taken}: {late:#?}");
         let databases = ["get", "postgresqldatabases", "-o", "jsonpath={.items[*].spec.tenantRef.uid}"];
         let databases = kubectl_on(plane, &databases, None);

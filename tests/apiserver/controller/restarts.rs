@@ -270,8 +270,8 @@ fn one_change_causes_one_restart_despite_crashes() {
     let app = Application::new(true);
     app.allow_restarts();
     let rig = Rig::start(plane(), "covenant-controller", &app.0);
-    // These strings identify the controller's four writes during a restart: it records the Secret change, marks the restart
-    // as running, patches the Deployment, and reports completion. The test kills it before and after each write.
+    // Kill the controller before and after each write of a restart. Each string below matches the body of one write. In
+    // order, the writes record the Secret change, mark the restart as running, patch the Deployment, and report completion.
     let writes = ["changedTime", "\"state\":\"Running\"", "secret-changed-at", "AllPodsCurrent"];
     let points = writes.into_iter().flat_map(|write| [(write, false), (write, true)]);
     for (round, (marker, is_after)) in points.enumerate() {

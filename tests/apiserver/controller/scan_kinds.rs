@@ -236,7 +236,8 @@ fn a_large_cluster_is_scanned_in_256_mib() {
         ("/apis/apps/v1", "deployments".to_owned(), deployment)
     });
     let path = |root: &str, plural: String| format!("{root}/namespaces/default/{plural}");
-    // The first object references a missing Secret, which makes the scan search all unused Secrets for a name to suggest.
+    // Make the first object reference a missing Secret. This costs the scan extra work: it searches all unused Secrets for a
+    // similar name to suggest.
     let custom = (0..20_000).map(|number| {
         let ((group, kind), used) = (kind(number), if number == 0 { 99_999 } else { 10_000 + number });
         let spec = json!({"spec": {"tokenSecretRef": selector(used), "notes": "x".repeat(2_000)}});

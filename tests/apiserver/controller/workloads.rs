@@ -136,8 +136,8 @@ fn workload_status_change_triggers_no_reconcile() {
         apply(&contract(namespace, name, &consumed_by(&[("Deployment", name)])));
     }
     let of = |name: &'static str| ["secretcontract", name, "-n", namespace.as_str()];
-    // Changes the Deployment `mark` and waits for the controller to react. Both Deployments share one watch, so by then the
-    // controller has also seen all earlier events for `web`.
+    // `settle` waits until the controller has seen all changes to the Deployment `web`. It edits a second Deployment,
+    // `mark`, and waits for the reaction. This works because one watch delivers the events of both, in order.
     let settle = |container: &Value, status: &str, reason: &str| {
         apply(&workload(namespace, "Deployment", "mark", container).to_string());
         until(&of("mark"), "WorkloadsConfigured", status, reason);
@@ -145,14 +145,16 @@ fn workload_status_change_triggers_no_reconcile() {
     for name in ["web", "mark"] {
         until(&of(name), "Ready", "True", "ContractSatisfied");
     }
-    // Edit the Deployment once before the checks below, so that Covenant has seen its current generation in a watch event.
+    // Edit the Deployment, so that Covenant learns its current generation from a watch event. The checks below rely on
+    // Covenant ignoring later events with the same generation.
     apply(&workload(namespace, "Deployment", "web", &shadowed()).to_string());
     until(&of("web"), "WorkloadsConfigured", "False", "ReferenceMissing");
     eventually("the Deployment has been looked at by its own controller", || {
         (get(&["deployment", "web", "-n", namespace])["status"]["observedGeneration"] == 2).then_some(())
     });
     settle(&shadowed(), "False", "ReferenceMissing");
-    // Wait until no reconcile is queued. A queued reconcile can start up to a second after the previous one.
+    // Wait until three seconds pass without a reconcile. The queue is then empty, because the controller delays a queued
+    // reconcile by at most a second.
     eventually("no pass is left over", || {
         let passes = controller.passes();
         std::thread::sleep(std::time::Duration::from_secs(3));

@@ -78,7 +78,8 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
     lab.delete(TENANT, "shop");
     lab.until_reason(DATABASE, &database, "Released");
 
-    // No Tenant is waiting for this Database yet, so the controller must discard the annotation and not act on it later.
+    // The `hand-back` annotation binds a recreated Tenant to its old Database. Set it too early, before the Tenant is
+    // recreated. The controller must remove the annotation without acting on it.
     lab.kubectl(&["annotate", "pgdb", &database, &format!("{HAND_BACK}=now")], None);
     until_annotation_is_removed(&world, &database);
     lab.create(TENANT, "shop", &new_database());
@@ -160,7 +161,8 @@ fn ten_tenants_survive_a_restore(with_status: bool) {
     let databases: Vec<String> = names.iter().map(|name| world.database_of(name)).collect();
     let former_uid = uid(&lab.get(DATABASE, &databases[0]));
     world.kill();
-    // Put a `hand-back` annotation into the backup. The controller must not act on it after the restore.
+    // Back up a Database that has the `hand-back` annotation, which asks to bind it to a recreated Tenant. After the
+    // restore, the controller must ignore this stale request.
     lab.kubectl(&["annotate", "pgdb", &databases[1], &format!("{HAND_BACK}=now")], None);
     let backup = back_up(&world);
     lose(&world, &backup);
@@ -252,8 +254,8 @@ fn tenants_are_restored_before_their_databases_with_status() {
     tenants_are_restored_before_their_databases(true);
 }
 
-/// Leaves a database `shop` on the server without a PostgreSQLDatabase, then creates a Tenant `other` that asks for the same
-/// names and fails to provision. Returns that Tenant's spec and the name of its PostgreSQLDatabase.
+/// Creates a Tenant `other` that fails to provision, because a leftover database and role already have the name `shop`.
+/// Returns the Tenant's spec and the name of its PostgreSQLDatabase.
 fn blocked_by_a_retained_database(world: &World) -> (Value, String) {
     let lab = &world.lab;
     tenant_with_row(world, "shop", &new_database(), "Retain");
@@ -289,8 +291,9 @@ fn a_database_that_was_never_provisioned_is_not_handed_back() {
     assert_eq!(world.database_of("other"), format!("tenant-{}", uid(&waiting)));
 }
 
-/// After a restore without status, the controller suggests `hand-back` even for a Database that was never provisioned.
-/// Following that advice must not let the Database take over an existing role with the same name.
+/// A Database must never take over another database's role, even with the `hand-back` annotation, which binds a recreated
+/// Tenant to its old Database. Here the Database was never provisioned. The controller still suggests the annotation,
+/// because the status was lost in a restore.
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_never_adopts_the_role_of_another_database() {
@@ -332,8 +335,8 @@ fn deleting_the_crds_finishes_and_keeps_the_data() {
     tenant_with_row(&world, "pruned", &import(&world, "pruned"), "Delete");
     let secrets = [world.secret("shop"), world.secret("pruned")];
     let _reinstall = Reinstall(&world);
-    // Delete the Tenant CRD first and wait for it, so that the controller must finalize the other kinds without listing
-    // Tenants.
+    // Delete the Tenant CRD first. The controller must still let the Instances and Databases be deleted, although it can no
+    // longer list Tenants.
     for plurals in [&["postgresqltenants"][..], &["postgresqlinstances", "postgresqldatabases"]] {
         let crds: Vec<String> = plurals.iter().map(|plural| format!("crd/{plural}.{GROUP}")).collect();
         let crds = crds.iter().map(String::as_str);
@@ -391,8 +394,8 @@ fn former_uid_cannot_take_over_an_existing_database() {
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let owner = uid(&lab.get(DATABASE, &world.database_of("shop")));
-    // Register the same server as a second Instance. Database names are reserved per Instance, so a second Database can then
-    // use the name `shop`.
+    // Let a second Database ask for the name `shop`. A name can be reserved only once per Instance, so register the same
+    // server as a second Instance.
     world.instance("twin", &world.server);
     lab.until_reason(INSTANCE, "twin", "Ready");
     let spec = json!({"instanceRef": {"name": "twin"}, "database": "shop", "loginRole": "shop", "source": "Provision"});

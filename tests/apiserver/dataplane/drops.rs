@@ -99,7 +99,8 @@ fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
     world.sql_as(&world.tenant("shop", &new_database()), "CREATE TABLE precious AS SELECT 7");
     let database = world.database_of("shop");
     lab.until(DATABASE, &database, "verified", |found| !found["status"]["identity"].is_null());
-    // Simulate a restore without status and credentials, so that nothing records that the database was ever verified.
+    // Make the controller forget that it has verified this database, as after an incomplete restore. That fact is recorded
+    // in the stored credential and in `status.identity`, so delete both.
     world.kill();
     world.on_credential("shop", "delete", &[]);
     lab.patch_status(DATABASE, &database, &json!({"identity": null}));
@@ -127,8 +128,8 @@ fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
     lab.create(TENANT, "shop", &new_database());
     eventually("the statement is held", || wire.is_over().then_some(()));
     lab.until_reason(TENANT, "shop", "BindingComplete");
-    // While `CREATE DATABASE` is held back, delete the stored credential, the Tenant and the Database, but drop nothing in
-    // PostgreSQL. A new leader would do the same if it did not know that provisioning had begun.
+    // Act as a new leader that does not know about the delayed `CREATE DATABASE`. Delete the stored credential, the Tenant
+    // and the Database object, but drop nothing in PostgreSQL.
     world.on_credential("shop", "delete", &[]);
     let database = world.drop_tenant("shop");
     lab.until_gone(TENANT, "shop");

@@ -112,8 +112,8 @@ fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_
         let twin = world.until_rotated("shop", "1");
         assert_eq!(settings(), before);
 
-        // The Secret now uses the second login role, `_shop`. Settings on the role `shop` do not apply to sessions of
-        // `_shop`.
+        // Change a setting on each login role. Only the one on `_shop` affects the team's sessions, because the Secret now
+        // logs in as `_shop`.
         world.sql_as(&twin, "ALTER ROLE shop SET TimeZone = 'Asia/Tokyo'");
         world.sql("postgres", "ALTER ROLE _shop IN DATABASE shop SET work_mem = '9MB'");
         let before = settings();

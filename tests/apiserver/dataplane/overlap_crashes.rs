@@ -14,10 +14,10 @@ use crate::binding::lab::{DATABASE, TENANT};
 use crate::fault::{self, Write};
 use crate::support::eventually_or;
 
-/// The SQL statements at which to inject a fault. The number says how many matching statements to let through first.
+/// The SQL statements at which to inject a fault, each with the number of matches to skip first.
 ///
-/// The test runs one rotation per entry, so the entries alternate between the two login roles. The last entry must fall on a
-/// rotation from `shop` to `_shop`, because only that direction sends its statement.
+/// The order matters. Each entry gets its own rotation, and the rotations alternate in direction. The last statement is sent
+/// only when rotating from the role `shop` to `_shop`.
 const STATEMENTS: [(&str, usize); 8] = [
     ("PASSWORD 'SCRAM", 0),
     ("COMMIT", 0),
@@ -28,8 +28,8 @@ const STATEMENTS: [(&str, usize); 8] = [
     ("NOLOGIN PASSWORD NULL", 0),
     (" LOGIN PASSWORD NULL", 0),
 ];
-/// How often a rotation writes the stored credential: to save the next password, to make it current, to record when it
-/// reached the Tenant's Secret, and to forget the previous login.
+/// The number of writes to the credential store in one rotation. They save the next password, make that password current,
+/// record when the Tenant's Secret received it, and remove the previous login.
 const STORE_WRITES: usize = 4;
 
 /// Runs one rotation, restarting the controllers whenever a fault kills them.

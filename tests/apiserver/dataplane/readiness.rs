@@ -31,8 +31,8 @@ fn logins_are_verified_when_the_server_has_restarted() {
     let verifier = world.sql("postgres", "SELECT rolpassword FROM pg_authid WHERE rolname = 'shop'");
     world.rotate("shop", "1");
     world.lab.quiet();
-    // Simulate a restore that brings back the old password. The server restarts too quickly for the controller to see an
-    // outage.
+    // Restore the old password and restart PostgreSQL, as a restore from a backup would. The controller must notice the
+    // restart and test the login again, although it never saw the server down.
     world.sql("postgres", &format!("ALTER ROLE shop PASSWORD '{verifier}'"));
     world.server.restart().unwrap();
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
@@ -187,8 +187,8 @@ fn a_database_that_passes_to_another_owner_ends_readiness() {
     import(&world);
     world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
     world.tenant("copy", &new_database());
-    // Give both databases to another role, but keep their logins working. The controller can then detect the change only by
-    // checking the owners.
+    // Make the role `copy` the owner of the databases `shop` and `old`. Their Tenants can still log in, so the controller
+    // notices the change only if it checks who owns each database.
     world.sql("postgres", "GRANT CONNECT ON DATABASE shop TO PUBLIC");
     world.sql("copy", "REASSIGN OWNED BY shop, old TO copy");
     for tenant in ["shop", "old"] {
@@ -203,7 +203,7 @@ fn a_database_that_passes_to_another_owner_ends_readiness() {
 fn an_owner_that_acts_as_another_role_stays_ready() {
     let world = world("set-role");
     world.sql("postgres", "CREATE ROLE writers ROLE shop; ALTER ROLE shop SET role = writers");
-    // Delete the stored credential. The controller then falls back to testing the login in the Tenant's Secret.
+    // Delete the controller's own copy of the password, so that it has to test the login from the Tenant's Secret instead.
     world.on_credential("shop", "delete", &[]);
     world.kill();
     world.start();

@@ -104,7 +104,8 @@ fn readers_and_a_second_namespace_keep_their_access_until_it_is_revoked() {
             format!("postgresql://analyst:replace-this-password@localhost:{}/orders", world.server.port);
         let uri = |tenant: &str| key(world, tenant, "orders-uri");
 
-        // Rotate between the steps, so that the grants and the table `later` are created through different login roles.
+        // The grants must also cover tables that are created after a rotation. So run the grants with one of the two login
+        // roles of `orders`, and create the table `later` with the other.
         create_table(world, "earlier");
         rotate(world, "orders", "1");
         as_owner(world, &[grant_analyst, grant_reports, grant_packer].concat());
@@ -165,8 +166,8 @@ fn a_copy_for_a_preview_is_independent_of_its_source() {
         let [manifest, copy] = blocks("A copy for a preview");
         let previews =
             server(world.sql("postgres", "SHOW server_version_num").parse::<u32>().unwrap() / 10_000);
-        // Preinstall the extension on the preview server, so that the preview's role does not own it when the dump is
-        // restored.
+        // Test that the copy works when the preview's role does not own the extension. To arrange that, install the
+        // extension in advance as the superuser.
         assert!(previews.psql("template1", "CREATE EXTENSION pg_trgm").is_success());
         world.instance("previews", &previews);
         lab.until_reason(INSTANCE, "previews", "Ready");

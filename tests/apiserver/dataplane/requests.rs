@@ -119,8 +119,8 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
     let secret = world.tenant("shop", &new_database());
     world.kill();
     world.ask(TENANT, "shop", "revoke", "leak");
-    // Remove the annotation only after `covenant status` has seen it. The command reads the Tenant before the Database, so
-    // wait for its read of the Database.
+    // `covenant status` must see the Tenant's `revoke` annotation before the test removes it. So wait until the command
+    // reads the Database: by then it has already read the Tenant.
     let is_read = |read: &Write| read.target.contains("/postgresqldatabases/");
     let rule = world.lab.rig.on_reads(1, Fault::Delay(Duration::ZERO), is_read);
     let output = std::thread::scope(|scope| {
@@ -153,8 +153,8 @@ fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
     let mut tenant = "shop";
     world.tenant(tenant, &rotating_database());
     let database = world.database_of(tenant);
-    // Rotate twice, so that the second login role `_shop` exists but is unused. The loop below then passes the Database on
-    // to Tenants that have no `spec.rotation`.
+    // Rotate from the role `shop` to `_shop` and back, which leaves `_shop` unused. The loop below then gives the Database
+    // to new Tenants that do not use rotation.
     for request in ["1", "2"] {
         world.ask(TENANT, tenant, "rotate", request);
         world.until_rotated(tenant, request);

@@ -141,8 +141,8 @@ fn rotation_during_a_delivery_is_delivered_too() {
     let (lab, first) = (&world.lab, world.tenant("shop", &new_database()));
     let database = world.database_of("shop");
     lab.quiet();
-    // Pause the controller after it has loaded the old password, by delaying its read of the Tenant's Secret. The rotation
-    // below then races with the update of that Secret.
+    // Make a rotation happen while the controller is syncing the Tenant's Secret with the old password. To keep that sync
+    // running, delay its read of the Secret by three seconds.
     let is_compared = |read: &Write| read.target.contains("/secrets/main-shop-postgresql");
     let rule = lab.rig.on_reads(1, Fault::Delay(Duration::from_secs(3)), is_compared);
     lab.kubectl(&["label", "secret", "main-shop-postgresql", "team=shop", "-n", &lab.namespace], None);

@@ -61,8 +61,8 @@ fn lost_database_is_not_recreated() {
         world.start();
         world.lab.until_reason(DATABASE, &database, "DatabaseLost");
         world.lab.until_reason(TENANT, "shop", "DatabaseLost");
-        // Clear the status too. The controller must still not recreate the database, because the stored credential records
-        // the database's OID.
+        // Even with its status cleared, the Database must not be provisioned again. The OID in the stored credential still
+        // tells the controller that the database once existed.
         world.lab.patch_status(DATABASE, &database, &json!({"identity": null, "attempt": null}));
         world.kill();
         world.start();
@@ -150,8 +150,8 @@ fn deleting_never_hangs_for_ever() {
         world.lab.until_gone(DATABASE, &kept);
         let waits = world.lab.until_reason(DATABASE, &dropped, "ServerUnreachable");
         assert!(message(&waits).contains("abandon"), "{}", message(&waits));
-        // The `abandon` annotation must accept any value. Try the name of the Kubernetes object, which a user might enter
-        // instead of the PostgreSQL database's name.
+        // The `abandon` annotation lets the Database object be deleted without dropping the database. Any value must work,
+        // so try the object's name instead of the PostgreSQL database's name.
         world.lab.patch(DATABASE, &dropped, &annotate("abandon", &dropped)).unwrap();
         world.lab.until_gone(DATABASE, &dropped);
         eventually("an Event names what stays", || {
@@ -217,8 +217,9 @@ fn a_restored_cluster_takes_its_databases_over() {
         world.start();
         let spec = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
         world.lab.create(DATABASE, "shop", &spec);
-        // Wait for the message that suggests the `former-uid` annotation. Another error may come first, while the old
-        // Database's Leases still reserve the database and role names.
+        // Wait until the status suggests the `former-uid` annotation, which lets the new Database take over from the deleted
+        // one. The status may first show a different error, because the deleted Database's Leases still reserve the name
+        // `shop`.
         let hint = format!("former-uid={former}");
         let foreign = world.lab.until(DATABASE, "shop", &hint, |found| message(found).contains(&hint));
         assert_eq!(ready(&foreign).unwrap().1, "Conflict");
@@ -267,8 +268,8 @@ fn extensions_are_installed_as_the_teams_role() {
         let secret = world.tenant("shop", &spec);
         let owner = "SELECT pg_get_userbyid(extowner) FROM pg_catalog.pg_extension WHERE extname = 'pg_trgm'";
         assert_eq!(world.sql("shop", owner), "shop");
-        // Act as a malicious team that shadows built-in functions and catalogs through `search_path`. The controller must
-        // still install the extension, using the team's role.
+        // A malicious team puts a fake `count` and `pg_extension` first in the database's `search_path`. The controller must
+        // not be fooled: it must still install the next extension as the team's role.
         let (user, password) = (secret["username"].as_str().unwrap(), secret["password"].as_str().unwrap());
         let trap = "CREATE SCHEMA trap;
             CREATE FUNCTION trap.count(bigint) RETURNS bigint LANGUAGE sql AS $$ SELECT 1::bigint $$;

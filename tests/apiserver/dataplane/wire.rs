@@ -91,7 +91,8 @@ fn lock(plan: &Plan) -> MutexGuard<'_, Option<Planned>> {
     plan.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Forwards client messages one by one, and all server responses, until a fault fires.
+/// Relays traffic between the client and PostgreSQL until a fault is injected. Client messages are read one at a time, to
+/// find the statement that triggers the fault.
 fn serve(client: &TcpStream, server: &TcpStream, plan: &Plan, delay: &AtomicU64) {
     let is_silent = Arc::new(Mutex::new(false));
     std::thread::scope(|scope| {

@@ -89,7 +89,7 @@ impl World {
 
     /// Starts the controllers.
     pub fn start(&self) {
-        // Hold the lock during startup, so that a concurrent `kill` waits for the new controllers and then stops them.
+        // Hold the lock until the controllers have started. Otherwise a concurrent `kill` would find nothing to stop.
         let mut running = self.running();
         *running = Some(self.second());
     }

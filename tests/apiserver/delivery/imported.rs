@@ -19,8 +19,8 @@ fn an_import_names_a_secret_with_a_login_that_nobody_else_uses() {
         let error = import(mount, path).unwrap_err();
         assert!(matches!(&error, StoreError::Refused(text) if text.contains(why)), "{error:?}");
     };
-    // Store a credential for an existing Database, which also creates the namespace `covenant-credentials`. Importing that
-    // credential must be refused until the Database is deleted.
+    // Importing another Database's credential must be refused while that Database exists. Create such a Database and store
+    // its credential. This also creates the namespace `covenant-credentials`.
     let name = format!("imported-{}", team.namespace);
     let database = json!({
         "apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLDatabase", "metadata": {"name": name},

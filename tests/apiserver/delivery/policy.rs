@@ -86,9 +86,9 @@ fn controller_detects_that_the_policy_does_not_cover_it() {
     assert!(!kubectl(&["get", "namespaces", "-o", "name"]).success().contains("covenant-forbidden"));
 }
 
-/// The controller verifies that the policy `covenant-secrets` is active by sending a request that must be refused. If
-/// another policy also refuses that request, the API server may name only the other policy. The verification must still
-/// pass.
+/// An unrelated admission policy must not break the controller's check that the policy `covenant-secrets` is active. The
+/// check sends a forbidden request and expects a denial. If both policies deny the request, the error may name only the
+/// unrelated one.
 #[test]
 #[ignore = "slow"]
 fn another_policy_on_namespaces_does_not_stop_delivery() {

@@ -39,8 +39,9 @@ fn password_appears_in_no_error_or_log() {
     let mut outputs = Vec::new();
     // The subscriber is thread-local, so use a single-threaded runtime to capture the HTTP client's log lines too.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    // Register a second dispatcher to work around `tracing`'s global callsite cache. With a single dispatcher, another
-    // test's thread could reach a log statement first and disable it for this test too.
+    // Keep other tests from disabling log statements for this test. `tracing` caches globally whether each statement is
+    // enabled. With only one dispatcher, the first thread to reach a statement decides for all, so register a second
+    // dispatcher.
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
     let guard = subscriber.set_default();
     runtime.block_on(async {
@@ -71,8 +72,9 @@ fn password_appears_in_no_error_or_log() {
     let log = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
     assert!(log.contains("/secrets"), "the requests are in the log");
     outputs.push(log);
-    // Also search for the password in base64. Its encoding depends on its offset modulo three, so try all three offsets, and
-    // cut off the ends that depend on neighbouring bytes.
+    // Also search for the password inside longer base64 text. Base64 encodes three bytes at a time, so the password has
+    // three possible encodings, depending on where it starts. Use only the middle of each, because the ends depend on the
+    // surrounding bytes.
     let traces: Vec<String> = ["", "a", "ab"]
         .iter()
         .map(|before| STANDARD.encode(format!("{before}{CANARY}")).get(4..24).unwrap().to_owned())

@@ -48,7 +48,7 @@ impl Cluster {
         self.localized(&self.kubectl(&format!("kustomize {}", folder.display())))
     }
 
-    /// Parses manifests, and points the webhook's Service at the local process.
+    /// Parses the YAML manifests, and changes the webhook's Service to point to the webhook process on this host.
     fn localized(&self, yaml: &str) -> Vec<Value> {
         let mut objects: Vec<Value> = serde_saphyr::from_multiple(yaml).unwrap();
         for object in &mut objects {

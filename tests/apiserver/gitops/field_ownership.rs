@@ -47,8 +47,8 @@ impl Neighbour<'_> {
         output["items"].as_array().cloned().unwrap_or_else(|| vec![output])
     }
 
-    /// Returns the fields that this manager has applied but no longer owns. It also stops tracking the objects, so that the
-    /// test may delete them.
+    /// Returns the fields that this field manager applied but no longer owns. Also clears the list of applied objects, so
+    /// that the test can delete them without breaking the next call.
     fn take_lost_fields(&mut self) -> Vec<String> {
         let applied = std::mem::take(&mut self.applied);
         let now = owned_fields(&self.stored("get", &applied));

@@ -9,8 +9,8 @@ use super::{SYSTEM, contract, deployment, flux, namespace, shared_cluster};
 #[ignore = "slow"]
 fn the_certificates_and_the_fingerprint_key_recover_from_a_replace() {
     let cluster = shared_cluster();
-    // The controller loads its key for Secret fingerprints lazily. Trigger that with a contract that has a Secret and a
-    // workload.
+    // Make the controller load the key that it uses to fingerprint Secrets. It loads the key on first use, so create a
+    // contract with a Secret and a workload.
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": "replace", "name": "db"},
         "stringData": {"password": "any"}});
     let folder = [namespace("replace"), secret, contract("replace", "db"), deployment("replace", "db", 0)];

@@ -15,8 +15,8 @@ use crate::dataplane::world::new_database;
 use crate::fault::{self, Write};
 use crate::support::eventually_or;
 
-/// Provisions a database, rotates its password, and drops it. `places` names the credential store for each step: the first
-/// is used for provisioning, and each later one for a rotation.
+/// Provisions a database, rotates its password, and drops the database. `places` lists the credential stores to use: the
+/// first for provisioning, then one per rotation.
 fn run_lifecycle(platform: &Platform, proxy: &Proxy, tenant: &str, places: &[&str]) {
     let (world, lab) = (&platform.world, &platform.world.lab);
     let until = |holds: &dyn Fn() -> bool| {
@@ -63,11 +63,11 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
     let count = || proxy.count("POST /v1/secret/") + proxy.count("DELETE /v1/secret/");
     // Each case has a name, the credential stores to use in turn, and the expected number of writes to Vault.
     //
-    // "stays" writes five times, to store the password, record the server's identity, store the next password, confirm it,
-    // and delete the entry.
+    // In "stays", the credential is always in Vault. The five writes store the password, record the server's identity, store
+    // the next password, make that password current, and delete the credential.
     //
-    // "moves" writes four times, to copy the credential into Vault, confirm it, store the next password, and delete the
-    // entry.
+    // In "moves", one rotation moves the credential into Vault, and another moves it back to the cluster. The four writes
+    // copy the credential in, confirm the copy, store the next password, and delete the credential.
     for (life, places, writes) in
         [("stays", &["openbao"; 2][..], 5), ("moves", &["cluster", "openbao", "cluster"], 4)]
     {

@@ -113,8 +113,8 @@ async fn stand_in(client: &Client, namespace: &str, vault: &Vault) {
         let (name, target) = (text("/metadata/name"), text("/spec/target/name"));
         let [key, version, property] =
             ["key", "version", "property"].map(|field| text(&format!("/spec/data/0/remoteRef/{field}")));
-        // Read the Secret before reading Vault. If the Secret changes in between, the write below fails with a conflict
-        // instead of restoring an old password.
+        // Read the Secret first and Vault second, so that an old password never overwrites a newer one. If the Secret
+        // changes after this read, the write below fails with a conflict.
         let found = objects::get(client, &secrets, &target).await.unwrap_or_default();
         let entry = vault.get(&format!("{key}?version={version}"));
         let password = entry["data"][property].as_str();

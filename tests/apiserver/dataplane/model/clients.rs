@@ -56,8 +56,8 @@ pub struct Clients {
     port: u16,
     superuser_password: String,
     superuser: Option<Client>,
-    /// Caches whether a login succeeded, by role, role version and password. Altering the role changes its version, which
-    /// forces a new attempt.
+    /// Cached results of login attempts. The key is the role, its row version (`xmin`) and the password. `ALTER ROLE`
+    /// changes the row version, so the login is then tried again.
     attempts: HashMap<(String, String, String), bool>,
     watched: Arc<Mutex<Watched>>,
     secrets: Api<Secret>,

@@ -62,7 +62,8 @@ fn next(state: &State, random: &mut Random) -> Step {
         choices.extend(actions.map(|(weight, action)| (weight * factor, Step::On(name, action))));
     }
     let (is_healthy, is_running) = (state.outage.is_none(), state.outage != Some(Outage::Controller));
-    // Restore only if every Database has a Tenant. The test recovers with `hand-back`, which needs a Tenant to bind to.
+    // Allow a restore from a backup only if every Database has a Tenant. After a restore, the test binds each Database to
+    // its Tenant again.
     let can_restore = state[Name::Shop].stage == Stage::Bound
         && matches!(state[Name::Blog].stage, Stage::Bound | Stage::Absent);
     let is_in_use = state[Name::Shop].stage != Stage::Absent;

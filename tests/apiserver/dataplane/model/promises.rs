@@ -162,8 +162,8 @@ impl Run {
         }
     }
 
-    /// If the RotationComplete condition is True, asserts that PostgreSQL refuses every login that predates the Tenant's
-    /// `status.login`.
+    /// Asserts that the old logins no longer work once the Tenant's RotationComplete condition is True. A login is old if
+    /// the Secret contained it before the one in `status.login`.
     fn check_complete_rotation(
         &mut self,
         name: Name,

@@ -35,16 +35,16 @@ pub struct Obligation {
     /// The number of the test step that requested the effect.
     pub step: usize,
     pub effect: Effect,
-    /// How Covenant must report completion. `None` if no report is expected any more, for example because a later step
-    /// overwrote the annotation. The effect itself is still required.
+    /// The signal that Covenant must give when the effect has happened. `None` means that the effect is still required but
+    /// the signal is not, for example after a later step overwrote the annotation.
     pub report: Option<Report>,
     /// The logins that the Tenant's Secret contained before the step.
     pub earlier: Vec<Login>,
 }
 
 impl Obligation {
-    /// The `rotate` or `revoke` annotation that made this request. `None` if the status is not expected to echo an
-    /// annotation's value.
+    /// The annotation (`rotate` or `revoke`) that requested this effect. `None` if no annotation requested it, or if the
+    /// test no longer expects the status to report its completion.
     pub fn annotation(&self) -> Option<Annotation> {
         match self.report? {
             Report::Answer(annotation, _) => Some(annotation),
@@ -80,14 +80,14 @@ pub struct Record {
     pub data: Option<Data>,
     pub pods: Vec<Pod>,
     pub owed: Vec<Obligation>,
-    /// The `rotate` and `revoke` requests that were pending when the Tenant was deleted. They apply again if the `HandBack`
-    /// step recreates the Tenant with the same annotations.
+    /// The Tenant's unfinished `rotate` and `revoke` requests, saved when it was deleted. If a later step recreates the
+    /// Tenant with the same annotations, the test expects these requests to be carried out.
     pub owed_after_hand_back: Vec<Obligation>,
     /// Whether the login in the Secret is allowed to fail. Steps such as a revocation set this flag. It is cleared when a
     /// new login works.
     pub may_lock_out: bool,
-    /// Whether a `rotate` or `revoke` request may be pending without a visible annotation. That happens if the annotation is
-    /// removed or reverted, or the Tenant is deleted. The status can then look complete too early.
+    /// Whether the status might look complete while a `rotate` or `revoke` request is still pending. This can happen when
+    /// the request's annotation is removed or reverted, or its Tenant is deleted.
     pub has_hidden_request: bool,
 }
 
@@ -107,8 +107,8 @@ impl Record {
         }
     }
 
-    /// Stops expecting the status to report completion for the annotations that match `is_waived`. The requested rotations
-    /// and revocations must still happen.
+    /// For each annotation that `is_waived` selects, stops requiring the status to report the request as complete. The
+    /// rotation or revocation itself is still required.
     pub fn waive_answers(&mut self, is_waived: impl Fn(Annotation) -> bool) {
         for owed in &mut self.owed {
             if owed.annotation().is_some_and(&is_waived) {

@@ -257,15 +257,16 @@ impl Run {
         self[name].owed_after_hand_back = self.unanswered_annotations(name);
         self[name].has_hidden_request |= !self[name].owed.is_empty();
         if self.state.outage == Some(Outage::Controller) {
-            // The controller is down, so it will first see the Tenant after its deletion. Do not expect it to act on the
-            // Tenant's annotations.
+            // Stop expecting the Tenant's `rotate` and `revoke` requests to be carried out. The controller is down, and the
+            // Tenant will already be deleted when it comes back.
             self[name].owed.retain(|owed| !owed.annotation().is_some_and(Annotation::is_on_tenant));
         }
         self[name].waive_rotations();
         self[name].waive_answers(Annotation::is_on_tenant);
     }
 
-    /// Returns the pending obligations whose `rotate` or `revoke` value is still in the Tenant's annotations.
+    /// Returns the unfinished `rotate` and `revoke` requests whose annotation is still set on the Tenant, with the same
+    /// value.
     fn unanswered_annotations(&self, name: Name) -> Vec<Obligation> {
         let is_shown = |owed: &&Obligation| {
             matches!(owed.report, Some(Report::Answer(annotation, value))
@@ -323,13 +324,13 @@ impl Run {
             Name::ALL.into_iter().filter(|name| self.state[*name].stage == Stage::Bound).collect();
         for name in bound.iter().copied() {
             if !credentials {
-                // Without the stored credential, the controller cannot tell completed requests from new ones, and may
-                // replace the password.
+                // Allow the current login to stop working. The lost credential recorded which `rotate` and `revoke` requests
+                // were complete, so the controller may repeat one.
                 self[name].allow_lock_out();
             }
             if !status {
-                // A pending request whose annotation was removed exists only in the status, so a restore without status
-                // loses it.
+                // Expect only the requests that still have an annotation on the Tenant. Requests whose annotation was
+                // removed were recorded only in the status, which this restore has lost.
                 self[name].owed = self.unanswered_annotations(name);
             }
         }

@@ -21,8 +21,8 @@ pub enum Stage {
 pub struct Values {
     pub current: Option<u32>,
     pub previous: Option<u32>,
-    /// Values that the controller may have recorded as already completed. New requests avoid these values, because the
-    /// controller might ignore them.
+    /// Annotation values that the test must not use for a new request. The controller might ignore them as already
+    /// completed.
     pub recent: Vec<u32>,
     /// Whether the controller has seen the current value but may not have completed the request yet.
     pub may_be_waiting: bool,
@@ -32,16 +32,18 @@ pub struct Values {
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Database {
     pub stage: Stage,
-    /// Whether an outage has kept the controller from reaching `stage` so far.
+    /// Whether the real database may not have reached the predicted `stage` yet, because an outage is blocking the
+    /// controller.
     pub is_delayed: bool,
     pub rotation: Rotation,
     had_max_overlap: bool,
     annotations: [Values; 4],
     pub pods: usize,
-    /// Whether this database's role was granted privileges in the test's other database. That blocks dropping the role.
+    /// Whether this database's role has privileges in the other test database. PostgreSQL refuses to drop the role while it
+    /// has them.
     pub has_grant: bool,
-    /// Whether the Database was restored from a backup without its stored credential, and no new password was requested
-    /// since.
+    /// Whether a restore from a backup has lost the controller's stored copy of the password. The next `rotate` or `revoke`
+    /// request clears this flag.
     pub lacks_credential: bool,
 }
 
@@ -50,8 +52,8 @@ impl Database {
         &self.annotations[annotation as usize]
     }
 
-    /// Whether `maxOverlap` allows a rotation to disable a login that is still in use. After `spec.rotation` is removed, its
-    /// last `maxOverlap` still applies.
+    /// Whether a rotation may disable the old login while it is still in use. Setting `maxOverlap` allows that, and removing
+    /// `spec.rotation` afterwards does not undo it.
     pub fn may_cut_overlap(&self) -> bool {
         self.rotation == Rotation::WithMaxOverlap || (self.rotation == Rotation::Off && self.had_max_overlap)
     }

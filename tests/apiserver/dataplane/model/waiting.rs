@@ -20,7 +20,7 @@ const IDLE: Duration = Duration::from_millis(400);
 /// seen the annotation and had nothing to write.
 const SEEN: Duration = Duration::from_secs(10);
 
-/// The result of one poll: `Ok` if the awaited condition holds, otherwise a description of that condition.
+/// The result of one poll: `Ok` when the wait is over, or an `Err` that says what the test is still waiting for.
 pub type Progress = Result<(), String>;
 
 pub fn require(holds: bool, what: &str) -> Progress {
@@ -158,7 +158,8 @@ impl Run {
         let session = self.clients.connect(&login.username, &login.password, name.as_str());
         let rows = session.map(|session| self.clients.query(&session, &query));
         let Some(Ok([marker, database_oid, role_oid])) = rows.as_ref().map(|rows| rows.as_deref()) else {
-            // Retry if the password has changed meanwhile: a rotation that was waiting for a Pod may have just finished.
+            // The login may have failed because a delayed rotation has just finished. If the Secret now has a different
+            // password, try again.
             if self.clients.login_in(&login.secret).is_some_and(|now| now.password != login.password) {
                 return self.use_database(name);
             }
