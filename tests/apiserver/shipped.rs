@@ -150,8 +150,8 @@ pub(crate) fn grant(namespace: &str, users: &[(&str, Value)]) {
     User::new(last).wait_until_granted(Some(namespace), &rules[0]);
 }
 
-/// This also checks that the Pod templates meet the namespace's Pod Security level, because the API server warns about
-/// violations.
+/// The API server warns if a Pod template violates its namespace's Pod Security level, so this test catches such violations
+/// too.
 #[test]
 fn api_server_accepts_every_object_without_a_warning() {
     install();
@@ -216,8 +216,8 @@ fn files_overlay_installs_the_certificate_and_ca() {
     assert_eq!(secret["data"]["ca.crt"], ca_bundle.as_str());
 }
 
-/// Applies the files in `manifests/samples` as the cluster administrator. If the schema must refuse a sample, the comment at
-/// the top of that file lists the invalid fields.
+/// Applies each file in `manifests/samples` as the cluster administrator. Some samples violate the CRD schema on purpose,
+/// and list their invalid fields in a comment at the top. The API server's error must name each of those fields.
 #[test]
 fn schema_accepts_or_refuses_each_sample_as_documented() {
     install();

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use crate::support::{control_plane, eventually, start_control_plane};
 
-/// The environment variable that activates the `holder` test in a child process. Its value is the file to which the child
-/// writes the path of its control plane's folder.
+/// The `holder` test does nothing unless this environment variable is set to a file path. `holder` then starts a control
+/// plane, and writes the path of the control plane's folder to that file.
 const HOLDER: &str = "COVENANT_TEST_HOLDER";
 
 /// Not a real test. The next test runs this function in a child process, which starts a control plane and blocks until it is

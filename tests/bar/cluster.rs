@@ -181,8 +181,10 @@ fn shipped_schema(kind: Kind) -> Value {
     definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"].clone()
 }
 
-/// Strips value constraints and `required` from an OpenAPI schema, and keeps the types. Items of a list with
-/// `x-kubernetes-list-type: map` keep `required`, because Kubernetes needs it for their key fields.
+/// Loosens an OpenAPI schema by removing its value constraints and `required` lists. The types remain.
+///
+/// One exception: `required` stays on the items of an `x-kubernetes-list-type: map` list, because Kubernetes insists that
+/// such a list's key fields are required.
 fn strip_constraints(schema: &mut Value, is_keyed_item: bool) {
     let Some(keywords) = schema.as_object_mut() else { return };
     for rule in [

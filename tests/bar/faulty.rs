@@ -58,7 +58,8 @@ pub(crate) fn all() -> Vec<Faulty> {
             object: object(case.kind, "default", &case.object_name(place), &case.spec),
         },
     );
-    // Add a Tenant that only the webhook refuses. `claims::cases` only covers errors that the CRDs catch.
+    // The PostgreSQL test cases above only have errors that the CRDs catch. Add a Tenant that passes its CRD but is refused
+    // by the webhook.
     let (kind, spec) = (
         Kind::PostgreSQLTenant,
         claims::tenant(json!({"delivery": {"keys": {"uri": "${pasword}"}}, "rotation": {"every": "30d"}})),
@@ -76,8 +77,8 @@ pub(crate) fn all() -> Vec<Faulty> {
     contracts.chain(claims).chain([delivery]).filter(is_usable).collect()
 }
 
-/// Whether `metadata.name` is valid. With an invalid name, the API server would refuse the object before it reports the
-/// error under test.
+/// Whether `metadata.name` is valid. Test objects need a valid name, because otherwise the API server reports the bad name
+/// instead of the error under test.
 fn has_valid_name(object: &Value) -> bool {
     object["metadata"]["name"].as_str().is_some_and(|name| {
         !name.is_empty()
@@ -88,9 +89,11 @@ fn has_valid_name(object: &Value) -> bool {
 /// The name of the corpus case that combines all errors that only the webhook detects.
 const EVERYTHING: &str = "everything-at-once";
 
-/// Returns a small subset of [`all`] that still covers every rule and error type. Prefers objects with few errors.
+/// Returns a few invalid objects from [`all`], chosen so that every validation rule and error type still occurs. Prefers
+/// objects with few errors.
 ///
-/// Skips objects that have no errors except unknown fields, because the API server drops unknown fields by default.
+/// Skips an object if all its errors are unknown fields. By default the API server drops such fields, so it would accept the
+/// object.
 pub(crate) fn selection() -> Vec<Faulty> {
     let mut all = all();
     all.retain(|faulty| faulty.findings().errors().any(|finding| finding.rule != RuleId::FieldUnknown));

@@ -80,8 +80,11 @@ fn run(class: Class, ids: &[&str]) -> ExitCode {
     let variants: Vec<(&str, Class)> = all.iter().map(|row| (row.id, row.class)).collect();
     let (mut passed, mut failed, mut skipped) = (0, 0, 0);
     for row in all {
-        // Without names on the command line, run every check of the requested class. With names, run those checks, whatever
-        // their class. If a check exists in several classes, as `fuzz` does, prefer the requested class.
+        // If the command line names checks, run them even if they belong to another class. Otherwise, run every check of the
+        // requested class (quick, medium or nightly).
+        //
+        // Some checks, such as `fuzz`, have versions in several classes. If the requested class has a version, run only that
+        // one.
         let has_variant = |row: &Row| variants.contains(&(row.id, class));
         let is_named =
             (ids.contains(&row.name) || ids.contains(&row.id)) && (row.class == class || !has_variant(&row));

@@ -107,8 +107,8 @@ pub(crate) fn four_kib_faulty() -> Value {
     object
 }
 
-/// Builds a SecretContract with an annotation that repeats `<` to a length of `bytes`. [`as_go`] escapes each `<` to six
-/// bytes, which makes the review very large.
+/// Builds a SecretContract for a very large review. One annotation holds `bytes` copies of `<`. Each copy grows to six bytes
+/// when [`as_go`] escapes the JSON.
 pub(crate) fn largest(bytes: usize) -> Value {
     let mut object = four_kib();
     object["metadata"]["annotations"] = json!({"payments.example/note": "<".repeat(bytes)});

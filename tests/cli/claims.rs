@@ -1,5 +1,5 @@
-//! Tests `covenant check` on the PostgreSQL kinds. Covers conflicts between objects in the input, and updates that the old
-//! object's status forbids.
+//! Tests `covenant check` on the PostgreSQL kinds. It must find input objects that conflict with each other. It must also
+//! refuse an update that is not allowed in the object's current status.
 //!
 //! A "claim" is a Tenant or Database that reserves a database name on a server.
 

@@ -107,7 +107,7 @@ fn every_command_and_flag_exists() {
     for program in [env!("CARGO_BIN_EXE_covenant-webhook"), env!("CARGO_BIN_EXE_covenant-controller")] {
         known.extend(flags(program, &[]));
     }
-    // The documentation also mentions these flags of kubectl and Cargo.
+    // Also accept these flags. They are not Covenant's, but the documentation mentions them for kubectl and Cargo.
     known.extend(["--force-conflicts", "--locked", "--profile"].map(str::to_owned));
     let call = Regex::new(r"(?:^|[ (|])covenant ([a-z]+)((?: [^ |#;)]+)*)").unwrap();
     let flag = Regex::new("^--?[A-Za-z][A-Za-z-]*").unwrap();

@@ -164,8 +164,8 @@ fn a_token_is_renewed_and_replaced_when_it_has_expired_or_was_revoked() {
         stored.filter(|_| proxy.count("/renew-self") > renewals && proxy.count("/login") == logins)
     });
 
-    // Wait for the current five-second token to expire, so that the write below has to log in again. New tokens last an
-    // hour.
+    // Force the write below to log in again, by waiting until the five-second token has expired. First raise the token
+    // lifetime to an hour, so that the next token does not expire during the test.
     vault.post("auth/kubernetes/role/covenant-controller", &json!({"token_ttl": "1h"}));
     std::thread::sleep(Duration::from_secs(6));
     let logins = proxy.count("/login");

@@ -28,8 +28,8 @@ fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
         assert!(world.until_says(TENANT, "shop", HALF_DONE).contains("sealed"));
         assert_eq!((world.open_logins().as_str(), world.sessions().as_str()), ("", "0"));
         assert_eq!(world.wait_for_shop("0s").code, 1);
-        // Remove the `revoke` annotation and restart the controller. The controller must still finish the revocation by
-        // setting a new password after Vault is unsealed.
+        // A revocation that has started must finish, even if the `revoke` annotation is removed and the controller restarts.
+        // So after Vault is unsealed, the controller must still set a new password.
         world.take_back(kind, name, "revoke");
         world.kill();
         platform.vault.unseal();
@@ -60,8 +60,8 @@ fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
     let current = world.secret("shop");
     assert!(world.logs_in(&current) && !world.logs_in(&leaked));
 
-    // Erase the completed revocation from the status, and seal Vault, which has the only other record of it. The controller
-    // must not treat the old `revoke` annotation as a new request.
+    // The controller must not revoke the password again because of the old `revoke` annotation. Only the Database's status
+    // and Vault record that the revocation is done. Hide both records: clear the status fields and seal Vault.
     world.kill();
     platform.vault.seal();
     world.lab.patch_status(DATABASE, &database, &json!({"revocation": null, "identity": null}));

@@ -61,7 +61,8 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
         [("openbao", "cluster", &["citext"][..]), ("cluster", "openbao", &["citext", "hstore"])]
     {
         world.restart_with(vault.flags(&[&format!("--credential-store={to}")]));
-        // Add an extension and wait for it. This shows that the restarted controller has read the password and logged in.
+        // Check that the restarted controller can still read the password and log in to PostgreSQL. To do so, request an
+        // extension and wait until it is installed.
         lab.patch(TENANT, "shop", &json!({"spec": {"extensions": extensions}})).unwrap();
         lab.until(TENANT, "shop", "extended", |tenant| {
             tenant["status"]["installedExtensions"] == json!(extensions)
@@ -166,8 +167,8 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
         assert!(refusal.contains("needs the verb deliver"), "{refusal}");
     }
 
-    // A team may edit the ExternalSecret to use its own SecretStore and to fetch extra entries. When the controller restores
-    // Covenant's store, it must also remove those entries. Otherwise they could fetch another team's password.
+    // A team can point the ExternalSecret at its own SecretStore and add `dataFrom` entries. The controller must revert both
+    // edits. If it reverted only the store, the added entries could read another team's password through Covenant's store.
     let delivered = platform.object("externalsecret", DELIVERED)["spec"].clone();
     let edit =
         json!({"metadata": {"labels": {"team": "shop"}}, "spec": {"secretStoreRef": {"kind": "SecretStore"},

@@ -148,8 +148,8 @@ impl Vault {
         self.until(&format!("{path}/config"), 200);
     }
 
-    /// Writes a Vault ACL policy. To give Covenant extra access in a test, write the policy named `more`. Both Kubernetes
-    /// auth roles already reference that name.
+    /// Writes a Vault ACL policy. A test can give Covenant extra access by passing the name `more`, because Covenant's Vault
+    /// role already lists a policy with that name.
     pub fn policy(&self, name: &str, text: &str) {
         self.post(&format!("sys/policies/acl/{name}"), &json!({"policy": text}));
     }

@@ -58,8 +58,10 @@ fn get(group: &str, resource: &str, names: &[String]) -> Value {
     json!({"apiGroups": [group], "resources": [resource], "resourceNames": names, "verbs": ["get"]})
 }
 
-/// Returns the RBAC rules that a user needs to create a contract with `full_spec()`. `without` omits `get` on one referenced
-/// object: 0 is the Secret, 1 is the ExternalSecret, and higher indexes are the workloads.
+/// Returns the RBAC rules that a user needs to create a contract with `full_spec()`.
+///
+/// Pass `without` to leave out the `get` permission for one object: 0 for the Secret, 1 for the ExternalSecret, 2 or more
+/// for a workload.
 fn rules(without: Option<usize>) -> Value {
     let mut rules = vec![contracts_rule()];
     let mut objects = vec![
@@ -97,8 +99,8 @@ fn largest_contract_is_allowed_with_get_on_each_object() {
     kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "admins", &full_spec()).to_string())
         .success();
 
-    // Change the required keys and every workload reference, which makes the policy check the Secret and all workloads
-    // again.
+    // The author may also update the contract. This edit changes a required key and every workload reference, so the policy
+    // rechecks the author's access to the Secret and to every workload.
     let mut spec = full_spec();
     spec["requiredKeys"][0]["minLength"] = json!(8);
     spec["workloadRefs"] = workload_refs(&workloads())

@@ -125,8 +125,8 @@ fn setting_tenant_ref_requires_bind() {
     let answer = admin.kubectl(&["replace", "-f", "-"], &replaced.to_string()).failure();
     assert!(answer.contains(&denied_by("covenant-database-bind")), "{answer}");
 
-    // The role `covenant-resource-admin` may edit fields other than `spec.tenantRef`, whether or not `spec.tenantRef` is
-    // set.
+    // The policy protects only `spec.tenantRef`. `admin` may edit the other fields, both before and after `repair` sets
+    // `spec.tenantRef`.
     patch(&admin, "bind-update-1", &json!({"spec": {"reclaimPolicy": "Delete"}})).success();
     let repair = User::new("bind-repair").with_cluster_role("covenant-database-repair");
     patch(&repair, "bind-update-1", &edit).success();
@@ -180,8 +180,8 @@ fn takeover_and_abandon_require_reopen() {
         patch(&admin, "annotate-1", &annotate(name, "one")).success();
         patch(&repair, "annotate-1", &annotate(name, "two")).failure();
     }
-    // The Database now has the annotations `abandon` and `former-uid`. Unrelated edits still do not require the verb
-    // `reopen`.
+    // Editing other annotations does not require the RBAC verb `reopen`, even though the Database now has the protected
+    // annotations `abandon` and `former-uid`.
     patch(&repair, "annotate-1", &annotate("rotate", "now")).success();
 
     // Creating a Database that already has the `former-uid` annotation also requires `reopen`.

@@ -50,8 +50,8 @@ impl Cluster {
         self.kubectl(&[&["patch", "--type=merge", "-p", &edit.to_string()], object].concat());
     }
 
-    /// Asserts that every object in the etcd dump still exists. Returns each Covenant object as a pair: as dumped, and as it
-    /// is now.
+    /// Returns two versions of each Covenant object: (from the etcd dump, from the cluster now). Panics if any object in the
+    /// dump no longer exists.
     #[track_caller]
     fn objects(&self) -> Vec<(Value, Value)> {
         let kinds = "crd,namespaces,leases,secrets,deployments,replicasets,cronjobs,pods,secretcontracts,\
@@ -94,8 +94,10 @@ impl Cluster {
         assert_eq!(addresses, vec!["127.0.0.1"; servers.len()].join(" "));
     }
 
-    /// Loads the SQL dump from an earlier Covenant version into the test server. Then annotates the Instance `main` to
-    /// accept that server, whose system identifier differs from the recorded one.
+    /// Loads an earlier Covenant version's SQL dump into the test's PostgreSQL server.
+    ///
+    /// The Instance `main` still records the system identifier of the original server. So this also annotates the Instance
+    /// to accept the test server as a replacement.
     fn load(&self, dump: &str, main: &PostgreSql) {
         main.psql("postgres", &dump.replace("platform_admin", &main.administrator)).success();
         let identifier = main.psql("postgres", "SELECT system_identifier FROM pg_control_system()").success();
@@ -118,8 +120,10 @@ impl Cluster {
     }
 }
 
-/// Asserts that an object still references the same Tenant, Database and Instance as in the dump. Contracts, and Databases
-/// whose Tenant was deleted, must also keep their conditions and `status.release`.
+/// Asserts that the upgrade did not change which Tenant, Database or Instance an object references. `stored` is the object
+/// in the etcd dump, and `now` is the live object.
+///
+/// For a SecretContract or a Released Database, also compares the conditions and `status.release`.
 #[track_caller]
 fn assert_unchanged(stored: &Value, now: &Value) {
     let bindings = ["/spec/tenantRef", "/status/tenantRef", "/status/databaseRef", "/status/instanceUID"];
@@ -224,7 +228,8 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
         for field in bindings.into_iter().chain(["/status/release", "/status/rotation"]) {
             assert_eq!(now.pointer(field), stored.pointer(field), "{field} of {now:#}");
         }
-        // Skip the contract `checkout-database`. Its fingerprint covers the key `uri`, which now has the test server's port.
+        // Fingerprints must not change, except in the contract `checkout-database`. That contract's fingerprint includes the
+        // Secret's `uri`, and the `uri` changed to the test server's port.
         if stored["metadata"]["name"] != "checkout-database" {
             let fingerprint = "/status/content/fingerprint";
             assert_eq!(now.pointer(fingerprint), stored.pointer(fingerprint), "{now:#}");

@@ -82,7 +82,7 @@ fn assert_loads_unchanged(cluster: &Cluster, main: &PostgreSql) {
             assert_eq!(now["status"][field], stored["status"][field], "{field} of {now:#}");
         }
     }
-    // Unchanged passwords show that the controller has not repeated an old `rotate` or `revoke` request.
+    // No password may change. A change would mean that the controller acted again on an old `rotate` or `revoke` annotation.
     assert_eq!(main.psql("postgres", verifiers).success(), passwords);
     let secrets_now = cluster.secrets();
     for (name, data) in &secrets {

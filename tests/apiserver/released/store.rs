@@ -18,8 +18,7 @@ pub struct Row {
 }
 
 impl Row {
-    /// Whether this etcd entry stores `object`: its key must match the object's kind, namespace and name, and its value must
-    /// contain the object's UID.
+    /// Whether `object` is the object that this etcd entry stores. Compares the kind, namespace, name and UID.
     pub fn is(&self, object: &Value) -> bool {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let metadata = &object["metadata"];

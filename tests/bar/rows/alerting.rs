@@ -44,8 +44,10 @@ fn check(rig: &Rig) -> Outcome {
     })
 }
 
-/// Scrapes the webhook and the controller before and after a short load, and extrapolates each counter over 200 minutes.
-/// Returns the series in `promtool` notation, and the number of requests sent.
+/// Builds `promtool` input that simulates 200 minutes of steady load. To do so, it sends requests for a few seconds, and
+/// extrapolates how the webhook's and the controller's counters grew.
+///
+/// Returns the time series, and the number of requests sent.
 fn steady(cluster: &Cluster) -> (Vec<(String, String)>, usize) {
     let (found, _) = with_controller(cluster, |port| {
         until_leading(port);

@@ -51,8 +51,8 @@ impl Counts {
         self.sum(|series| series == "covenant_tenants{phase=\"Bound\"}")
     }
 
-    /// Counts the controller's writes to Tenants and Databases. Excludes steps with `Claim` in their name, because those
-    /// write Leases.
+    /// Counts the controller's writes to Tenants and Databases, from the metric `covenant_binding_steps_total`. That metric
+    /// also counts writes to Leases. Their series contain `Claim`, and are skipped.
     fn writes(&self) -> usize {
         self.sum(|series| {
             series.starts_with("covenant_binding_steps_total")

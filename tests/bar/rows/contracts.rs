@@ -69,7 +69,8 @@ fn secret(name: &str, user: &str) -> Value {
         "stringData": {"DATABASE_URL": "postgres://db.example.com/shop", "PASSWORD": "long-enough-at-last", "USER": user}})
 }
 
-/// Creates one client's share of the Secrets and SecretContracts. `user` is the client's index, below `USERS`.
+/// Creates a part of the test's Secrets and SecretContracts. `USERS` calls run concurrently and split the work. `user` is
+/// the index of this call.
 async fn create_objects(cluster: &Cluster, user: usize) {
     for number in (user..NAMESPACES * FOREIGN).step_by(USERS) {
         let (namespace, number) = (namespace(number / FOREIGN), number % FOREIGN);
@@ -93,7 +94,8 @@ async fn change(cluster: &Cluster, number: usize) -> (String, Range<Instant>) {
     (changed["metadata"]["resourceVersion"].as_str().unwrap_or_default().to_owned(), sent..Instant::now())
 }
 
-/// Watches the SecretContracts. Maps each Secret resourceVersion to the time at which it appeared in a contract's status.
+/// Records when the controller reported each Secret change in a SecretContract's status. Returns those times, keyed by the
+/// Secret's resourceVersion.
 async fn verdicts(
     events: BoxStream<'_, kube::Result<WatchEvent<DynamicObject>>>,
 ) -> HashMap<String, Instant> {
@@ -145,8 +147,8 @@ fn listening(port: u16) -> u32 {
     pids.find(has_flag).expect("it runs")
 }
 
-/// Counts the SecretContract reconciles that were queued for at most `bound` seconds. `bound` must be an `le` label of the
-/// histogram.
+/// Counts the SecretContract reconciles that waited at most `bound` seconds in the controller's queue. `bound` must be a
+/// bucket boundary of the histogram `covenant_queue_seconds`.
 fn dequeued(port: u16, bound: &str) -> usize {
     let (_, metrics) = ask(port, "/metrics").expect("metrics");
     let labels = ["kind=\"SecretContract\"".to_owned(), format!("le=\"{bound}\"")];

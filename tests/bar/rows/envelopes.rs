@@ -43,7 +43,8 @@ fn create(object: &Value) -> String {
     review("CREATE", "SecretContract", object, &Value::Null)
 }
 
-/// Text replacements, as (name, from, to), that change a review outside its object. None of them may affect the verdict.
+/// Returns edits to an AdmissionReview that must not affect whether the webhook allows it. They leave the reviewed object
+/// unchanged. Each edit is (test case name, text to find, replacement).
 fn changes() -> Vec<(&'static str, String, String)> {
     let user = json!({"username": "dev", "groups": ["developers", "system:authenticated"]});
     let user = format!("\"userInfo\":{user},");

@@ -112,8 +112,8 @@ fn measure(rig: &Rig, cluster: &Cluster) -> Outcome {
     cluster.wait(create(cluster, ["payments".to_owned()].into_iter(), &injecting));
     let [validation, injection] = cpu_times(rig, &start(rig));
 
-    // Measure the memory of two webhook processes, and use the larger value. One runs while the contracts are created, and
-    // the other starts afterwards.
+    // Measure how much memory the contracts cost the webhook. Take the larger of two values: from a webhook that runs while
+    // the contracts are created, and from a webhook that starts afterwards.
     let running = start(rig);
     let before = running.memory();
     let names = |user| (user..CONTRACTS).step_by(USERS).map(|number| format!("web-{number}"));

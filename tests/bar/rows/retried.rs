@@ -28,7 +28,8 @@ pub(super) fn rows() -> Vec<Row> {
 
 /// How many times the webhook has validated an object whose name starts with `again`. Requests that got a 429 do not count.
 static VALIDATED: AtomicUsize = AtomicUsize::new(0);
-/// Set when the slow review starts. The webhook is limited to one review at a time, so it is then at capacity.
+/// Whether the webhook has started the slow review. In this check the webhook handles only one review at a time, so it
+/// answers other reviews with HTTP 429 until the slow one ends.
 static IS_FULL: AtomicBool = AtomicBool::new(false);
 
 /// Validates as usual, but takes two seconds for an object whose name starts with `slow`.
@@ -63,8 +64,8 @@ fn retried(rig: &Rig) -> Outcome {
             let late = async {
                 let is_full = || async { IS_FULL.load(Ordering::Relaxed).then_some(()) };
                 within(PATIENCE, is_full).await.expect("the slow review arrives");
-                // The API server waits a whole number of seconds before a retry. Delay these requests by 400 ms, so that no
-                // retry arrives just as the slow review finishes.
+                // Wait 400 ms, so that no retry races with the end of the slow review. Without this offset one could: the
+                // slow review takes two seconds, and the API server retries after whole seconds.
                 tokio::time::sleep(Duration::from_millis(400)).await;
                 tokio::join!(post("again-1"), post("again-2"), post("again-3"))
             };
@@ -77,8 +78,8 @@ fn retried(rig: &Rig) -> Outcome {
             (others.iter().map(|(_, took)| *took).min(), others.iter().map(|(_, took)| *took).max());
         let (least, most) = (least.unwrap_or_default(), most.unwrap_or_default());
         let validated = VALIDATED.load(Ordering::Relaxed) - before;
-        // The slow review blocks the webhook for about 1.5 seconds after the other three requests start. Each of the three
-        // must take at least one second, which proves that it got a 429 and was retried.
+        // Each of the three `again-*` requests must take at least one second, which shows that the API server retried it
+        // after an HTTP 429. They started while the slow review still had about 1.5 seconds to run.
         let holds = slow.0.code == 201
             && passed == 3
             && validated == 3

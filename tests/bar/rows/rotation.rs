@@ -46,8 +46,8 @@ fn rotations(_: &Rig) -> Outcome {
         let former = lab.value(AUTHORITY, "tls.crt");
         let asked = |callers: &[Steady]| callers.iter().map(Steady::asked).sum::<usize>();
         let before = asked(&callers);
-        // Delete the CA's private key. That forces a new CA while the webhook still serves a certificate signed by the old
-        // one.
+        // Force a CA rotation by deleting the CA's private key. At this point, the webhook still serves a certificate that
+        // the old CA signed.
         lab.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
         let next = eventually(&format!("authority {number} signs the leaf"), || {
             let signing = lab.value(AUTHORITY, "tls.crt");

@@ -253,8 +253,8 @@ fn system_calls(rig: &Rig) -> Outcome {
     let text = std::fs::read_to_string(&report).unwrap_or_default();
     let lines: Vec<&str> =
         text.lines().filter(|line| !line.contains("resumed>") && line.contains('(')).collect();
-    // Ignore the expected system calls. The webhook polls its certificate files and keeps trying to reach the cluster, and
-    // libc reads the CPU count when a thread first allocates.
+    // Ignore three kinds of system call that reviews do not cause. The webhook polls its certificate files. It retries its
+    // connection to the cluster. And libc reads the CPU count on a thread's first allocation.
     let processors = "\"/sys/devices/system/cpu/online\"";
     let own = [rig.path("tls.crt"), rig.path("tls.key")].map(|path| path.display().to_string());
     let reloads = lines.iter().filter(|line| own.iter().any(|path| line.contains(path))).count();

@@ -102,8 +102,8 @@ fn many_large(rig: &Rig) -> Outcome {
     Outcome::of(holds, format!("{}, peak {peak:.1} MiB", all.figure()))
 }
 
-/// Builds a review of a large SecretContract with 16 workloads and `keys` keys, each with a long pattern. The schema allows
-/// 256 keys.
+/// Builds a review of a large SecretContract with 16 workloads and many required keys. Each key has a long pattern. `keys`
+/// is the number of keys; the schema allows up to 256.
 fn full(keys: usize) -> Template {
     let keys: Vec<Value> = (0..keys)
         .map(|number| {

@@ -186,8 +186,8 @@ fn assert_limit(files: &str, words: &str) {
     assert!(root.is_broken && root.objects().next().is_none());
 }
 
-/// Builds fixture text for the folders `0` to `depth`. `level(n)` returns the files of folder `n`, and `last` is the
-/// kustomization of the final folder.
+/// Describes a test repository with folders named `0` to `depth`, in the format that `Fixture::new` reads. The last folder
+/// gets `last` as its `kustomization.yaml`. Every other folder `n` gets the files from `level(n)`.
 fn levels(depth: usize, level: impl Fn(usize) -> String, last: &str) -> String {
     (0..depth).map(level).collect::<String>() + &format!("\n== {depth}/kustomization.yaml\n{last}")
 }

@@ -2,7 +2,7 @@
 
 use super::{Fixture, assert_outline};
 
-/// Returns the YAML of a Flux Kustomization. It is exactly two lines long, which the expected line numbers rely on.
+/// Returns the YAML of a Flux Kustomization. Keep the YAML two lines long, because the tests assert line numbers.
 fn flux(name: &str, spec: &str) -> String {
     format!(
         "---\n{{apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization, metadata: {{name: {name}}}, \
@@ -10,8 +10,8 @@ fn flux(name: &str, spec: &str) -> String {
     )
 }
 
-/// Returns the YAML of an Argo CD Application or ApplicationSet. It is exactly two lines long, which the expected line
-/// numbers rely on.
+/// Returns the YAML of an Argo CD Application or ApplicationSet. Keep the YAML two lines long, because the tests assert line
+/// numbers.
 fn argo(kind: &str, name: &str, spec: &str) -> String {
     format!(
         "---\n{{apiVersion: argoproj.io/v1alpha1, kind: {kind}, metadata: {{name: {name}}}, spec: {{{spec}}}}}"

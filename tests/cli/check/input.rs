@@ -113,8 +113,8 @@ fn list_items_are_validated_at_their_own_lines() {
     let report = check_input(&["-o", "json", "-"], &list(&items, "SecretContractList")).json();
     let lines: Vec<_> = report["results"].as_array().unwrap().iter().map(|entry| &entry["line"]).collect();
     assert_eq!((json!(lines), &report["summary"]["unreadable"]), (json!([4, 8, 13, 14]), &json!(1)));
-    // A syntax error after the items makes the whole list unreadable. In a kind that is not a list, `items` is an ordinary
-    // field.
+    // Two more cases. First, a syntax error after `items` makes the whole list unreadable. Second, a SecretContract with an
+    // `items` field is not treated as a list: `items` is reported as an unknown field.
     let broken = check_input(&["-o", "json", "-"], &list(&items, "[")).json();
     assert_eq!((&broken["summary"]["unreadable"], &broken["summary"]["objects"]), (&json!(1), &json!(0)));
     let other = check_input(&["-o", "json", "-"], &format!("{GOOD}items: [{{a: 1}}]\n")).json();
@@ -182,8 +182,8 @@ fn metadata_is_validated_as_by_the_api_server() {
     let report = run.json();
     assert_eq!(report["results"][0]["name"], Value::Null);
     assert_eq!(fields(&report["results"][0]), ["metadata.name", "metadata.namespce"]);
-    // kubectl reads an unquoted `on` as a boolean. In the label `on: on`, the key becomes the string `true`, and the value
-    // has the wrong type.
+    // The label `on: on` is invalid, because kubectl reads an unquoted `on` as the boolean `true`, and a label value must be
+    // a string. The key is converted too, so the error is reported at `labels[true]`.
     assert_eq!(fields(&report["results"][1]), ["metadata.name", "metadata.labels[true]"]);
 }
 

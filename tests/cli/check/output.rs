@@ -89,7 +89,7 @@ fn the_json_form_is_the_documented_one() {
         (&json!(2), &json!(1), &json!(1))
     );
     assert_eq!((&summary["skipped"], &summary["unreadable"]), (&json!(1), &json!(0)));
-    // People read the JSON too, so field order matters.
+    // Check the order of the JSON fields. Programs ignore it, but people also read this output.
     let order = ["\"file\"", "\"document\"", "\"verdict\"", "\"conditions\"", "\"findings\"", "\"summary\""];
     let places: Vec<_> = order.iter().map(|key| run.out.find(key).unwrap()).collect();
     assert!(places.is_sorted(), "{places:?}");

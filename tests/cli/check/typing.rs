@@ -80,7 +80,8 @@ fn kustomize_generated_name_is_recognised() {
                     made";
     assert!(code == 1 && text.contains(expected) && text.contains("names.yaml"), "{text}");
     assert!(!text.contains("secretKeyRef"), "the container has the right Secret: {text}");
-    // A Secret with an ordinary suffix is not mistaken for a generated one.
+    // `-production` does not look like a hash that kustomize appends, so `check` must treat `web-production` as an unrelated
+    // Secret.
     let (code, text) = output(&[&web, &SECRET.replace("{name: web}", "{name: web-production}")]);
     assert!(code == 0 && text.contains("not part of the input"), "{text}");
 }

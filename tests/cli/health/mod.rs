@@ -42,7 +42,8 @@ fn ask(questions: &[Value]) -> Vec<Value> {
     answers
 }
 
-/// The status of an object whose `metadata.generation` is 2, and the health that both Argo CD and Flux should report for it.
+/// A test case: an object's status, and the health that Argo CD and Flux must report for it. The object's
+/// `metadata.generation` is always 2.
 struct Case {
     kind: Kind,
     status: Value,

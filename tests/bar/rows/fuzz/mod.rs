@@ -99,10 +99,12 @@ fn check(rig: &Rig, length: &str) -> Outcome {
     Outcome::of(output.status.success(), figure)
 }
 
-/// Runs the fuzz worker: `fuzz FIRST LENGTH [FILE]`. FIRST is the seed of the first review. LENGTH is a number of reviews,
-/// or a duration such as `60s`. FILE receives the seeds of the reviews in flight.
+/// Runs the fuzz worker: `fuzz FIRST LENGTH [FILE]`.
 ///
-/// Prints a summary, and also the review's body if LENGTH is 1. Exits with 1 if a response was wrong.
+/// FIRST is the random seed of the first review. LENGTH is a number of reviews, or a duration such as `60s`. The worker
+/// writes the seeds of the running reviews to FILE, so that a crash can be reproduced.
+///
+/// Prints a summary. If LENGTH is 1, also prints the review's body. Exits with 1 if a response was wrong.
 pub(crate) fn main(arguments: &[&str]) -> ExitCode {
     let (first, length, file) = match arguments {
         [first, length] => (first, length, "/dev/null"),

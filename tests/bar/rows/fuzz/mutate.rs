@@ -3,7 +3,8 @@
 
 use super::tree::{Node, quoted};
 
-/// The webhook must echo a request's uid if the uid lies within the first `UID_WINDOW` bytes of the body.
+/// The webhook must copy the request's uid into its response. The fuzzer checks this only if the uid is within this many
+/// bytes of the start of the request body.
 const UID_WINDOW: usize = 4096;
 
 /// When a mutation duplicates a list item, the copies may add at most this many bytes.
@@ -13,8 +14,8 @@ const MOST: usize = 48 * 1024;
 pub(super) struct Mutant {
     pub(super) path: &'static str,
     pub(super) body: Vec<u8>,
-    /// The uid that the response must echo. `None` if the mutations may have changed, duplicated or displaced the request's
-    /// uid.
+    /// The uid that the webhook's response must contain. `None` if the uid cannot be predicted, for example because a
+    /// mutation may have damaged it.
     pub(super) uid: Option<String>,
 }
 
@@ -142,8 +143,8 @@ fn altered(scalar: &str, dice: &mut Dice) -> String {
     if let Some(text) = scalar.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
         let mut characters: Vec<char> = text.chars().collect();
         let place = dice.below(characters.len() + 1);
-        // Do not insert directly after an escaping backslash. That could end the string early and make the expected uid
-        // unreliable.
+        // Never insert between a backslash and the character that it escapes. Doing so could end the JSON string early, and
+        // the test could then no longer predict which uid the webhook reads.
         let slashes = characters[..place].iter().rev().take_while(|character| **character == '\\').count();
         let place = place - slashes % 2;
         let odd = dice.one_of(ODD).repeat(*dice.one_of(&[1, 1, 1, 2, 64, 300]));

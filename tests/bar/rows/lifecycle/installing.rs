@@ -191,8 +191,8 @@ impl Fixture {
             for line in applied.stderr.lines().filter(|line| !is_expected(line)) {
                 round.wrong.push(format!("apply: {line}"));
             }
-            // Stop retrying when kubectl knows all kinds. The command may still fail, because a running webhook refuses the
-            // invalid contract.
+            // Retry until kubectl no longer reports an unknown kind. A failed apply is acceptable if the webhook refused the
+            // deliberately invalid contract.
             let rest = applied.stderr.lines().filter(|line| line.contains("no matches for kind")).count();
             (rest == 0 && (applied.is_success() || applied.stderr.contains(REFUSED))).then_some(())
         });
@@ -217,8 +217,8 @@ impl Fixture {
         }
     }
 
-    /// Creates a SecretContract as a dry run, repeatedly until `stop` is set. Returns the number of successes and the
-    /// unexpected errors.
+    /// Sends dry-run creates of a valid SecretContract until `stop` is set. Returns how many succeeded, and a message for
+    /// each unexpected error.
     fn ask(&self, stop: &AtomicBool) -> (usize, Vec<String>) {
         let path = format!("{}?dryRun=All", collection(Kind::SecretContract, "default"));
         let contract = object(Kind::SecretContract, "default", "asked", &json!({"secretRef": {"name": "s"}}));
@@ -307,8 +307,8 @@ impl Fixture {
         if !left.trim().is_empty() {
             round.wrong.push(format!("{order:?}: left behind: {left}"));
         }
-        // Delete the remaining objects. Roles and admission policies cannot block an uninstall, so their order is not
-        // varied.
+        // Clean up the remaining objects, such as roles and admission policies. They cannot block an uninstall, so there is
+        // no need to try deleting them in different orders.
         self.stop_processes();
         self.with_input(&["delete", "-f", "-", "--ignore-not-found", "--wait=false"], &self.objects);
     }
@@ -336,7 +336,8 @@ impl Fixture {
     }
 }
 
-/// Sets a thread's stop flag on drop, so that the thread also ends if the check panics.
+/// Sets the flag when dropped. The flag tells a background thread to stop, so that the thread does not keep running after
+/// the check panics.
 struct StopAtEnd<'a>(&'a AtomicBool);
 
 impl Drop for StopAtEnd<'_> {

@@ -78,8 +78,10 @@ struct Cell {
     number: usize,
 }
 
-/// Returns every combination of webhook state, kind, validity and operation, except namespace deletion for cluster-scoped
-/// kinds. Scaling is not tested, because no Covenant kind has a scale subresource.
+/// Returns one test case for each combination of webhook state, kind, valid or invalid object, and operation.
+///
+/// Cluster-scoped kinds get no case that deletes their namespace. No case scales an object, because Covenant's kinds have no
+/// scale subresource.
 fn cells() -> Vec<Cell> {
     let mut cells = Vec::new();
     for state in STATES {
@@ -96,7 +98,8 @@ fn cells() -> Vec<Cell> {
     cells
 }
 
-/// Returns one warm-up test case per kind. When a case succeeds, the garbage collector has discovered that kind.
+/// Returns one warm-up test case per kind. The garbage collector needs time to discover a new kind, and each warm-up case
+/// waits until it has.
 fn warm_up_cells() -> impl Iterator<Item = Cell> {
     let cell = |(place, kind)| {
         let (state, operation) = (State::Up, Operation::Background);
@@ -311,8 +314,8 @@ fn store(cluster: &Cluster, cells: &[Cell]) {
     cluster.covenant.configure_own("Fail");
 }
 
-/// Puts the webhook into `state`, and waits until a create request fails in the way expected for that state. That also
-/// proves that the API server really calls the webhook.
+/// Makes the webhook run normally, go down or respond slowly, according to `state`. Then waits until a test request gets the
+/// matching error: a refusal, a failed call or a timeout. That error proves that the API server calls the webhook.
 fn enter_state(cluster: &Cluster, state: State, refusing: &Probe) {
     let covenant = &cluster.covenant;
     match state {

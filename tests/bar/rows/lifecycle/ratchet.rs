@@ -143,8 +143,8 @@ fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
         }
         Edit::Moved => {
             let (list, place) = list_of(faulty)?;
-            // Skip items without a name. The webhook identifies them by index, so after a move it would treat the old error
-            // as new.
+            // Only test moving list items that have a name. The webhook identifies an unnamed item by its index. If such an
+            // item moved, the webhook would report its existing error as a new one.
             bad["spec"][&list][place]["name"].as_str().filter(|name| !name.is_empty())?;
             let mut moved = bad.clone();
             moved["spec"][&list].as_array_mut()?.insert(0, valid_item(&list)?);
@@ -177,8 +177,8 @@ fn edited(faulty: &Faulty, edit: Edit) -> Option<(Value, Value)> {
     }
 }
 
-/// Checks that the webhook reports new errors and tolerates the errors that the stored object already had. Returns a message
-/// if its response is wrong for this `edit`.
+/// Checks the webhook's response to an update: new errors must be refused, and errors that the stored object already had
+/// must be tolerated. Returns a failure message if the response is wrong.
 fn wrong(faulty: &Faulty, edit: Edit, verdict: &Verdict, worse: &Value) -> Option<String> {
     let lines = faulty.lines();
     match edit {
@@ -246,7 +246,8 @@ async fn ask(connection: &mut Connection, kind: Kind, old: &Value, new: &Value) 
     Verdict::of(&connection.ask(&template).await.unwrap())
 }
 
-/// Returns a failure message for each webhook rule that is neither in `shown` nor listed in [`ELSEWHERE`].
+/// Returns a failure message for each webhook rule that this check did not test. `shown` holds the tested rules. The rules
+/// in [`ELSEWHERE`] are exempt.
 fn uncovered_rules(shown: &BTreeSet<String>) -> Vec<String> {
     let mut missing = Vec::new();
     for rule in RuleId::ALL.iter().filter(|rule| rule.layers().contains(&Layer::Webhook)) {

@@ -28,8 +28,8 @@ fn errors(answer: &Answer) -> Causes {
     }
 }
 
-/// An immutable field. Its errors are ignored when comparing responses, because an update can get errors that a create
-/// cannot.
+/// Errors in this field are ignored when creates and updates are compared. The field is immutable, so an update can get an
+/// extra error for changing it.
 const IMMUTABLE: &str = "spec.instanceRef";
 
 /// Whether server-side apply failed to parse the object. The check skips such responses, because the API server uses a

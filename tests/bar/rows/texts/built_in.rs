@@ -68,8 +68,8 @@ fn objects() -> [(&'static str, &'static str, &'static str, Value); 2] {
     ]
 }
 
-/// kubectl's error output for built-in kinds, with names and messages replaced by placeholders. The key is (kubectl command,
-/// whether there are several errors).
+/// The formats in which kubectl prints errors for built-in kinds. A format is kubectl's output with placeholders for names
+/// and messages. Each kubectl command has two formats: for one error (`false` in the key), and for several (`true`).
 pub(super) struct Forms(BTreeMap<(&'static str, bool), String>);
 
 impl Forms {

@@ -45,8 +45,8 @@ impl Form {
         }
     }
 
-    /// Submits `object` with this kubectl command, as a server-side dry run. `second` is the name of the copy for
-    /// [`Form::Two`].
+    /// Submits `object` with this kubectl command, as a server-side dry run. [`Form::Two`] also submits a copy of `object`,
+    /// named `second`.
     pub(super) fn run(self, cluster: &Cluster, object: &Value, second: &str) -> Output {
         let (mut arguments, mut input) = (vec!["apply"], object.to_string());
         match self {
@@ -137,7 +137,8 @@ impl Texts {
         self.causes.iter().map(|(_, cause)| cause.clone()).collect()
     }
 
-    /// Returns a message for each way in which kubectl's output has the wrong format or lacks an error.
+    /// Checks that kubectl's output has the same format as for built-in kinds, and that no expected error is missing.
+    /// Returns one message per problem.
     fn wrong(&self, forms: &Forms, heads: &Heads) -> Vec<String> {
         let mut wrong = Vec::new();
         let pairs = self.pairs();
@@ -154,8 +155,8 @@ impl Texts {
             {
                 continue;
             }
-            // `Form::Two` applies the object and a renamed copy. If only the original is refused, expect the same format as
-            // for `Form::Apply`.
+            // `Form::Two` applies two objects: the original and a renamed copy. If the copy is valid, only one object fails.
+            // The output must then look like that of a single-object apply (`Form::Apply`).
             let form = if *form == Form::Two && self.of_second.is_empty() { Form::Apply } else { *form };
             let text = without_prefix(&output.stderr);
             let printed = Printed {
@@ -174,8 +175,10 @@ impl Texts {
         wrong
     }
 
-    /// Returns the library's validation errors that are missing from the API server's response. The result is empty if a
-    /// schema error stopped validation early.
+    /// Returns the errors that Covenant's library finds in the object but the API server did not report.
+    ///
+    /// Returns nothing if the API server's list may be incomplete. That happens when the CRD refuses a SecretContract before
+    /// the webhook sees it, or when a schema error stops validation early.
     fn missing_violations(&self) -> Vec<String> {
         let reported: BTreeSet<String> =
             self.causes.iter().map(|(_, (field, message))| format!("{field}: {message}")).collect();
@@ -194,7 +197,8 @@ impl Texts {
     }
 }
 
-/// Maps each cause reason to the message prefix that built-in kinds use for it.
+/// How error messages start for built-in kinds, keyed by the error's reason. For example, `FieldValueInvalid` maps to
+/// `Invalid value`.
 struct Heads(std::collections::BTreeMap<String, String>);
 
 impl Heads {

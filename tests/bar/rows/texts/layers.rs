@@ -15,7 +15,8 @@ use crate::row::Outcome;
 use crate::support::audit::audit;
 use crate::support::rest::Answer;
 
-/// The test case with a number too large for an int64. The schema reports it twice: as the wrong type, and as out of bounds.
+/// The name of a test case whose single mistake gets two errors from the CRD schema. Its number is too large for an int64,
+/// which is reported as both "wrong type" and "out of bounds".
 const TWICE_BY_SCHEMA: &str = "type-number-too-large";
 
 /// The API server's message when a schema error prevents further validation.
@@ -130,8 +131,8 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
         };
         let rule = Some("contract/env-name-grammar".to_owned());
         let version = Some(env!("CARGO_PKG_VERSION").to_owned());
-        // `("create", 201)` refers to the last contract that was created, `good`, because `seen` keeps only the last audit
-        // event per verb and status code.
+        // The "allowed" cases check the audit event of the contract `good`. Creating `old` also returned 201, but `seen`
+        // keeps only the last event for each verb and status code.
         let found = [
             ("allowed, version", note("create", 201, "version"), version.clone()),
             ("allowed, rule-ids", note("create", 201, "rule-ids"), None),
@@ -155,7 +156,7 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
     })
 }
 
-/// Returns the rules that are not enforced at admission, by either the CRDs or the webhook.
+/// Returns the validation rules that neither the CRDs nor the webhook enforce.
 fn rules_without_layer() -> Vec<&'static str> {
     let answers = |layer: &Layer| *layer != Layer::Controller;
     let silent = RuleId::ALL.iter().filter(|rule| !rule.layers().iter().any(answers));
