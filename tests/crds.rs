@@ -197,8 +197,10 @@ fn can_fail(expression: &str) -> bool {
     call || index
 }
 
-/// Checks that no CEL rule can raise an evaluation error. Also checks that rules on the whole object or on `spec` use
-/// `oldSelf`. Otherwise, they would reject every update to a stored object that is already invalid.
+/// Checks that CEL rules cannot block every update to a stored object that is already invalid.
+///
+/// No rule may raise an evaluation error. Also, a rule on the whole object or on `spec` must use `oldSelf`, so that it can
+/// tolerate an existing violation.
 #[test]
 fn no_cel_rule_can_block_a_stored_object() {
     assert!(can_fail("duration(self) > duration('0s')") && can_fail("self.list[0] == 1"));

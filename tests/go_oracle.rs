@@ -1,8 +1,9 @@
-//! Compares our implementations of Go's regular expressions, durations, quoting, JSON and time parsing with real Go, on
-//! generated input. These tests need `go` 1.25 or later on the PATH, so they run only with `--ignored`, as in `.ci/run`.
+//! Checks that our Rust ports of Go functions give the same results as real Go, on generated input. Covers regular
+//! expressions, durations, quoting, JSON and time parsing.
 //!
-//! We implement Go 1.27 with Unicode 16. The generated input avoids cases where other Go releases behave differently;
-//! `generate.rs` explains each.
+//! These tests need `go` 1.25 or later on the PATH, so they run only with `--ignored`. `.ci/run` passes that flag.
+//!
+//! The ports follow Go 1.27 with Unicode 16. `generate.rs` avoids input on which other Go releases behave differently.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
@@ -100,8 +101,8 @@ fn json_syntax() {
 #[ignore = "needs Go"]
 fn times() {
     let oracle = Oracle::get();
-    // Go also accepts times that are not RFC 3339, such as a one-digit hour or a comma before the fraction. We must reject
-    // those, so only use Go's result for input that matches this grammar.
+    // Our parser is stricter than Go's, which also accepts a one-digit hour or a comma before the fraction. So expect Go's
+    // result only if the input matches this RFC 3339 grammar. Our parser must reject all other input.
     let grammar = r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)$";
     let grammar = regex::bytes::RegexBuilder::new(grammar).unicode(false).build().unwrap();
     let texts = generate::times(5_000);

@@ -66,7 +66,7 @@ const BANNED_IN_PURE: &[(&str, &str)] = &[
     ("static mut", "a rule has no memory"),
 ];
 
-/// The maximum number of lines in a file, without and with its unit tests.
+/// The line limits for a source file. `LINES` excludes the file's unit tests, and `LINES_WITH_TESTS` includes them.
 const LINES: usize = 400;
 const LINES_WITH_TESTS: usize = 600;
 
@@ -164,7 +164,8 @@ fn paths_in(code: &str) -> Vec<String> {
     paths
 }
 
-/// For each module, such as `cli/scan/text`, the other modules whose items it names. `mod child;` alone is not an import.
+/// Maps each module, such as `cli/scan/text`, to the modules that it imports. Any path to another module's item counts as an
+/// import. A `mod child;` declaration does not.
 fn imports(code_of: &BTreeMap<PathBuf, String>) -> BTreeMap<&Path, BTreeSet<&Path>> {
     let resolve = |from: &Path, path: &str| {
         let mut target = from.to_owned();
@@ -267,7 +268,8 @@ fn provisioning_and_delivery_do_not_know_the_reconciler() {
     for source in
         sources().iter().filter(|source| outside.iter().any(|folder| source.path.starts_with(folder)))
     {
-        // In a file `controller/database/<folder>/mod.rs`, `super::` also refers to `controller::database`.
+        // Also search for `super::` in `controller/database/<folder>/mod.rs`. In those files, `super` is the `database`
+        // module, so a banned import could start with either name.
         let parent = if source.path.ends_with("mod.rs") && source.path.iter().count() == 4 {
             "super"
         } else {

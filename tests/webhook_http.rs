@@ -169,8 +169,8 @@ async fn refusal_uses_generate_name_if_there_is_no_name() {
     assert_eq!(response["status"]["details"]["name"], json!("web-"));
 }
 
-/// A review that the webhook cannot process must get an HTTP error, so that the API server applies `failurePolicy`. A denial
-/// could make an object impossible to delete.
+/// If the webhook cannot process a review, it must return an HTTP error instead of a denial. The API server then applies
+/// `failurePolicy`. A denial would block the request under any policy, and could make an object impossible to delete.
 #[tokio::test]
 async fn unprocessable_review_is_an_http_error_not_a_refusal() {
     let limits = Limits { body_bytes: 64 * 1024, ..Limits::default() };

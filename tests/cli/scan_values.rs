@@ -1,5 +1,5 @@
-//! Tests the warnings of `covenant scan` about implausible Secret values, and about file paths that a Secret volume does not
-//! provide.
+//! Tests two warnings of `covenant scan`: a Secret value looks wrong, or a container refers to a file that its Secret volume
+//! does not contain.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -85,8 +85,8 @@ fn check(case: &Case, folder: &Path) -> Vec<String> {
     differ("verdict", &[text(entry, "verdict")], &[verdict(refused)], &mut differences);
     let ready = &expected.conditions["Ready"].is;
     differ("ready", &[text(entry, "ready")], &[status(ready)], &mut differences);
-    // Expect exit code 0 for an admitted contract whose reason is `InvalidSpec`. Its errors were already in the old version
-    // of the contract, so they are only warnings.
+    // Expect exit code 1 if the contract is refused or not Ready. The exception is an admitted contract with `InvalidSpec`,
+    // which gives 0. Such a contract is an update that only keeps existing errors, and those count as warnings.
     let code = i32::from(refused || (ready.starts_with("False ") && !ready.ends_with(" InvalidSpec")));
     differ("exit code", &[output.status.code()], &[Some(code)], &mut differences);
     differences.extend(Outcome::of_status(entry).differences(&expected));

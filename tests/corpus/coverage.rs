@@ -26,8 +26,8 @@ fn words<T: ToString>(all: &[T]) -> BTreeSet<String> {
     all.iter().map(ToString::to_string).collect()
 }
 
-/// The names of the rules that a case expects to be violated: rule identifiers, key constraints such as `minLength`, and
-/// reasons of workload findings.
+/// Returns the names of the rules that `case` is meant to violate. A name is a rule identifier, a key constraint such as
+/// `minLength`, or the reason of a workload finding.
 fn broken(case: &Case) -> BTreeSet<String> {
     let expect = &case.expect;
     let faults = expect.faults.iter().map(|fault| fault.rule.clone());

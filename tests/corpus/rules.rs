@@ -51,8 +51,10 @@ fn the_rules_pass_every_case() {
     assert!(wrong.is_empty(), "{} cases:\n{}", wrong.len(), wrong.join("\n"));
 }
 
-/// Validates the case's contract, and returns two versions of the findings. In the first, errors that the old contract
-/// already had are downgraded to warnings, as at admission. The second ignores the old contract.
+/// Validates the case's contract, and returns the findings twice.
+///
+/// The first value is what admission reports: on an update, errors that the previous version already had are only warnings.
+/// In the second value, those errors remain errors.
 fn faults(case: &Case) -> (Vec<Fault>, Findings) {
     let installation = Installation::default();
     let judge = |object: &Value| -> Findings {

@@ -213,10 +213,12 @@ const LONG_NAMES: &[&str] = &[
     r"\PN",
 ];
 
-/// Fragments of the values that patterns are matched against.
+/// Fragments for building the strings that the generated patterns are matched against.
 ///
-/// Go releases disagree on code points whose category or case folding changed after Unicode 15, such as U+FB05, so these are
-/// omitted. The patterns also omit lone surrogates, because Go wrongly matches `^\x{D800}` against U+FFFD.
+/// Do not add a character whose category or case folding changed after Unicode 15, such as U+FB05. Go releases disagree on
+/// such characters.
+///
+/// Do not add lone surrogates to the patterns either: Go wrongly matches `^\x{D800}` against U+FFFD.
 const BYTES: &[&[u8]] = &[
     b"a",
     b"b",
@@ -356,8 +358,8 @@ pub fn json(count: usize) -> Vec<String> {
     samples(count, &text.boxed())
 }
 
-/// Generates valid and nearly valid RFC 3339 times. Omits the year 9999, because our parser clamps times beyond its maximum
-/// timestamp.
+/// Generates valid and nearly valid RFC 3339 times. Omits the year 9999: the end of that year is beyond our maximum
+/// timestamp, so our result would differ from Go's.
 pub fn times(count: usize) -> Vec<String> {
     let two = prop_oneof![8 => (0_u8..=31).prop_map(|n| format!("{n:02}")), 1 => (0_u8..=99).prop_map(|n| format!("{n:02}")), 1 => "[0-9]{0,3}"];
     let year = prop_oneof![8 => (0_u16..=9998).prop_map(|n| format!("{n:04}")), 1 => "[0-9]{0,5}"]

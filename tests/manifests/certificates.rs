@@ -64,8 +64,8 @@ fn self_managed_overlay_configures_both_processes_and_creates_their_secrets() {
         strings(webhook, &format!("{container}/args")),
         [format!("--tls-secret=covenant-system/{}", names::WEBHOOK_SECRET)]
     );
-    // The overlay must remove the TLS volume. The TLS Secret starts empty, so a Pod that mounted it would have to wait for
-    // the certificate.
+    // The overlay must remove the TLS volume, so that the webhook does not wait for the kubelet to deliver the certificate.
+    // The TLS Secret is empty at first.
     assert_eq!(
         webhook.pointer("/spec/template/spec/volumes"),
         Some(&json!([{"name": "tls", "$patch": "delete"}]))

@@ -105,8 +105,8 @@ fn webhooks(objects: &mut Objects) -> &mut [Value] {
     objects.get_mut("ValidatingWebhookConfiguration/covenant").unwrap()["webhooks"].as_array_mut().unwrap()
 }
 
-/// The chart contains a generated copy of the manifests. Symlinks would avoid the copy, but they break in archives and in
-/// Git clones on Windows.
+/// Checks that the chart's generated copy of the manifests is up to date. The chart uses a copy because symlinks break in
+/// archives, and in Git clones on Windows.
 #[test]
 fn the_bundle_has_the_files_that_kustomize_installs() {
     const UPDATE: &str = "COVENANT_UPDATE=1 cargo test --test manifests bundle";

@@ -36,8 +36,8 @@ fn certificates_stay_out_of_the_build() {
     assert!(included.is_some() && included < excluded, "the last line that matches decides");
 }
 
-/// Runs each binary with its Deployment's arguments plus `--help`, which fails on an unknown flag. The help text must also
-/// mention each environment variable that the Deployment sets.
+/// Checks that each binary knows the flags and environment variables that its Deployment sets. An unknown flag makes the
+/// binary fail even with `--help`. Each variable must appear in the help text.
 #[test]
 fn the_processes_know_the_flags_that_the_deployments_pass() {
     for deployment in installed("").iter().filter(|document| document.kind() == "Deployment") {

@@ -1,8 +1,8 @@
 //! Static checks of the manifests: names are stable, permissions are minimal, and no file is left out. `tests/apiserver`
 //! applies the same files to a real API server.
 //!
-//! Several checks are functions that return a list of errors. The shipped files must give none. Deliberately broken copies
-//! must give at least one, which proves that the check can fail.
+//! Several checks run twice. They must find no error in the shipped manifests. They must also find an error in deliberately
+//! broken copies, which proves that the check works.
 #![cfg(feature = "cli")]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 

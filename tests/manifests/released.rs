@@ -11,8 +11,8 @@ use crate::support::{files_below, manifests, repository, text};
 
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 
-/// Reads the sections of `released.txt` whose heading starts with `sort`, such as `flags`. Returns each section's entries,
-/// keyed by the rest of its heading.
+/// Reads the sections of `released.txt` whose heading starts with `sort`. For example, `released("flags")` maps `covenant
+/// scan` to the entries under the heading `flags covenant scan:`.
 fn released(sort: &str) -> BTreeMap<&'static str, BTreeSet<&'static str>> {
     let mut sections = BTreeMap::new();
     let mut here = None;
@@ -54,7 +54,8 @@ fn every_flag_and_variable_is_accepted() {
     for (program, flags) in released("flags") {
         let help = String::from_utf8(run(program, &["--help"]).stdout).unwrap();
         for flag in flags {
-            // An unknown flag or invalid value fails before `--help` is handled.
+            // Add `--help`, so that the program only parses the flag and exits. The program still fails if the flag is
+            // unknown or its value is invalid.
             let output = run(program, &[flag, "--help"]);
             assert!(output.status.success(), "{program} {flag}: {}", String::from_utf8_lossy(&output.stderr));
             let name = flag.trim_start_matches('-').split('=').next().unwrap();

@@ -85,8 +85,10 @@ fn errors(document: &Document) -> Vec<(String, String)> {
         .collect()
 }
 
-/// An accepted sample must have no errors. A refused sample must have an error for each field in its header comment. If the
-/// header says that the webhook refuses it, no other field may have an error.
+/// Checks each sample's validation errors against its header comment.
+///
+/// An accepted sample must have no errors. A refused sample lists its invalid fields in the header, and each must have an
+/// error. For a sample marked "Refused by the webhook", that list must also be complete.
 #[test]
 fn validation_errors_match_each_samples_header() {
     for (path, _) in samples("accepted") {

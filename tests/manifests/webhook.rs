@@ -9,7 +9,7 @@ const CONTRACT: &str = "contract.secrets.codepop.tech";
 const CLAIM: &str = "claim.database.ayatori.ddupan.top";
 const PROTECT: &str = "protect.database.ayatori.ddupan.top";
 
-/// Returns the URL path, operations, API group and resources that the webhook named `entry` must have.
+/// Returns the expected settings of the webhook named `entry`, as (URL path, operations, API group, resources).
 fn allowed(
     entry: &str,
 ) -> Option<(&'static str, &'static [&'static str], &'static str, &'static [&'static str])> {
@@ -73,8 +73,8 @@ fn entry_errors(entry: &Value) -> Vec<String> {
     expect("/timeoutSeconds", json!(5));
     expect("/namespaceSelector", Value::Null);
     expect("/objectSelector", Value::Null);
-    // An update that does not change the spec must skip the webhook, so that it succeeds during an outage. `/protect`
-    // handles only deletions, so it needs no such condition.
+    // Updates that leave the spec unchanged must skip the webhook, so that they succeed while the webhook is down. The
+    // `/protect` webhook needs no match condition, because it receives only deletions.
     let condition = "request.operation != 'UPDATE' || object.?spec != oldObject.?spec";
     let conditions = json!([{"name": "spec-changes", "expression": condition}]);
     expect("/matchConditions", if path == "/validate" { conditions } else { Value::Null });

@@ -14,10 +14,12 @@ pub const ADDRESS: &str = "10.88.78.1";
 /// The timeout for commands and polling. It only guards against hangs.
 const TIMEOUT: Duration = Duration::from_mins(4);
 
-/// Runs `test` in a new cluster, by re-executing the calling test under the script `tests/node/cluster`. That way, the
-/// test's child processes share the cluster's network and stop with the cluster.
+/// Runs `test` in a new cluster.
 ///
-/// Inside a `tests/node/cluster bash` shell, runs `test` in the existing cluster instead.
+/// The script `tests/node/cluster` starts the cluster, and runs the calling test again inside it. So any process that the
+/// test starts shares the cluster's network, and stops with the cluster.
+///
+/// To reuse a cluster, run the tests from the shell that `tests/node/cluster bash` opens.
 pub fn on_node(test: fn()) {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _guard = ONE_AT_A_TIME.lock();

@@ -170,7 +170,8 @@ fn with_one_login_the_restart_follows_each_rotation_without_a_wait() {
         let server = start("", &Value::Null, &[DEPLOYMENT]);
         sh("kubectl get sctr --watch -o json &>$TMPDIR/contracts.json &");
         for round in 1..=2 {
-            // Include the last three logins before the rotation, so that the measured outage has a start time.
+            // Start measuring three login attempts before the rotation. The outage is the gap between two successful logins,
+            // so the measurement needs a success from before the outage.
             let (old, before) = (delivered_login(), DEPLOYMENT.attempts().len().saturating_sub(3));
             sh(&format!("kubectl annotate --overwrite pgdb --all {ROTATE}={round}"));
             wait_for_pods();

@@ -13,8 +13,8 @@ pub const OBJECTS: &str = "kubectl delete pgt --all -A; kubectl delete pgdb --al
 pub const KEPT: &str =
     "crd,validatingadmissionpolicy,validatingadmissionpolicybinding -l app.kubernetes.io/name=covenant";
 
-/// Waits until Kubernetes' garbage collector has discovered the Tenant kind, which can take 30 seconds. After the controller
-/// is uninstalled, the garbage collector has to delete the Tenants' Secrets.
+/// Waits until Kubernetes' garbage collector has discovered the Tenant kind, which can take 30 seconds. The tests need the
+/// garbage collector to delete a Tenant's Secret once the controller is uninstalled.
 pub fn wait_for_the_garbage_collector() {
     apply(
         "

@@ -1,5 +1,5 @@
-//! Tests drops that PostgreSQL blocks. The message must name the blocker, and running the SQL from the message verbatim must
-//! unblock the drop.
+//! Tests what Covenant reports when PostgreSQL refuses to drop a database or role. The condition's message must name the
+//! cause. After the SQL that the message suggests has run unchanged, the drop must succeed.
 
 use covenant::api::conditions::DatabaseReason;
 use covenant::api::postgresql_database::ServerIdentity;
@@ -117,7 +117,8 @@ async fn objects_and_databases_of_the_role_elsewhere_are_kept() {
 
 #[tokio::test]
 async fn sessions_of_other_roles_have_a_reason_of_their_own() {
-    // Run all cases concurrently, because PostgreSQL waits five seconds for other sessions to end before it gives up.
+    // Run all cases concurrently to save time. Each takes five seconds, because `DROP DATABASE` waits that long for other
+    // sessions to end before it fails.
     let cases = servers().iter().flat_map(|server| [(server, "analyst", ""), (server, "dba", "SUPERUSER")]);
     futures::future::join_all(cases.map(async |(server, visitor, attribute)| {
         let fixture = Fixture::new(server, visitor).await;

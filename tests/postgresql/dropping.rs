@@ -120,7 +120,8 @@ async fn an_imported_database_is_dropped_by_its_own_role() {
     for server in servers() {
         server.sql("postgres", "CREATE ROLE legacy LOGIN PASSWORD 'legacy-secret'");
         server.sql("postgres", "CREATE DATABASE \"Legacy\" OWNER legacy");
-        // Make the owner's sessions start as another role, which is not allowed to drop the database.
+        // Make each session of the owner, `legacy`, switch to the role `legacy_group` at login. That role may not drop the
+        // database, but the drop must still succeed.
         server.sql(
             "postgres",
             "CREATE ROLE legacy_group ROLE legacy; ALTER ROLE legacy SET role = legacy_group",

@@ -1,5 +1,7 @@
-//! Checks that login errors are classified without reading their text, which may be translated. conda-forge's PostgreSQL has
-//! no translations, so the tests fake a server that replies in German.
+//! Checks that Covenant classifies login errors in any language, because PostgreSQL may translate its messages.
+//!
+//! The tests use a fake server that replies in German. They cannot use a real server, because conda-forge's PostgreSQL has
+//! no translations.
 
 use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};

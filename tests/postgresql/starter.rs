@@ -10,8 +10,8 @@ use covenant::controlplane::postgresql::{Options, PostgreSql};
 use crate::support::Frozen;
 use crate::{majors, start};
 
-/// An environment variable that marks a child copy of this test binary. The child starts a server, writes its port to the
-/// file named by the variable, and waits to be killed.
+/// The environment variable that a test sets when it runs this test binary as a child process. Its value is a file path. The
+/// child starts a PostgreSQL server, writes the server's port to that file, and waits to be killed.
 const HOLDER: &str = "COVENANT_TEST_HOLDER";
 
 #[track_caller]

@@ -89,8 +89,8 @@ impl AuditEvent {
         self.request_uri.contains("dryRun=All")
     }
 
-    /// Whether the request succeeded and may have changed a stored object. Dry runs, token requests, and token and access
-    /// reviews store nothing, so they do not count.
+    /// Whether the request succeeded and may have changed a stored object. False for requests that store nothing: a dry run,
+    /// a TokenRequest, a TokenReview or a SubjectAccessReview.
     pub fn is_write(&self) -> bool {
         let verb =
             matches!(self.verb.as_str(), "create" | "update" | "patch" | "delete" | "deletecollection");

@@ -17,7 +17,8 @@ pub struct Case {
     /// The object's name. By default it is derived from the case's index.
     pub name: Option<String>,
     pub spec: Value,
-    /// The status to write to the object before `edit` is applied.
+    /// For an update case, the object's status. The test writes this status after creating the object, and then applies the
+    /// patch in `edit`.
     pub status: Value,
     /// A merge patch to apply after creating the object. If `None`, the case tests the create itself.
     pub edit: Option<Value>,

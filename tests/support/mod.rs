@@ -60,8 +60,8 @@ pub fn start_control_plane() -> Result<ControlPlane, String> {
     ControlPlane::start(&binaries()?, &audit::FLAGS).map_err(|error| error.to_string())
 }
 
-/// A dedicated control plane for one test. It is leaked to get a `'static` reference, but its processes stop on drop so that
-/// they do not slow down later tests.
+/// A dedicated control plane for one test. Dropping this guard stops the control plane's processes, so that they do not slow
+/// down later tests. The `ControlPlane` value itself is leaked, to get a `'static` reference.
 pub struct OwnControlPlane(&'static ControlPlane);
 
 impl OwnControlPlane {
@@ -121,8 +121,8 @@ pub fn namespace(prefix: &str) -> String {
 
 /// Writes an executable shell script.
 ///
-/// A child process does the writing, to avoid ETXTBSY when the script runs. If this process opened the file, a fork in
-/// another thread could inherit the open descriptor.
+/// Uses a child process, so that this process never opens the file. Otherwise a fork in another thread could inherit the
+/// open file, and running the script would fail with "Text file busy" (ETXTBSY).
 pub fn script(path: &Path, text: &str) -> PathBuf {
     let mut command = Command::new("/bin/sh");
     command.args([

@@ -22,8 +22,8 @@ pub struct Taken<T: Sync + 'static> {
     pool: &'static Pool<T>,
 }
 
-/// A permit to create one resource. If creation panics, dropping the permit returns it to the pool, so that other tests do
-/// not wait forever.
+/// A reserved slot in the pool, held while a resource is being created. If creation panics, dropping the permit frees the
+/// slot, so that other tests do not wait for it forever.
 struct Permit<T: 'static>(Option<&'static Pool<T>>);
 
 impl<T: Sync + 'static> Pool<T> {

@@ -36,8 +36,8 @@ impl<'a> Frozen<'a> {
         Pid::from_raw(lock.lines().next()?.parse().ok()?)
     }
 
-    /// Sends `signal` to the server's child processes. Their PIDs cannot have been reused, because the paused server does
-    /// not reap its children.
+    /// Sends `signal` to the server's child processes. This cannot hit an unrelated process: the paused server does not reap
+    /// its children, so their PIDs cannot be reused.
     fn signal_sessions(&self, signal: Signal) {
         let Some(server) = self.pid().map(Pid::as_raw_pid) else { return };
         let sessions =

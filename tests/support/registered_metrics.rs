@@ -28,7 +28,8 @@ fn registered(source: &str) -> Vec<Metric> {
     let call =
         Regex::new(r#"(?:\.register\(|(\w+): add\(\s*registry,)\s*"(covenant_\w+)",\s*"([^"]+)""#).unwrap();
     let metric = |found: regex::Captures<'_>| {
-        // Only histograms are registered without the `add` helper, because they need buckets.
+        // A metric that is registered without the `add` helper is a histogram. Histograms cannot use that helper, because
+        // they need buckets.
         let type_ =
             found.get(1).map_or_else(|| "histogram".to_owned(), |field| type_of(field.as_str(), source));
         let suffix = if type_ == "counter" { "_total" } else { "" };

@@ -40,8 +40,10 @@ fn findings() {
     page.assert_current("findings.md");
 }
 
-/// Scans the fixed and the broken version of an example, and returns the severity and message of the broken version's
-/// finding. The fixed version is committed to Git first, so that `--base` can compare against it.
+/// Returns the severity and message of the finding that `example` demonstrates.
+///
+/// An example has a fixed and a broken version, and this function scans both. It commits the fixed version to Git first, so
+/// that `--base` has a revision to compare with.
 fn run_example(reason: ScanReason, example: &str) -> (String, String) {
     let folder = Folder::new(&format!("example-{reason}"));
     let scan = |left_out: char| {

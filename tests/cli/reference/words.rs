@@ -4,8 +4,8 @@ use covenant::cli::words::{self, Word};
 
 use super::{Page, code};
 
-/// Groups the terms of `covenant explain` under Markdown headings, in definition order. `are_rules` selects either the rule
-/// identifiers or all other terms.
+/// Groups the terms that `covenant explain` knows under Markdown headings, in definition order. If `are_rules` is true,
+/// returns only the rule identifiers. Otherwise returns all other terms.
 fn groups(are_rules: bool) -> Vec<(String, Vec<Word>)> {
     let mut groups: Vec<(String, Vec<Word>)> = Vec::new();
     for word in words::all().into_iter().filter(|word| word.word.contains('/') == are_rules) {

@@ -1,7 +1,7 @@
 //! Tests `covenant check` on kustomizations.
 //!
-//! `check` builds them in the same way as `scan`. If the build skips a step, such as a remote base, `scan` downgrades errors
-//! to warnings, but `check` does not.
+//! `check` and `scan` build kustomizations in the same way. They differ when a build is incomplete, for example because a
+//! remote base was skipped. `check` still reports errors, while `scan` downgrades them to warnings.
 
 use super::{Repository, external};
 use crate::check::harness::{GOOD, SECRET};

@@ -36,8 +36,8 @@ fn an_overlay_with_its_own_role_for_creating_secrets_may_leave_a_maker_out() {
     repository.overlay("prod", "", &[("role.yaml", &creator)]);
     assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
     assert_eq!(repository.scan(&["--complete"]), expected(1, "error SecretNotMade base/web.yaml:10 [prod]"));
-    // Give `dev` the same Role as `prod`. The scan warns again, because the Role no longer suggests that `prod` creates the
-    // Secret in a different way.
+    // The warning must return once `dev` has the same Role. While only `prod` had a Role that can create Secrets, the scan
+    // assumed that `prod` might create `mail` at run time.
     repository.overlay("dev", "", &[("mail.yaml", &maker), ("role.yaml", &creator)]);
     assert_eq!(repository.scan(&[]), left_out);
 }

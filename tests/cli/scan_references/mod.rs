@@ -24,7 +24,8 @@ fn placed(mut object: Value, namespace: &str) -> Value {
     object
 }
 
-/// Scans `objects` together with an unrelated Deployment, which avoids the `NoPodTemplate` note, and returns the findings.
+/// Scans `objects` and returns the findings. Adds an unrelated Deployment, because a scan without any workload would also
+/// report `NoPodTemplate`.
 fn findings(flags: &[&str], objects: &[Value]) -> String {
     found(flags, &[objects, &[workload("Deployment", "other", taking("", &[]))]].concat())
 }
@@ -49,8 +50,8 @@ fn each_case_has_its_findings() {
 
 #[test]
 fn no_value_and_no_weak_match_appears_in_any_format() {
-    // This password is also a valid Secret name, namespace and key, so the scan could mistake it for a reference and print
-    // it.
+    // The scan must never print this password. The password looks like a Secret name, a namespace or a key, so the scan
+    // could mistake it for part of a reference.
     const VALUE: &str = "hunter2";
     let weak = json!({
         "clientSecret": VALUE,
@@ -60,7 +61,8 @@ fn no_value_and_no_weak_match_appears_in_any_format() {
         "source": {"name": VALUE, "key": VALUE},
         "tls": {"create": true, "secretName": VALUE, "key": VALUE},
         "auth": {"secret": {"create": true, "name": VALUE}, "secrets": [{"name": VALUE}]},
-        // These entries refer to the existing Secret `mail`. The passwords in their sibling fields must not be printed.
+        // The next three entries each name the real Secret `mail`. Each also holds the password in another field, which the
+        // scan must not print.
         "jwt": {"signingSecret": "mail", "key": VALUE, "passwordKey": VALUE},
         "encryption": {"existingSecret": "mail", "key": VALUE, "password": VALUE},
         "chart": {"secret": {"create": true, "name": "mail", "key": VALUE}},
@@ -107,8 +109,8 @@ fn helm_values_give_warnings_at_most() {
         "metadata": {"name": "web", "namespace": "argocd"},
         "spec": {"destination": {"namespace": "default"}, "sources": [{"helm": {"values": values}}]}});
     assert_eq!(findings(&[], &[application, external("db", "password", json!({}))]), "warning KeyNotMade");
-    // A chart may modify the objects in its values. So the scan does not report that this ExternalSecret lacks the key
-    // `user`.
+    // The scan must not report the missing key `user`. This ExternalSecret is only a Helm value, and the chart may still
+    // change it.
     let extra = release(json!({"extraObjects": [external("db", "password", json!({}))]}));
     assert_eq!(found(&["--complete"], &[extra, web(taking("db", &["user"]))]), "");
 }
@@ -137,8 +139,8 @@ fn a_secret_without_a_maker_gets_a_warning_only_with_evidence() {
         (vec![user("mail-db-secret", "token"), maker("mail-secret-env", "token")], note),
         (vec![user("mail", "a"), maker("mail-7g2hk9t4bm", "a"), hashed], warning),
         (vec![user("mail", "a"), placed(maker("mail", "a"), "other")], warning),
-        // No warning: the custom resource may be cluster-scoped, and its operator may read the Secret from another
-        // namespace.
+        // Expect no warning, although the Secret is in another namespace. The kind `Operator` may be cluster-scoped, and
+        // could then refer to a Secret in any namespace.
         (
             vec![
                 placed(custom("Operator", "a", json!({"secretRef": {"name": "mail"}})), "shop"),

@@ -40,8 +40,8 @@ pub struct Case {
     /// case.
     #[serde(default)]
     pub except: BTreeMap<Place, String>,
-    /// Whether the contract passes the CRD's own validation, without the webhook. If false, the API server must report the
-    /// expected schema errors.
+    /// Whether the API server accepts the contract when no webhook is installed. If false, the contract violates the CRD's
+    /// schema, and the API server must reject it with the expected errors.
     #[serde(default = "yes")]
     #[allow(dead_code, reason = "only an API server stores")]
     pub stored: bool,
@@ -53,10 +53,9 @@ pub struct Case {
     #[serde(default)]
     pub facts: Facts,
     pub expect: Expected,
-    /// The rules for which this case is an example of valid input. The coverage test checks that the case violates none of
-    /// them.
+    /// The rules that this case is meant to satisfy. The coverage test counts the case as a passing example of each rule.
     ///
-    /// Each entry is a rule identifier, a key constraint such as `minLength`, or the reason of a workload finding.
+    /// An entry is a rule identifier, a key constraint such as `minLength`, or the reason of a workload finding.
     #[serde(default)]
     pub keeps: Vec<String>,
 }
@@ -122,14 +121,16 @@ pub enum Unreadable {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Expected {
-    /// The expected validation errors and warnings, in order. On an update, an error that the old contract already had is
-    /// listed as a warning.
+    /// The expected validation errors and warnings, in order. An update gets only a warning for an error that the previous
+    /// version of the contract already had.
     #[serde(default)]
     pub faults: Vec<Fault>,
     /// The expected status conditions.
     pub conditions: Conditions,
-    /// Overrides entries of `conditions` when the case is evaluated from files. An object that is missing from the files
-    /// counts as unknown, because it may exist in the cluster.
+    /// The expected conditions that differ when the case runs on files instead of a cluster. They replace entries of
+    /// `conditions`.
+    ///
+    /// They differ because an object that is missing from the files may still exist in the cluster.
     #[serde(default)]
     pub offline: BTreeMap<String, Said>,
     #[serde(default)]
@@ -144,7 +145,8 @@ pub struct Expected {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(untagged)]
 pub enum Conditions {
-    /// The contract is not evaluated, and all conditions have this reason: `InvalidSpec` or `NotSupported`.
+    /// Covenant does not evaluate the contract. The string is the reason that every condition must have: `InvalidSpec` or
+    /// `NotSupported`.
     Nothing(String),
     /// The conditions by type. If omitted, `SecretExists` defaults to `True SecretFound`, and the optional checks default to
     /// `True NotConfigured`.

@@ -1,4 +1,5 @@
-//! `api`, but for the types of the four kinds.
+//! Checks at compile time that the released items in `covenant::api` are unchanged. `kinds.rs` covers the types of the four
+//! custom resources.
 
 fn api_cel() {
     use covenant::api::cel;

@@ -16,7 +16,8 @@ macro_rules! constants {
     ($type:ty => $($constant:path),+ $(,)?) => { $(let _: Option<$type> = Some($constant);)+ };
 }
 
-// Checks each field's type through a raw pointer. With a reference, deref coercion could hide a change of type.
+// Fails to compile unless each field has exactly the given type. Uses raw pointers because references coerce: a `&str` check
+// would also accept a `String` field.
 macro_rules! fields {
     ($owner:ty => $($name:ident: $type:ty),+ $(,)?) => {
         let _ = |it: &$owner| { $(let _: *const $type = &raw const it.$name;)+ };
@@ -35,7 +36,8 @@ macro_rules! variants {
     }};
 }
 
-/// What every enum of condition types, reasons or phases has.
+/// Checks at compile time that an enum of condition types, reasons or phases still has the methods below and the constant
+/// `ALL`.
 macro_rules! closed_words {
     ($words:ident) => {
         signatures! { fn($words) -> &'static str = $words::as_str, $words::explain, $words::next_step }

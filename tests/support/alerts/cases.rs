@@ -13,8 +13,9 @@ pub struct Case {
     pub labels: &'static [(&'static str, &'static str)],
 }
 
-/// The metrics of a healthy installation, for which no alert may fire. promtool's clock starts at 0, so the timestamp
-/// 7776000 is 90 days ahead.
+/// The metrics of a healthy installation. No alert may fire on them.
+///
+/// The expiry timestamp 7776000 means "in 90 days", because promtool's clock starts at 0.
 pub const QUIET: &[(&str, &str)] = &[
     ("covenant_webhook_connections{pod='w'}", "3x200"),
     ("covenant_certificate_trust{pod='w',state='trusted'}", "1x200"),

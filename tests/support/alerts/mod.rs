@@ -33,8 +33,8 @@ pub fn text<'a>(alert: &'a Value, field: &str) -> &'a str {
     alert[field].as_str().unwrap_or_else(|| panic!("{field} of {alert}"))
 }
 
-/// Builds one promtool test case. If `fires` is `Some`, the alert must be firing at time `at`, with that case's labels.
-/// Otherwise the alert must not be firing.
+/// Builds a promtool test of whether `alert` is firing at time `at`. With `fires: Some(case)`, the alert must be firing and
+/// have the labels in `case`. With `None`, the alert must not be firing.
 fn test(series: &[(&str, &str)], alert: &Value, at: &str, fires: Option<&Case>) -> Value {
     let series: Vec<Value> =
         series.iter().map(|(series, values)| json!({"series": series, "values": values})).collect();
@@ -56,8 +56,10 @@ fn test(series: &[(&str, &str)], alert: &Value, at: &str, fires: Option<&Case>) 
     })
 }
 
-/// Checks with promtool that every alert fires in its failure scenario, but not too early. No alert may fire for the healthy
-/// series in `QUIET` or `at_rest`. Returns the number of alerts, or promtool's output on failure.
+/// Tests the alert rules with promtool. Returns the number of alerts, or promtool's output on failure.
+///
+/// Each alert must fire in its failure scenario, but not too early. No alert may fire on healthy metrics. Those come from
+/// `QUIET`, and the caller can pass more in `at_rest`.
 pub fn judge(folder: &Path, at_rest: &[(String, String)]) -> Result<usize, String> {
     let (alerts, mut tests) = (alerts(), Vec::new());
     let at_rest: Vec<(&str, &str)> =

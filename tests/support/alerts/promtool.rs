@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// The Prometheus module version in `tests/prometheus/go.mod`. The module v0.XYY.Z is the Prometheus release vX.YY.Z.
+/// The version of Prometheus' Go module, as pinned in `tests/prometheus/go.mod`. Module versions differ from release
+/// numbers: for example, module v0.316.0 is Prometheus 3.16.0.
 const VERSION: &str = "v0.316.0";
 const PACKAGE: &str = "github.com/prometheus/prometheus/cmd/promtool";
 

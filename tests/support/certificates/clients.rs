@@ -15,8 +15,9 @@ fn client(authority: &Authority, minutes: i64) -> Pair {
         .unwrap()
 }
 
-/// Asserts that the webhook accepts only clients with a valid certificate from the configured CA, and counts the rejections.
-/// Also checks that the health port needs no certificate, and that a new CA takes effect without a restart.
+/// Tests the webhook's `--client-ca-file`. The webhook must reject every client that lacks a valid certificate from that CA,
+/// and count the rejections in a metric. A new CA must take effect without a restart. The health port must work without a
+/// certificate.
 #[track_caller]
 pub fn only_those_of_the_authority_get_in() {
     let lab = Lab::new();

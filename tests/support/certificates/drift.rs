@@ -62,8 +62,8 @@ pub fn entries(lab: &Lab) -> Vec<Value> {
 
 /// Applies a JSON patch to the live webhook configuration.
 ///
-/// Write the patch for the order of `webhooks` in `manifests/`. This function translates the indexes, because the live order
-/// changes when the controller restores a deleted webhook.
+/// In `patch`, a path such as `/webhooks/0` means the first webhook in `manifests/`. This function finds that webhook in the
+/// live list. The live order can differ after the controller restores a deleted webhook.
 pub fn edit(lab: &Lab, patch: &Value) {
     let shipped = lab.shipped_configuration();
     let found = lab.configuration();

@@ -319,5 +319,6 @@ pub fn authority(kubeconfig: &Path, lifetimes: Lifetimes) -> Running {
     })
 }
 
-/// A shared slot for the running certificate controller, so that a fault injection callback can kill it.
+/// Holds the running certificate controller. A test shares this value with a fault injection callback, so that the callback
+/// can kill the controller.
 pub type Place = Arc<Mutex<Option<Running>>>;

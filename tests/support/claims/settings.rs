@@ -9,7 +9,7 @@ const LOCALE: &str = "must be the name of a locale";
 const IMPORT: &str = "may not be set with source Import";
 const FROZEN: &str = "cannot be changed once the database was observed";
 
-/// Cases that set these database settings on a create or an update.
+/// Returns the create and update test cases for `locale`, `encoding` and `connectionLimit`.
 pub fn cases() -> Vec<Case> {
     let kind = Kind::PostgreSQLDatabase;
     let settings = json!({"locale": "de_DE.UTF-8@euro", "encoding": "UTF8", "connectionLimit": 5});

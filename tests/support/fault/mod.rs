@@ -95,9 +95,10 @@ struct Plan {
     writes: Vec<(Timestamp, String)>,
     /// The number of reads, excluding watches.
     reads: usize,
-    /// The writes that a [`Cut::Kept`] partition delayed, and that have since reached the API server.
+    /// The writes that reached the API server late, because a simulated network partition ([`Cut::Kept`]) delayed them.
     kept: Vec<String>,
-    /// The number of requests that a [`Cut::Kept`] partition delayed, and that have not completed yet.
+    /// The number of delayed requests that are still pending. A simulated network partition ([`Cut::Kept`]) causes the
+    /// delay.
     on_their_way: usize,
     /// Counts the requests in flight: each forwarded request holds a clone of this `Arc` until the API server responds.
     unanswered: Arc<()>,
@@ -157,8 +158,10 @@ impl Rig {
         Self { plan, held, cut, kubeconfig, _proxy: proxy }
     }
 
-    /// Adds a rule that injects `fault` into the next `count` writes that `matches` accepts. If several active rules match a
-    /// write, the oldest wins. Returns the rule's ID for [`hits`](Self::hits).
+    /// Adds a rule that injects `fault` into the next `count` writes for which `matches` returns true. Returns the rule's
+    /// ID, which you can pass to [`hits`](Self::hits).
+    ///
+    /// If several rules apply to a write, the proxy uses the rule that was added first.
     pub fn on(&self, count: usize, fault: Fault, matches: impl Fn(&Write) -> bool + Send + 'static) -> usize {
         self.rule(false, count, fault, Box::new(matches))
     }
@@ -216,7 +219,8 @@ impl Rig {
         self.plan.lock().expect("the plan").reads
     }
 
-    /// Returns the writes that a [`Cut::Kept`] partition delayed, or `None` while a delayed request is still pending.
+    /// Returns the writes that reached the API server late, because of a simulated network partition ([`Cut::Kept`]).
+    /// Returns `None` until all delayed requests have completed.
     pub fn kept(&self) -> Option<Vec<String>> {
         let plan = self.plan.lock().expect("the plan");
         (plan.on_their_way == 0).then(|| plan.kept.clone())

@@ -50,11 +50,11 @@ impl fmt::Display for Write {
     }
 }
 
-/// Returns the name of the step that `write` performs in binding a Database to a Tenant, or in handling that Tenant's
-/// deletion. Returns `other` for unrelated requests.
+/// Names the controller step that sent `write`. Covers the steps that bind a Database to a Tenant, and the steps that follow
+/// a Tenant's deletion. Returns `other` for unrelated requests.
 ///
-/// CamelCase names are the step names from the controller's metrics. The step `CreateDatabase` is reported as `BindDatabase`
-/// here. `claim-database` and `claim-role` create the Lease that reserves a database or role name.
+/// CamelCase names match the step names in the controller's metrics, except that `BindDatabase` also covers
+/// `CreateDatabase`. The steps `claim-database` and `claim-role` each create a Lease to reserve a name.
 pub fn point(write: &Write) -> &'static str {
     let phase = write.body.pointer("/status/phase").and_then(Value::as_str);
     let bound = write.body.pointer("/spec/tenantRef").is_some_and(|reference| !reference.is_null());

@@ -220,8 +220,11 @@ async fn run(callback: &Arc<dyn Fn() + Send + Sync>) {
     let _ = tokio::task::spawn_blocking(move || callback()).await;
 }
 
-/// Streams the API server's response to the client. Pauses a watch while `Rig::hold` is in effect for its resource. If data
-/// arrives during a network partition, the stream hangs until the partition ends and then fails.
+/// Streams the API server's response to the client, and simulates two faults:
+///
+/// A watch pauses while `Rig::hold` has paused its resource.
+///
+/// If data arrives during a network partition, the stream hangs. When the partition ends, the stream fails.
 fn passed(response: Response<Body>, target: String, shared: Shared) -> Answer {
     let (parts, body) = response.into_parts();
     let path = target.split('?').next().unwrap_or_default().to_owned();

@@ -1,4 +1,5 @@
-//! The items that commit `54e7fb5` added to `api` and `format`.
+//! Checks at compile time that public items in `api` and `format` are unchanged. Covers the items that were added in the
+//! release at commit `54e7fb5`.
 
 fn api() {
     use covenant::api::postgresql_database::{PostgreSQLDatabaseSpec, PostgreSQLDatabaseStatus};

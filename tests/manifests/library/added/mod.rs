@@ -4,7 +4,8 @@ mod api;
 mod rules;
 mod scan;
 
-/// Functions with generics or `impl Trait` have no function pointer type, so closures call them instead.
+/// Checks the signatures of functions that use generics or `impl Trait`. Such a function cannot be assigned directly to a
+/// function pointer here, so each is wrapped in a closure.
 fn generic_functions<'a>() {
     use covenant::api::postgresql_tenant::{EffectiveTenant, delivery};
     use covenant::rules::facts::{Lookup, SecretSource, VolumeSource};
