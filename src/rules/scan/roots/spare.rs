@@ -12,12 +12,16 @@ use crate::rules::scan::makers::{Maker, Reach};
 /// `lent` count as used.
 pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
     let mut index: HashMap<SecretName, Vec<(&Root, &Maker)>> = HashMap::new();
+    // The names of the Secrets that are defined without a namespace. They may be applied to the namespace that needs them.
+    let mut without_namespace = HashSet::new();
     for root in roots.iter().filter(|root| root.role != Role::Stray) {
         let used: HashSet<_> = root.estate.referenced().into_iter().map(|secret| &secret.name).collect();
         for maker in root.estate.makers.iter().filter(|it| it.reach == Reach::Namespace && !it.is_byproduct) {
             let is_used =
                 used.contains(&maker.secret) || lent.contains(&(maker.object.id, maker.secret.clone()));
-            if maker.namespace.is_some() && !is_used {
+            if maker.namespace.is_none() {
+                without_namespace.insert(&maker.secret);
+            } else if !is_used {
                 for key in keys(&maker.target()) {
                     index.entry(key).or_default().push((root, maker));
                 }
@@ -31,6 +35,7 @@ pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
         }
         let estate = &root.estate;
         let lacking = estate.referenced().into_iter().filter(|secret| estate.makers_of(secret).0.is_empty());
+        let lacking = lacking.filter(|secret| !without_namespace.contains(&secret.name));
         let keys: BTreeSet<_> = lacking.flat_map(keys).collect();
         let makers = keys.iter().filter_map(|key| index.get(key)).flatten();
         let in_reach = makers.filter(|(holder, _)| root.borrows_from(holder));
