@@ -68,7 +68,11 @@ fn makers_in_plain_folders_count_only_for_plain_folders_and_named_files() {
 #[test]
 fn another_namespace_is_not_suggested_if_a_maker_has_no_namespace() {
     let repository = Repository::new("unplaced");
-    repository.kustomization("web", "namespace: shop\n", &[("web.yaml", &deployment("web", "mail", "token"))]);
+    repository.kustomization(
+        "web",
+        "namespace: shop\n",
+        &[("web.yaml", &deployment("web", "mail", "token"))],
+    );
     repository.kustomization("other", "namespace: other\n", &[("mail.yaml", &external("mail", "token"))]);
     assert_eq!(repository.scan(&[]), expected(0, "warning SimilarSecret web/web.yaml:10 [web]"));
     repository.kustomization("secrets", "", &[("mail.yaml", &external("mail", "token"))]);

@@ -18,13 +18,13 @@ use crate::rules::scan::{Finding, ObjectRef, Presence, Row, ScanReason, SecretNa
 /// suffix.
 #[derive(Debug, Default)]
 pub struct Baseline {
-    /// The results for each root (such as an overlay), by its id.
+    /// The results for each root, by its id.
     roots: BTreeMap<String, BaseRoot>,
     /// The Secrets that were already missing in the base revision: an object required them, but nothing created them.
     unmade: HashSet<SecretName>,
 }
 
-/// The scan results for one root (such as an overlay) in the base revision.
+/// The scan results for one root in the base revision.
 #[derive(Debug, Default)]
 struct BaseRoot {
     holdings: Holdings,
@@ -115,15 +115,14 @@ impl Baseline {
         baseline
     }
 
-    /// Matches each root (a set of manifests, such as an overlay) with its version in the base revision. Also finds the
-    /// unused Secrets that the change adds.
+    /// Matches each root with its version in the base revision. Also finds the unused Secrets that the change adds.
     pub(super) fn changes<'a>(&'a self, roots: &'a Roots) -> Changes<'a> {
         let current: HashMap<&str, &Root> = roots.iter().map(|root| (root.id.as_str(), root)).collect();
         let gone: Vec<_> = self.roots.iter().filter(|(id, _)| !current.contains_key(id.as_str())).collect();
         let (mut formers, mut new_makers) = (HashMap::new(), HashMap::<_, Vec<_>>::new());
         for root in roots.iter() {
-            // This root (such as an overlay) may have been moved or renamed. To find its old version, pick the removed root
-            // that shares the most objects with it.
+            // This root may have been moved or renamed. To find its old version, pick the removed root that shares the most
+            // objects with it.
             let moved = || {
                 let shared =
                     gone.iter().map(|(_, former)| (former.holdings.shared_with(&root.holdings), *former));
@@ -156,16 +155,16 @@ impl Baseline {
 #[derive(Hash, PartialEq, Eq)]
 enum Near<'a> {
     Name(&'a str),
-    /// The id of the root (such as an overlay), and the namespace.
+    /// The id of the root, and the namespace.
     Namespace(&'a str, String),
 }
 
 /// Compares the current revision with the base revision.
 pub(super) struct Changes<'a> {
     baseline: &'a Baseline,
-    /// The roots (such as overlays) of the current revision, by id.
+    /// The roots of the current revision, by id.
     current: HashMap<&'a str, &'a Root>,
-    /// For each current root (such as an overlay), its scan results in the base revision. The key is the current root's id.
+    /// For each current root, its scan results in the base revision. The key is the current root's id.
     formers: HashMap<&'a str, &'a BaseRoot>,
     /// The objects that create the new, unused Secrets of this revision.
     new_makers: HashMap<Near<'a>, Vec<&'a Maker>>,

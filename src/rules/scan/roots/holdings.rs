@@ -41,8 +41,7 @@ impl Holdings {
         self.0.intersection(&other.0).count()
     }
 
-    /// Returns one flag per root (a set of manifests, such as an overlay). The flag is true if another root defines any of
-    /// the same objects.
+    /// Returns one flag per root. The flag is true if another root defines any of the same objects.
     pub fn have_alternatives<'a>(roots: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
         let mut holders: HashMap<u64, usize> = HashMap::new();
         for object in roots.clone().flat_map(|root| &root.0) {

@@ -11,8 +11,7 @@ use crate::rules::scan::makers::Role;
 use crate::rules::scan::supply::Borrowed;
 use crate::rules::scan::{ObjectRef, SecretName};
 
-/// An object that creates a Secret, but is in a different root than the Secret's user. A root is a set of manifests, such as
-/// an overlay.
+/// An object that creates a Secret, but is in a different root than the Secret's user.
 #[derive(Clone, Debug)]
 pub(super) struct Foreign {
     /// The index of the root that defines the object.
@@ -20,11 +19,11 @@ pub(super) struct Foreign {
     pub object: ObjectRef,
 }
 
-/// Maps a Secret's namespace and name to the indices of the roots (sets of manifests) that may create it or add keys to it.
-/// This avoids comparing every pair of roots. An empty namespace or name is a wildcard.
+/// Maps a Secret's namespace and name to the indices of the roots that may create it or add keys to it. This avoids
+/// comparing every pair of roots. An empty namespace or name is a wildcard.
 type Index = HashMap<SecretName, BTreeSet<usize>>;
 
-/// Indexes all roots (sets of manifests, such as overlays) by the Secrets that they create or add keys to.
+/// Indexes all roots by the Secrets that they create or add keys to.
 pub(super) struct Lenders<'a> {
     roots: &'a [Root],
     creating: Index,
@@ -46,8 +45,8 @@ impl<'a> Lenders<'a> {
         Self { roots, creating, merging }
     }
 
-    /// Finds out which Secrets `root` can get from other roots. A root is a set of manifests, such as an overlay. Returns
-    /// two maps, both keyed by the Secrets that `root` references:
+    /// Finds out which Secrets `root` can get from other roots. Returns two maps, both keyed by the Secrets that `root`
+    /// references:
     ///
     /// `Borrowed` lists the objects that write the Secret and can be in the same cluster as `root`.
     ///
@@ -77,8 +76,8 @@ impl<'a> Lenders<'a> {
         (all, foreign)
     }
 
-    /// Returns an object that creates `secret` in another root (a set of manifests). Prefers an object that can be in the
-    /// same cluster as `root`. Also adds all such preferred objects to `borrowed`.
+    /// Returns an object that creates `secret` in another root. Prefers an object that can be in the same cluster as `root`.
+    /// Also adds all such preferred objects to `borrowed`.
     fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<Foreign> {
         let (mut in_reach, mut out_of_reach) = (None, None);
         for (number, holder) in self.holders(&self.creating, secret) {
@@ -98,8 +97,7 @@ impl<'a> Lenders<'a> {
         in_reach.or(out_of_reach)
     }
 
-    /// Looks up `secret` in `index`, including the wildcard entries. Returns the matching roots (sets of manifests) with
-    /// their indices.
+    /// Looks up `secret` in `index`, including the wildcard entries. Returns the matching roots with their indices.
     fn holders(
         &self,
         index: &Index,
@@ -119,8 +117,8 @@ fn add_keys(borrowed: &mut Borrowed, keys: Option<BTreeSet<String>>) {
     borrowed.keys = borrowed.keys.take().zip(keys).map(|(all, keys)| all.into_iter().chain(keys).collect());
 }
 
-/// Injects environment variables into the workloads of each root (a set of manifests, such as an overlay). A root uses its
-/// own SecretContracts, and those of other roots that can be applied to the same cluster.
+/// Injects environment variables into the workloads of each root. A root uses its own SecretContracts, and those of other
+/// roots that can be applied to the same cluster.
 pub(super) fn lend_contracts(roots: &mut [Root]) {
     let mut by_namespace: HashMap<&str, Vec<_>> = HashMap::new();
     for root in roots.iter() {

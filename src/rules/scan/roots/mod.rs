@@ -104,13 +104,12 @@ impl Root {
     }
 }
 
-/// All roots of a repository, with the Secret references between them resolved. A root is a set of manifests that is applied
-/// as one unit.
+/// All roots of a repository, with the Secret references between them resolved.
 #[derive(Debug, Default)]
 pub struct Roots {
     all: Vec<Root>,
-    /// Records where each root (a set of manifests) could get the Secrets that it does not create. `foreign[i]` belongs to
-    /// `all[i]`. It maps each such Secret to an object in another root that creates the Secret.
+    /// Records where each root could get the Secrets that it does not create. `foreign[i]` belongs to `all[i]`. It maps each
+    /// such Secret to an object in another root that creates the Secret.
     foreign: Vec<BTreeMap<SecretName, Foreign>>,
     /// The Secrets that one set of manifests provides and another uses, as (id of the providing object, Secret name).
     lent: HashSet<(usize, String)>,
@@ -130,8 +129,7 @@ pub struct Evaluated<'a> {
 }
 
 impl Roots {
-    /// Links the roots (sets of manifests, such as overlays), so that each can use the Secrets and SecretContracts of the
-    /// others in the same cluster.
+    /// Links the roots, so that each can use the Secrets and SecretContracts of the others in the same cluster.
     pub fn new(mut roots: Vec<Root>) -> Self {
         lend_contracts(&mut roots);
         let lenders = Lenders::new(&roots);
@@ -155,8 +153,7 @@ impl Roots {
         self.all.iter()
     }
 
-    /// Evaluates each root (a set of manifests) in turn. Findings that also exist in `baseline` are moved to
-    /// `Evaluated::older`.
+    /// Evaluates each root in turn. Findings that also exist in `baseline` are moved to `Evaluated::older`.
     pub fn evaluate<'a>(&'a self, baseline: Option<&'a Baseline>) -> impl Iterator<Item = Evaluated<'a>> {
         let changes = baseline.map(|baseline| baseline.changes(self));
         self.all.iter().zip(&self.foreign).map(move |(root, foreign)| {

@@ -7,9 +7,8 @@ use super::{Role, Root, Skipped};
 use crate::rules::scan::SecretName;
 use crate::rules::scan::makers::{Maker, Reach};
 
-/// Collects "did you mean" candidates for the missing Secrets of each root (a set of manifests), in `estate.spare`. A
-/// candidate is an unused Secret in another root. It must share its namespace or name with a missing Secret. The Secrets in
-/// `lent` count as used.
+/// Collects "did you mean" candidates for the missing Secrets of each root, in `estate.spare`. A candidate is an unused
+/// Secret in another root. It must share its namespace or name with a missing Secret. The Secrets in `lent` count as used.
 pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
     let mut index: HashMap<SecretName, Vec<(&Root, &Maker)>> = HashMap::new();
     // The names of the Secrets that are defined without a namespace. They may be applied to the namespace that needs them.

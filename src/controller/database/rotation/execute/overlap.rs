@@ -39,7 +39,7 @@ impl Worker<'_> {
         Ok(Verification {
             recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),
             rotation_waits,
-            // Update `twin_role`: the rotation may have created the twin (second login role) after `verification` was built.
+            // Update `twin_role`: the rotation may have created the twin after `verification` was built.
             twin_role: self
                 .uses_twin(credential)
                 .then(|| credential.username.clone())
@@ -50,8 +50,8 @@ impl Worker<'_> {
         })
     }
 
-    /// Returns a warning if the twin (second login role) owns tables. Reuses the session that verified the login. Errors are
-    /// ignored, because the next verification checks again.
+    /// Returns a warning if the twin owns tables. Reuses the session that verified the login. Errors are ignored, because
+    /// the next verification checks again.
     async fn twin_tables_note(&self, connection: &Connection<'_>, found: &Found) -> Option<String> {
         found.own_twin()?;
         let owner = &self.database.login_role;
@@ -142,8 +142,7 @@ impl Worker<'_> {
         Ok(Ok(stored))
     }
 
-    /// Creates the twin (second login role) if it is missing. Returns a message for each problem that prevents switching
-    /// logins.
+    /// Creates the twin if it is missing. Returns a message for each problem that prevents switching logins.
     async fn prepare_switch(
         &self,
         connection: &mut Connection<'_>,
