@@ -28,10 +28,10 @@ pub struct Version {
     pub is_gone: bool,
 }
 
-/// Object versions in the order in which they were stored. The key is (resourceVersion, deletion found by a relist).
+/// Object versions in the order in which they were stored, by resourceVersion and a flag.
 ///
-/// All objects share one resourceVersion counter. A deletion found by a relist has no resourceVersion of its own, so the
-/// `true` sorts it after the object's last version.
+/// The flag is true for a deletion that only a relist revealed. Such a deletion reuses the object's last resourceVersion,
+/// and the flag sorts it after that version.
 type Versions = BTreeMap<(u64, bool), Version>;
 
 /// Records every version of all Tenants and Databases until [`History::stop`] is called.

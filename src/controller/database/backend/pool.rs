@@ -1,5 +1,4 @@
-//! A connection pool for one PostgreSQL server. It allows two connections in total, for the administrator and all other
-//! roles.
+//! A connection pool for one PostgreSQL server. At most two connections are open at a time, whichever roles they use.
 
 use std::sync::Arc;
 

@@ -65,7 +65,7 @@ pub struct Overlap {
 }
 
 impl Rotation {
-    /// Returns a copy that marks the `rotate` and `revoke` values in `tenant` as handled for the Tenant `tenant_uid`.
+    /// Returns a copy in which a Tenant's requests count as handled. `tenant` has the values of its `rotate` and `revoke`.
     #[must_use]
     pub fn with_answers(&self, tenant_uid: Option<&str>, tenant: Requests) -> Self {
         let tenant_uid = tenant_uid.filter(|_| !tenant.is_empty()).map(str::to_owned);

@@ -15,7 +15,7 @@ macro_rules! scenarios {
     };
 }
 
-/// A scenario with one Database, which holds both its Leases, and optionally its Tenant.
+/// A scenario with one Database, whose database name and role name are already reserved. It may have a Tenant.
 pub(super) fn seen(seen: Referred, tenant: Option<Tenant>) -> DatabaseWorld {
     DatabaseWorld {
         seen,
