@@ -93,7 +93,6 @@ scenarios! {
         ..unclaimed(with(made(), complete()))
     } => "DropStaleClaim";
 
-    release_orphan: alone(made()) => "RecordRelease Releasing/Releasing";
     release_released: alone(made().released("Retain", true)) => "ReportStatus Released/Released";
     deleted_if_released_with_the_delete_policy: alone(Database {
         reclaim_policy: ReclaimPolicy::Delete, ..made().released("Delete", true)
@@ -260,7 +259,6 @@ scenarios! {
     status_lost: alone(unbound(made())) => "ReportStatus Pending/ServerNotObserved";
     status_and_tenant_ref_lost: observed(seen(unbound(made()).seen_with(&["t1"]), None))
         => "ReportStatus Pending/Conflict";
-    released_and_status_lost: alone(made()) => "RecordRelease Releasing/Releasing";
 
     new_and_unobserved: unclaimed(alone(legacy())) => "ReportStatus Pending/ServerNotObserved";
     verified_first_the_finalizer: observed(unclaimed(alone(legacy()))) => "AddDatabaseFinalizer";

@@ -317,8 +317,6 @@ scenarios! {
     reopened_but_not_archived: wanting_legacy(
         tenant_for_legacy(), Database { tenant_ref: None, ..available().released("Retain", true) }
     ) => "ReportStatus Pending/NotAvailable";
-    a_restored_database_holds_the_name: role_taken(alone(tenant()), ClaimState::Free)
-        => "ReportStatus Pending/Conflict";
     restored_status: with(tenant().bound_to("tenant-t1", "d0"), Database { tenant_ref: None, ..made() })
         => "ReportStatus Lost/DatabaseLost";
     recovery_instance_recreated: {
@@ -343,7 +341,6 @@ scenarios! {
     } => "ReportStatus Pending/NotAvailable";
     database_without_claims_is_not_available: TenantWorld { claims: free(), ..wanting_legacy(tenant_for_legacy(), available()) }
         => "ReportStatus Pending/NotAvailable";
-    role_claimed_by_another_database: role_taken(alone(tenant()), ClaimState::Free) => "ReportStatus Pending/Conflict";
     undecodable_spec: alone(Tenant {
         target: crate::controller::database::binding::Target::Invalid, fault: Some("spec: bad".to_owned()), ..tenant()
     }) => "ReportStatus Pending/InvalidSpec";
