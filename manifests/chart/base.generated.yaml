@@ -236,9 +236,9 @@ crds/postgresqldatabases.yaml: |
                         rule: "!self.matches('[%?#\\\\\\\\\\\\x00-\\\\x1f\\\\x7f]')"
                     path:
                       description: >-
-                        The credential's path in the store, or the name of the Secret if mount is
-                        `kubernetes`. No leading or trailing slash, and no `data/` prefix. Required; at most
-                        512 characters.
+                        The credential's path in OpenBao or Vault, without a leading or trailing slash
+                        and without the `data/` prefix. If mount is `kubernetes`, give the name of the
+                        Secret instead. Required; at most 512 characters.
                       maxLength: 512
                       minLength: 1
                       type: string
@@ -259,10 +259,10 @@ crds/postgresqldatabases.yaml: |
                   type: object
                 database:
                   description: >-
-                    Name of the database on the server. Required; a lower-case letter, then up to
-                    62 lower-case letters, digits and `_`; not postgres, template0 or template1.
-                    Immutable once Covenant has observed the database on its server or bound it to a
-                    Tenant.
+                    Name of the database on the server. Required. The name is a lower-case letter,
+                    then up to 62 lower-case letters, digits and `_`. It must not be postgres,
+                    template0 or template1. Immutable once Covenant has observed the database on its server
+                    or bound it to a Tenant.
                   maxLength: 63
                   minLength: 1
                   type: string
@@ -399,9 +399,9 @@ crds/postgresqldatabases.yaml: |
                   description: >-
                     Where the database comes from. Provision: Covenant creates the database, the
                     role and the credential. Import: all three already exist, and Covenant only
-                    verifies them. Required, so that an existing database of the same name is never adopted
-                    by accident. Immutable once Covenant has observed the database on its server or
-                    bound it to a Tenant.
+                    verifies them. Required: you must choose, so that Covenant never takes over an existing
+                    database by accident. Immutable once Covenant has observed the database on its
+                    server or bound it to a Tenant.
                   enum:
                   - Provision
                   - Import
@@ -517,9 +517,9 @@ crds/postgresqldatabases.yaml: |
               properties:
                 attempt:
                   description: >-
-                    Set when provisioning starts, before Covenant first writes to the server or the
-                    credential store. With source Provision, Covenant deletes from the server or the
-                    store only if this field is set.
+                    Records that provisioning has started. Covenant sets this field before it first
+                    writes to the server or the credential store. If source is Provision and this
+                    field is absent, Covenant deletes nothing from either place.
                   properties:
                     startedAt:
                       description: When provisioning started.
@@ -596,9 +596,9 @@ crds/postgresqldatabases.yaml: |
                   type: string
                 handBackPending:
                   description: >-
-                    True while a Released database is being returned to a recreated Tenant.
-                    Covenant sets it when it accepts the `hand-back` annotation, and clears it after
-                    verifying the database for that Tenant.
+                    True while Covenant is giving the database of a deleted Tenant to a new Tenant
+                    of the same name. An administrator requests this with the `hand-back` annotation.
+                    Covenant clears this field after verifying the database for the new Tenant.
                   type: boolean
                 identity:
                   description: >-
@@ -629,19 +629,21 @@ crds/postgresqldatabases.yaml: |
                   type: string
                 lastRelease:
                   description: >-
-                    The previous value of `status.release`, saved when an administrator re-opened
-                    the database.
+                    Records the deletion of the database's previous Tenant. Covenant moves
+                    `status.release` here when an administrator lets another Tenant have the database.
                   properties:
                     completed:
                       description: >-
-                        Whether the Tenant was fully bound to the Database when it was deleted, meaning
-                        that each referred to the other. Absent if unknown. If false, Covenant removes a
-                        Database that was created for this Tenant but never provisioned.
+                        Whether binding had finished when the Tenant was deleted. Binding is finished
+                        when the Tenant and the Database refer to each other. Absent if unknown. If false,
+                        Covenant deletes the Database, provided that it was created for this Tenant and
+                        provisioning never started.
                       type: boolean
                     policy:
                       description: >-
-                        The value of `spec.reclaimPolicy` when Covenant began to release the database
-                        from its Tenant. Later changes to the spec do not affect this release.
+                        The reclaim policy that Covenant applies now that the Tenant is deleted.
+                        Normally this is the value that `spec.reclaimPolicy` had when the release began. Later
+                        changes to the spec have no effect on it.
                       maxLength: 63
                       type: string
                     releasedAt:
@@ -667,10 +669,10 @@ crds/postgresqldatabases.yaml: |
                   type: object
                 loginWasOpen:
                   description: >-
-                    True if Covenant disabled a working login during a revocation because the
-                    credential store was failing. Covenant uses this field to enable the login again
-                    later. A login that an administrator disabled stays disabled. Cleared when the new
-                    password is verified.
+                    True if Covenant has disabled a working login, and must enable it again later.
+                    This happens when a password is revoked while the credential store is failing, so
+                    that no new password can be saved. A login that an administrator disabled stays
+                    disabled. Covenant clears this field when the new password is verified.
                   type: boolean
                 observedGeneration:
                   description: >-
@@ -703,19 +705,22 @@ crds/postgresqldatabases.yaml: |
                   type: string
                 release:
                   description: >-
-                    Set when Covenant begins to release the database from its Tenant. It stays
-                    until an administrator re-opens the database for other Tenants.
+                    Records that the database's Tenant was deleted. Covenant sets this field when
+                    it begins to release the database. The field stays until an administrator lets
+                    another Tenant have the database.
                   properties:
                     completed:
                       description: >-
-                        Whether the Tenant was fully bound to the Database when it was deleted, meaning
-                        that each referred to the other. Absent if unknown. If false, Covenant removes a
-                        Database that was created for this Tenant but never provisioned.
+                        Whether binding had finished when the Tenant was deleted. Binding is finished
+                        when the Tenant and the Database refer to each other. Absent if unknown. If false,
+                        Covenant deletes the Database, provided that it was created for this Tenant and
+                        provisioning never started.
                       type: boolean
                     policy:
                       description: >-
-                        The value of `spec.reclaimPolicy` when Covenant began to release the database
-                        from its Tenant. Later changes to the spec do not affect this release.
+                        The reclaim policy that Covenant applies now that the Tenant is deleted.
+                        Normally this is the value that `spec.reclaimPolicy` had when the release began. Later
+                        changes to the spec have no effect on it.
                       maxLength: 63
                       type: string
                     releasedAt:
@@ -773,8 +778,9 @@ crds/postgresqldatabases.yaml: |
                   type: object
                 twinRole:
                   description: >-
-                    Name of the second login role, which alternates with the owner when the Tenant
-                    has `spec.rotation`. Absent until a rotation has created it.
+                    Name of the second login role. If the Tenant has `spec.rotation`, each rotation
+                    switches the Tenant's Secret between this role and the role that owns the
+                    database. Absent until a rotation has created the role.
                   maxLength: 63
                   type: string
               type: object
@@ -1297,9 +1303,10 @@ crds/postgresqltenants.yaml: |
                       type: object
                     caPath:
                       description: >-
-                        Absolute path of the file `ca.crt` in the application's container, such as
-                        `/bindings/db/ca.crt`. If the Instance has a CA, the path is added to `uri` and
-                        `jdbc-url` as sslrootcert. At most 1024 characters.
+                        Where the application's container mounts the Secret's `ca.crt`: an absolute
+                        path such as `/bindings/db/ca.crt`. If the Instance has a CA, Covenant adds this
+                        path to the Secret's `uri` and `jdbc-url` as the parameter sslrootcert. At most 1024
+                        characters.
                       maxLength: 1024
                       minLength: 1
                       type: string
@@ -1308,11 +1315,11 @@ crds/postgresqltenants.yaml: |
                         maxLength: 4096
                         type: string
                       description: >-
-                        Additional keys for the Secret, at most 32. Values can contain placeholders:
-                        `${uri}`, `${password}` and so on become the value of that standard key,
-                        `${username-encoded}` and `${password-encoded}` become the percent-encoded user name and
-                        password, and `${owner}` becomes the role that owns the database. All other text is
-                        copied. A value has at most 4096 characters.
+                        Additional keys for the Secret, at most 32. Each value is a template of at most
+                        4096 characters. A placeholder such as `${uri}` or `${password}` inserts the
+                        value of that standard key of the Secret. `${username-encoded}` and
+                        `${password-encoded}` insert the percent-encoded user name and password. `${owner}` inserts the
+                        role that owns the database. All other text is copied.
                       maxProperties: 32
                       type: object
                     labels:
@@ -1413,7 +1420,8 @@ crds/postgresqltenants.yaml: |
                     instanceRef:
                       description: >-
                         The Instance to create the database on. Required. The names of the Instance and
-                        the Tenant may have at most 241 characters together.
+                        the Tenant may have at most 241 characters together, because both are part of
+                        the Secret's default name.
                       properties:
                         name:
                           description: >-
@@ -1664,8 +1672,8 @@ crds/postgresqltenants.yaml: |
                       type: string
                     request:
                       description: >-
-                        The last completed value of the Tenant's annotation
-                        `database.ayatori.ddupan.top/rotate`. A request is complete when the new password is in the Secret.
+                        The value of the Tenant's annotation `database.ayatori.ddupan.top/rotate` for
+                        which Covenant last wrote a new password to the Secret.
                       maxLength: 256
                       type: string
                     revoked:
@@ -1682,7 +1690,9 @@ crds/postgresqltenants.yaml: |
                       type: string
                   type: object
                 loginRole:
-                  description: Name of the login role on the server, recorded when binding began.
+                  description: >-
+                    Name of the login role on the server. Covenant records it when it begins to
+                    bind the Tenant to a Database.
                   maxLength: 63
                   type: string
                 observedGeneration:
@@ -1718,14 +1728,16 @@ crds/postgresqltenants.yaml: |
                   type: string
                 revocation:
                   description: >-
-                    A copy of the PostgreSQLDatabase's `status.revocation`, updated when the
-                    password from that revocation is in the Tenant's Secret.
+                    Shows that a revocation requested on the PostgreSQLDatabase has reached the
+                    Tenant's Secret. Covenant copies the Database's `status.revocation` here once the
+                    Secret has the new password.
                   maxLength: 256
                   type: string
                 rotation:
                   description: >-
-                    A copy of the PostgreSQLDatabase's `status.rotation`, updated when the password
-                    from that rotation is in the Tenant's Secret.
+                    Shows that a rotation requested on the PostgreSQLDatabase has reached the
+                    Tenant's Secret. Covenant copies the Database's `status.rotation` here once the Secret
+                    has the new password.
                   maxLength: 256
                   type: string
                 secretName:
@@ -1891,9 +1903,9 @@ crds/secretcontracts.yaml: |
               properties:
                 externalSecretRef:
                   description: >-
-                    The ExternalSecret that produces the Secret. Omitted: ExternalSecretReady is
-                    True with reason NotConfigured. Affects Ready only with
-                    `policy.requireExternalSecretReady`.
+                    The ExternalSecret that produces the Secret. The ExternalSecretReady condition
+                    reports its state, and affects Ready only if `policy.requireExternalSecretReady`
+                    is true. Omitted: ExternalSecretReady is True with reason NotConfigured.
                   properties:
                     apiVersion:
                       description: >-
@@ -1923,12 +1935,13 @@ crds/secretcontracts.yaml: |
                     mode:
                       description: >-
                         Disabled or EnvVars. Omitted: Disabled. With EnvVars, the containers listed in
-                        `workloadRefs` get a `secretKeyRef` for each key. Their pod template must have
-                        the label `secrets.codepop.tech/inject: "true"`, and must name this contract in the
-                        annotation `secrets.codepop.tech/contracts`. EnvVars also requires that every
-                        entry of `workloadRefs` sets `containers`, that you have permission to patch these
-                        workloads, and that Covenant's injection component is installed. The
-                        WorkloadsConfigured condition reports problems with injection.
+                        `workloadRefs` get a `secretKeyRef` for each key. The WorkloadsConfigured
+                        condition reports problems with injection.
+
+                        To use EnvVars, Covenant's injection component must be installed, and you need
+                        permission to patch the workloads. Set `containers` in every entry of
+                        `workloadRefs`. Give each pod template the label `secrets.codepop.tech/inject: "true"`, and
+                        name this contract in the template's annotation `secrets.codepop.tech/contracts`.
                       maxLength: 63
                       minLength: 1
                       type: string
@@ -1974,11 +1987,11 @@ crds/secretcontracts.yaml: |
                       envName:
                         description: >-
                           The environment variable in which workloads must receive the key. A letter or
-                          `_`, then letters, digits and `_`; at most 253 characters. Must differ from every
-                          other key's `envName`, or from that key's `name` if it has no `envName`. Omitted:
-                          any variable is accepted, and injection uses the key's name. Affects only
-                          WorkloadsConfigured. Ignored for a container that satisfies the contract with a mounted
-                          file.
+                          `_`, then letters, digits and `_`; at most 253 characters. Omitted: any variable
+                          is accepted, and injection uses the key's name. No two keys may use the same
+                          variable; for this rule, a key without `envName` uses its `name`. This field affects
+                          only the WorkloadsConfigured condition. It is ignored for a container that
+                          satisfies the contract with a mounted file.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -2005,9 +2018,9 @@ crds/secretcontracts.yaml: |
                         type: string
                       maxLength:
                         description: >-
-                          Maximum length of the decoded value in bytes, 0 to 1048576 and no less than
-                          `minLength`; 0 needs `nonEmpty: false`. Omitted: no upper bound. A longer value
-                          makes KeysValid False.
+                          Maximum length of the decoded value in bytes, from 0 to 1048576. Omitted: no
+                          upper bound. A longer value makes KeysValid False. The maximum must not be less
+                          than `minLength`. To set it to 0, also set `nonEmpty: false`.
                         format: int64
                         maximum: 1048576
                         minimum: 0
@@ -2032,8 +2045,9 @@ crds/secretcontracts.yaml: |
                         type: string
                       name:
                         description: >-
-                          The key in the Secret's data. Required and unique in the list; letters, digits,
-                          `-`, `_` and `.`, at most 253 characters, neither `.` nor beginning with `..`.
+                          The name of the key in the Secret's data. Required, and must be unique in the
+                          list. It may have up to 253 letters, digits, `-`, `_` and `.`. It must not be `.`
+                          or begin with `..`.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -2069,8 +2083,9 @@ crds/secretcontracts.yaml: |
                 rotation:
                   description: >-
                     How old the Secret's content may be, and whether a change restarts workloads.
-                    Omitted: RotationPolicySatisfied is True with reason NotConfigured. Affects Ready
-                    only with `policy.requireRotationPolicy`.
+                    The RotationPolicySatisfied condition reports the age check, and affects Ready
+                    only if `policy.requireRotationPolicy` is true. Omitted: RotationPolicySatisfied is
+                    True with reason NotConfigured.
                   properties:
                     maxAge:
                       description: >-
@@ -2127,9 +2142,10 @@ crds/secretcontracts.yaml: |
                   type: object
                 workloadRefs:
                   description: >-
-                    The workloads that must consume the Secret: at most 16, without duplicates.
-                    Omitted or empty: WorkloadsConfigured is True with reason NotConfigured. Affects
-                    Ready only with `policy.requireWorkloadReference`.
+                    The workloads that must consume the Secret: at most 16, without duplicates. The
+                    WorkloadsConfigured condition reports the result, and affects Ready only if
+                    `policy.requireWorkloadReference` is true. Omitted or empty: WorkloadsConfigured is
+                    True with reason NotConfigured.
                   items:
                     description: A workload that must consume the Secret.
                     properties:
@@ -2168,9 +2184,10 @@ crds/secretcontracts.yaml: |
                         x-kubernetes-list-type: set
                       includeInitContainers:
                         description: >-
-                          Whether init containers, including native sidecars, are checked too. If
-                          `containers` is set, only the listed ones are checked. Omitted: false. If this is false
-                          and `containers` lists an init container, WorkloadsConfigured is False.
+                          Whether init containers, including native sidecars, are checked too. Omitted:
+                          false. If `containers` is set, an init container must also be listed there to be
+                          checked. Listing an init container without setting this field to true makes
+                          WorkloadsConfigured False.
                         type: boolean
                       kind:
                         description: >-
@@ -2186,8 +2203,8 @@ crds/secretcontracts.yaml: |
                       name:
                         description: >-
                           Name of the workload in the contract's namespace. Required; a DNS subdomain of
-                          at most 253 characters. If the workload does not exist, WorkloadsConfigured is
-                          False. A Job may be missing, because finished Jobs are usually deleted.
+                          at most 253 characters. A missing workload makes WorkloadsConfigured False. Jobs
+                          are an exception, because finished Jobs are usually deleted.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -2282,9 +2299,9 @@ crds/secretcontracts.yaml: |
                       type: string
                     fingerprint:
                       description: >-
-                        An HMAC of the Secret's content, computed with the controller's fingerprint
-                        key. Without that key it reveals nothing about the values, not even whether two
-                        contracts or two versions of the Secret have the same values.
+                        An HMAC of the Secret's content, used to detect changes. Without the
+                        controller's fingerprint key, it reveals nothing about the values. Equal values give
+                        different fingerprints in another contract or after another change.
                       maxLength: 128
                       type: string
                     immutable:
@@ -2299,7 +2316,9 @@ crds/secretcontracts.yaml: |
                       type: array
                       x-kubernetes-list-type: atomic
                     knownSince:
-                      description: The Secret's content is known to be unchanged since this time.
+                      description: >-
+                        The time since which the controller knows that the Secret's content has not
+                        changed. Pods that started later have the current content.
                       format: date-time
                       type: string
                     replacedImmutable:
@@ -2315,8 +2334,9 @@ crds/secretcontracts.yaml: |
                       type: boolean
                     restarts:
                       description: >-
-                        Whether the Secret's last change triggers a restart of the workloads. True only
-                        if `rotation.restartOnChange` has been enabled ever since that change.
+                        Whether Covenant should restart the workloads for the Secret's last change.
+                        True only if `rotation.restartOnChange` was enabled when the Secret changed, and has
+                        stayed enabled.
                       type: boolean
                     revokedTime:
                       description: >-

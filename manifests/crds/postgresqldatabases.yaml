@@ -94,9 +94,9 @@ spec:
                       rule: "!self.matches('[%?#\\\\\\\\\\\\x00-\\\\x1f\\\\x7f]')"
                   path:
                     description: >-
-                      The credential's path in the store, or the name of the Secret if mount is
-                      `kubernetes`. No leading or trailing slash, and no `data/` prefix. Required; at most
-                      512 characters.
+                      The credential's path in OpenBao or Vault, without a leading or trailing slash
+                      and without the `data/` prefix. If mount is `kubernetes`, give the name of the
+                      Secret instead. Required; at most 512 characters.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -117,10 +117,10 @@ spec:
                 type: object
               database:
                 description: >-
-                  Name of the database on the server. Required; a lower-case letter, then up to
-                  62 lower-case letters, digits and `_`; not postgres, template0 or template1.
-                  Immutable once Covenant has observed the database on its server or bound it to a
-                  Tenant.
+                  Name of the database on the server. Required. The name is a lower-case letter,
+                  then up to 62 lower-case letters, digits and `_`. It must not be postgres,
+                  template0 or template1. Immutable once Covenant has observed the database on its server
+                  or bound it to a Tenant.
                 maxLength: 63
                 minLength: 1
                 type: string
@@ -257,9 +257,9 @@ spec:
                 description: >-
                   Where the database comes from. Provision: Covenant creates the database, the
                   role and the credential. Import: all three already exist, and Covenant only
-                  verifies them. Required, so that an existing database of the same name is never adopted
-                  by accident. Immutable once Covenant has observed the database on its server or
-                  bound it to a Tenant.
+                  verifies them. Required: you must choose, so that Covenant never takes over an existing
+                  database by accident. Immutable once Covenant has observed the database on its
+                  server or bound it to a Tenant.
                 enum:
                 - Provision
                 - Import
@@ -375,9 +375,9 @@ spec:
             properties:
               attempt:
                 description: >-
-                  Set when provisioning starts, before Covenant first writes to the server or the
-                  credential store. With source Provision, Covenant deletes from the server or the
-                  store only if this field is set.
+                  Records that provisioning has started. Covenant sets this field before it first
+                  writes to the server or the credential store. If source is Provision and this
+                  field is absent, Covenant deletes nothing from either place.
                 properties:
                   startedAt:
                     description: When provisioning started.
@@ -454,9 +454,9 @@ spec:
                 type: string
               handBackPending:
                 description: >-
-                  True while a Released database is being returned to a recreated Tenant.
-                  Covenant sets it when it accepts the `hand-back` annotation, and clears it after
-                  verifying the database for that Tenant.
+                  True while Covenant is giving the database of a deleted Tenant to a new Tenant
+                  of the same name. An administrator requests this with the `hand-back` annotation.
+                  Covenant clears this field after verifying the database for the new Tenant.
                 type: boolean
               identity:
                 description: >-
@@ -487,19 +487,21 @@ spec:
                 type: string
               lastRelease:
                 description: >-
-                  The previous value of `status.release`, saved when an administrator re-opened
-                  the database.
+                  Records the deletion of the database's previous Tenant. Covenant moves
+                  `status.release` here when an administrator lets another Tenant have the database.
                 properties:
                   completed:
                     description: >-
-                      Whether the Tenant was fully bound to the Database when it was deleted, meaning
-                      that each referred to the other. Absent if unknown. If false, Covenant removes a
-                      Database that was created for this Tenant but never provisioned.
+                      Whether binding had finished when the Tenant was deleted. Binding is finished
+                      when the Tenant and the Database refer to each other. Absent if unknown. If false,
+                      Covenant deletes the Database, provided that it was created for this Tenant and
+                      provisioning never started.
                     type: boolean
                   policy:
                     description: >-
-                      The value of `spec.reclaimPolicy` when Covenant began to release the database
-                      from its Tenant. Later changes to the spec do not affect this release.
+                      The reclaim policy that Covenant applies now that the Tenant is deleted.
+                      Normally this is the value that `spec.reclaimPolicy` had when the release began. Later
+                      changes to the spec have no effect on it.
                     maxLength: 63
                     type: string
                   releasedAt:
@@ -525,10 +527,10 @@ spec:
                 type: object
               loginWasOpen:
                 description: >-
-                  True if Covenant disabled a working login during a revocation because the
-                  credential store was failing. Covenant uses this field to enable the login again
-                  later. A login that an administrator disabled stays disabled. Cleared when the new
-                  password is verified.
+                  True if Covenant has disabled a working login, and must enable it again later.
+                  This happens when a password is revoked while the credential store is failing, so
+                  that no new password can be saved. A login that an administrator disabled stays
+                  disabled. Covenant clears this field when the new password is verified.
                 type: boolean
               observedGeneration:
                 description: >-
@@ -561,19 +563,22 @@ spec:
                 type: string
               release:
                 description: >-
-                  Set when Covenant begins to release the database from its Tenant. It stays
-                  until an administrator re-opens the database for other Tenants.
+                  Records that the database's Tenant was deleted. Covenant sets this field when
+                  it begins to release the database. The field stays until an administrator lets
+                  another Tenant have the database.
                 properties:
                   completed:
                     description: >-
-                      Whether the Tenant was fully bound to the Database when it was deleted, meaning
-                      that each referred to the other. Absent if unknown. If false, Covenant removes a
-                      Database that was created for this Tenant but never provisioned.
+                      Whether binding had finished when the Tenant was deleted. Binding is finished
+                      when the Tenant and the Database refer to each other. Absent if unknown. If false,
+                      Covenant deletes the Database, provided that it was created for this Tenant and
+                      provisioning never started.
                     type: boolean
                   policy:
                     description: >-
-                      The value of `spec.reclaimPolicy` when Covenant began to release the database
-                      from its Tenant. Later changes to the spec do not affect this release.
+                      The reclaim policy that Covenant applies now that the Tenant is deleted.
+                      Normally this is the value that `spec.reclaimPolicy` had when the release began. Later
+                      changes to the spec have no effect on it.
                     maxLength: 63
                     type: string
                   releasedAt:
@@ -631,8 +636,9 @@ spec:
                 type: object
               twinRole:
                 description: >-
-                  Name of the second login role, which alternates with the owner when the Tenant
-                  has `spec.rotation`. Absent until a rotation has created it.
+                  Name of the second login role. If the Tenant has `spec.rotation`, each rotation
+                  switches the Tenant's Secret between this role and the role that owns the
+                  database. Absent until a rotation has created the role.
                 maxLength: 63
                 type: string
             type: object

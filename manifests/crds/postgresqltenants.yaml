@@ -100,9 +100,10 @@ spec:
                     type: object
                   caPath:
                     description: >-
-                      Absolute path of the file `ca.crt` in the application's container, such as
-                      `/bindings/db/ca.crt`. If the Instance has a CA, the path is added to `uri` and
-                      `jdbc-url` as sslrootcert. At most 1024 characters.
+                      Where the application's container mounts the Secret's `ca.crt`: an absolute
+                      path such as `/bindings/db/ca.crt`. If the Instance has a CA, Covenant adds this
+                      path to the Secret's `uri` and `jdbc-url` as the parameter sslrootcert. At most 1024
+                      characters.
                     maxLength: 1024
                     minLength: 1
                     type: string
@@ -111,11 +112,11 @@ spec:
                       maxLength: 4096
                       type: string
                     description: >-
-                      Additional keys for the Secret, at most 32. Values can contain placeholders:
-                      `${uri}`, `${password}` and so on become the value of that standard key,
-                      `${username-encoded}` and `${password-encoded}` become the percent-encoded user name and
-                      password, and `${owner}` becomes the role that owns the database. All other text is
-                      copied. A value has at most 4096 characters.
+                      Additional keys for the Secret, at most 32. Each value is a template of at most
+                      4096 characters. A placeholder such as `${uri}` or `${password}` inserts the
+                      value of that standard key of the Secret. `${username-encoded}` and
+                      `${password-encoded}` insert the percent-encoded user name and password. `${owner}` inserts the
+                      role that owns the database. All other text is copied.
                     maxProperties: 32
                     type: object
                   labels:
@@ -216,7 +217,8 @@ spec:
                   instanceRef:
                     description: >-
                       The Instance to create the database on. Required. The names of the Instance and
-                      the Tenant may have at most 241 characters together.
+                      the Tenant may have at most 241 characters together, because both are part of
+                      the Secret's default name.
                     properties:
                       name:
                         description: >-
@@ -467,8 +469,8 @@ spec:
                     type: string
                   request:
                     description: >-
-                      The last completed value of the Tenant's annotation
-                      `database.ayatori.ddupan.top/rotate`. A request is complete when the new password is in the Secret.
+                      The value of the Tenant's annotation `database.ayatori.ddupan.top/rotate` for
+                      which Covenant last wrote a new password to the Secret.
                     maxLength: 256
                     type: string
                   revoked:
@@ -485,7 +487,9 @@ spec:
                     type: string
                 type: object
               loginRole:
-                description: Name of the login role on the server, recorded when binding began.
+                description: >-
+                  Name of the login role on the server. Covenant records it when it begins to
+                  bind the Tenant to a Database.
                 maxLength: 63
                 type: string
               observedGeneration:
@@ -521,14 +525,16 @@ spec:
                 type: string
               revocation:
                 description: >-
-                  A copy of the PostgreSQLDatabase's `status.revocation`, updated when the
-                  password from that revocation is in the Tenant's Secret.
+                  Shows that a revocation requested on the PostgreSQLDatabase has reached the
+                  Tenant's Secret. Covenant copies the Database's `status.revocation` here once the
+                  Secret has the new password.
                 maxLength: 256
                 type: string
               rotation:
                 description: >-
-                  A copy of the PostgreSQLDatabase's `status.rotation`, updated when the password
-                  from that rotation is in the Tenant's Secret.
+                  Shows that a rotation requested on the PostgreSQLDatabase has reached the
+                  Tenant's Secret. Covenant copies the Database's `status.rotation` here once the Secret
+                  has the new password.
                 maxLength: 256
                 type: string
               secretName:

@@ -58,9 +58,9 @@ spec:
             properties:
               externalSecretRef:
                 description: >-
-                  The ExternalSecret that produces the Secret. Omitted: ExternalSecretReady is
-                  True with reason NotConfigured. Affects Ready only with
-                  `policy.requireExternalSecretReady`.
+                  The ExternalSecret that produces the Secret. The ExternalSecretReady condition
+                  reports its state, and affects Ready only if `policy.requireExternalSecretReady`
+                  is true. Omitted: ExternalSecretReady is True with reason NotConfigured.
                 properties:
                   apiVersion:
                     description: >-
@@ -90,12 +90,13 @@ spec:
                   mode:
                     description: >-
                       Disabled or EnvVars. Omitted: Disabled. With EnvVars, the containers listed in
-                      `workloadRefs` get a `secretKeyRef` for each key. Their pod template must have
-                      the label `secrets.codepop.tech/inject: "true"`, and must name this contract in the
-                      annotation `secrets.codepop.tech/contracts`. EnvVars also requires that every
-                      entry of `workloadRefs` sets `containers`, that you have permission to patch these
-                      workloads, and that Covenant's injection component is installed. The
-                      WorkloadsConfigured condition reports problems with injection.
+                      `workloadRefs` get a `secretKeyRef` for each key. The WorkloadsConfigured
+                      condition reports problems with injection.
+
+                      To use EnvVars, Covenant's injection component must be installed, and you need
+                      permission to patch the workloads. Set `containers` in every entry of
+                      `workloadRefs`. Give each pod template the label `secrets.codepop.tech/inject: "true"`, and
+                      name this contract in the template's annotation `secrets.codepop.tech/contracts`.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -141,11 +142,11 @@ spec:
                     envName:
                       description: >-
                         The environment variable in which workloads must receive the key. A letter or
-                        `_`, then letters, digits and `_`; at most 253 characters. Must differ from every
-                        other key's `envName`, or from that key's `name` if it has no `envName`. Omitted:
-                        any variable is accepted, and injection uses the key's name. Affects only
-                        WorkloadsConfigured. Ignored for a container that satisfies the contract with a mounted
-                        file.
+                        `_`, then letters, digits and `_`; at most 253 characters. Omitted: any variable
+                        is accepted, and injection uses the key's name. No two keys may use the same
+                        variable; for this rule, a key without `envName` uses its `name`. This field affects
+                        only the WorkloadsConfigured condition. It is ignored for a container that
+                        satisfies the contract with a mounted file.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -172,9 +173,9 @@ spec:
                       type: string
                     maxLength:
                       description: >-
-                        Maximum length of the decoded value in bytes, 0 to 1048576 and no less than
-                        `minLength`; 0 needs `nonEmpty: false`. Omitted: no upper bound. A longer value
-                        makes KeysValid False.
+                        Maximum length of the decoded value in bytes, from 0 to 1048576. Omitted: no
+                        upper bound. A longer value makes KeysValid False. The maximum must not be less
+                        than `minLength`. To set it to 0, also set `nonEmpty: false`.
                       format: int64
                       maximum: 1048576
                       minimum: 0
@@ -199,8 +200,9 @@ spec:
                       type: string
                     name:
                       description: >-
-                        The key in the Secret's data. Required and unique in the list; letters, digits,
-                        `-`, `_` and `.`, at most 253 characters, neither `.` nor beginning with `..`.
+                        The name of the key in the Secret's data. Required, and must be unique in the
+                        list. It may have up to 253 letters, digits, `-`, `_` and `.`. It must not be `.`
+                        or begin with `..`.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -236,8 +238,9 @@ spec:
               rotation:
                 description: >-
                   How old the Secret's content may be, and whether a change restarts workloads.
-                  Omitted: RotationPolicySatisfied is True with reason NotConfigured. Affects Ready
-                  only with `policy.requireRotationPolicy`.
+                  The RotationPolicySatisfied condition reports the age check, and affects Ready
+                  only if `policy.requireRotationPolicy` is true. Omitted: RotationPolicySatisfied is
+                  True with reason NotConfigured.
                 properties:
                   maxAge:
                     description: >-
@@ -294,9 +297,10 @@ spec:
                 type: object
               workloadRefs:
                 description: >-
-                  The workloads that must consume the Secret: at most 16, without duplicates.
-                  Omitted or empty: WorkloadsConfigured is True with reason NotConfigured. Affects
-                  Ready only with `policy.requireWorkloadReference`.
+                  The workloads that must consume the Secret: at most 16, without duplicates. The
+                  WorkloadsConfigured condition reports the result, and affects Ready only if
+                  `policy.requireWorkloadReference` is true. Omitted or empty: WorkloadsConfigured is
+                  True with reason NotConfigured.
                 items:
                   description: A workload that must consume the Secret.
                   properties:
@@ -335,9 +339,10 @@ spec:
                       x-kubernetes-list-type: set
                     includeInitContainers:
                       description: >-
-                        Whether init containers, including native sidecars, are checked too. If
-                        `containers` is set, only the listed ones are checked. Omitted: false. If this is false
-                        and `containers` lists an init container, WorkloadsConfigured is False.
+                        Whether init containers, including native sidecars, are checked too. Omitted:
+                        false. If `containers` is set, an init container must also be listed there to be
+                        checked. Listing an init container without setting this field to true makes
+                        WorkloadsConfigured False.
                       type: boolean
                     kind:
                       description: >-
@@ -353,8 +358,8 @@ spec:
                     name:
                       description: >-
                         Name of the workload in the contract's namespace. Required; a DNS subdomain of
-                        at most 253 characters. If the workload does not exist, WorkloadsConfigured is
-                        False. A Job may be missing, because finished Jobs are usually deleted.
+                        at most 253 characters. A missing workload makes WorkloadsConfigured False. Jobs
+                        are an exception, because finished Jobs are usually deleted.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -449,9 +454,9 @@ spec:
                     type: string
                   fingerprint:
                     description: >-
-                      An HMAC of the Secret's content, computed with the controller's fingerprint
-                      key. Without that key it reveals nothing about the values, not even whether two
-                      contracts or two versions of the Secret have the same values.
+                      An HMAC of the Secret's content, used to detect changes. Without the
+                      controller's fingerprint key, it reveals nothing about the values. Equal values give
+                      different fingerprints in another contract or after another change.
                     maxLength: 128
                     type: string
                   immutable:
@@ -466,7 +471,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   knownSince:
-                    description: The Secret's content is known to be unchanged since this time.
+                    description: >-
+                      The time since which the controller knows that the Secret's content has not
+                      changed. Pods that started later have the current content.
                     format: date-time
                     type: string
                   replacedImmutable:
@@ -482,8 +489,9 @@ spec:
                     type: boolean
                   restarts:
                     description: >-
-                      Whether the Secret's last change triggers a restart of the workloads. True only
-                      if `rotation.restartOnChange` has been enabled ever since that change.
+                      Whether Covenant should restart the workloads for the Secret's last change.
+                      True only if `rotation.restartOnChange` was enabled when the Secret changed, and has
+                      stayed enabled.
                     type: boolean
                   revokedTime:
                     description: >-
