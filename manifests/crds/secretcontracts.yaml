@@ -88,15 +88,10 @@ spec:
                   problems with injection.
                 properties:
                   mode:
-                    description: >-
-                      Disabled or EnvVars. Omitted: Disabled. With EnvVars, the containers listed in
-                      `workloadRefs` get a `secretKeyRef` for each key. The WorkloadsConfigured
-                      condition reports problems with injection.
+                    description: |-
+                      Disabled or EnvVars. Omitted: Disabled. With EnvVars, the containers listed in `workloadRefs` get a `secretKeyRef` for each key. The WorkloadsConfigured condition reports problems with injection.
 
-                      To use EnvVars, Covenant's injection component must be installed, and you need
-                      permission to patch the workloads. Set `containers` in every entry of
-                      `workloadRefs`. Give each pod template the label `secrets.codepop.tech/inject: "true"`, and
-                      name this contract in the template's annotation `secrets.codepop.tech/contracts`.
+                      To use EnvVars, Covenant's injection component must be installed, and you need permission to patch the workloads. Set `containers` in every entry of `workloadRefs`. Give each pod template the label `secrets.codepop.tech/inject: "true"`, and name this contract in the template's annotation `secrets.codepop.tech/contracts`.
                     maxLength: 63
                     minLength: 1
                     type: string

@@ -73,14 +73,16 @@ fn begins_folded_text(line: &str) -> bool {
     name.is_some_and(|name| name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '-'))
 }
 
-/// Serializes long strings as folded scalars, for readability.
+/// Serializes long one-line strings as folded scalars, for readability. Folding would lose the line breaks of other strings.
 struct Folded<'a>(&'a Value);
 
 impl Serialize for Folded<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         const LONG: usize = 80;
         match self.0 {
-            Value::String(text) if text.len() > LONG => FoldStr(text).serialize(serializer),
+            Value::String(text) if text.len() > LONG && !text.contains('\n') => {
+                FoldStr(text).serialize(serializer)
+            }
             Value::Array(items) => serializer.collect_seq(items.iter().map(Folded)),
             Value::Object(fields) => {
                 serializer.collect_map(fields.iter().map(|(name, value)| (name, Folded(value))))
