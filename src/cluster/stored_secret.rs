@@ -270,7 +270,7 @@ fn refused(code: u16, body: &[u8], data: &Data<'_>, stored: Option<&StoredSecret
     let written = data.iter().filter(|(key, _)| CONFIDENTIAL.contains(key)).map(|(_, value)| *value);
     let mut confidential = written.chain(CONFIDENTIAL.map(|key| stored?.value(key))).flatten();
     let error = RequestError::of_response(code, &status);
-    if confidential.any(|value| quotes(&status.message, value)) {
+    if confidential.any(|value| !value.is_empty() && quotes(&status.message, value)) {
         let message =
             format!("refused with HTTP status {code}; the reason is not shown, because it quotes the Secret");
         return RequestError { message, ..error };

@@ -85,6 +85,15 @@ fn error_that_quotes_a_stored_value_is_redacted() {
 }
 
 #[test]
+fn an_empty_stored_value_hides_no_error() {
+    let stored = r#"{"metadata": {"uid": "u", "resourceVersion": "1"}, "data": {"tls.key": ""}}"#;
+    let stored = StoredSecret::of_json(stored.as_bytes(), "n", "s").unwrap();
+    let status = json!({"message": "cannot update secrets"}).to_string();
+    let error = refused(403, status.as_bytes(), &[("tls.key", Some(b"canary"))], Some(&stored));
+    assert_eq!(error.message, "cannot update secrets");
+}
+
+#[test]
 fn empty_secret_parses_and_debug_hides_metadata() {
     let empty = r#"{"metadata":{"uid":"u","resourceVersion":"1","labels":{"a":"canary"}},"type":"Opaque"}"#;
     let secret = StoredSecret::of_json(empty.as_bytes(), "n", "s").unwrap();
