@@ -10,13 +10,11 @@ impl Session {
     #[deprecated(note = "use `close_for_drop` or `drop_marked_role`")]
     pub async fn remove_twin(&self, owner: &str, uid: &str, drops: bool) -> Result<(), PgError> {
         let twin = twin_name(owner);
-        match self.inspect("", owner, uid).await?.twin {
-            Some(found) if found.comment == Some(marker(uid)) && drops => {
-                self.drop_marked_role(&twin, uid).await
-            }
-            Some(found) if found.comment == Some(marker(uid)) => self.close_for_drop(&[&twin], uid).await,
-            _ => Ok(()),
+        let found = self.inspect("", owner, uid).await?.twin;
+        if found.is_none_or(|found| found.comment != Some(marker(uid))) {
+            return Ok(());
         }
+        if drops { self.drop_marked_role(&twin, uid).await } else { self.close_for_drop(&[&twin], uid).await }
     }
 
     /// The names of the settings in which `owner` and its second login role differ.
