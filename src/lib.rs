@@ -1,8 +1,13 @@
 //! Covenant checks that Kubernetes Secrets contain what applications need, and provisions PostgreSQL databases for teams.
 //!
 //! [`api`], [`format`], [`go`], [`rules`] and [`status`] are the library for other crates. They compile without any Cargo
-//! feature, and use no async runtime, HTTP, clock, files or logging. The other modules implement the webhook, the controller
-//! and the CLI. See `docs/architecture.md` for an overview.
+//! feature, and use no async runtime, HTTP, clock, files or logging.
+//!
+//! The other modules implement the webhook, the controller and the CLI. They are hidden from this documentation: they are
+//! public only for Covenant's own binaries and tests, and other crates should not use them. New items in them are
+//! `pub(crate)` unless a binary or a test needs them.
+//!
+//! See `docs/architecture.md` for an overview.
 
 #![cfg_attr(
     not(all(feature = "cli", feature = "controller")),
@@ -14,23 +19,30 @@
 )]
 
 pub mod api;
-pub mod controller;
 pub mod format;
 pub mod go;
 pub mod rules;
 pub mod status;
 
 #[cfg(feature = "cli")]
+#[doc(hidden)]
 pub mod cli;
 #[cfg(feature = "cluster")]
+#[doc(hidden)]
 pub mod cluster;
+#[doc(hidden)]
+pub mod controller;
 #[cfg(feature = "demo")]
+#[doc(hidden)]
 pub mod controlplane;
 #[cfg(feature = "cluster")]
+#[doc(hidden)]
 pub mod pki;
 #[cfg(feature = "cluster")]
+#[doc(hidden)]
 pub mod process;
 #[cfg(feature = "webhook")]
+#[doc(hidden)]
 pub mod webhook;
 
 #[doc(hidden)]

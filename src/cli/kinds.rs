@@ -14,8 +14,18 @@ pub fn short_names(kind: Kind) -> &'static [&'static str] {
     }
 }
 
+/// The singular and plural by which the manual calls a kind.
+const fn manual_names(kind: Kind) -> [&'static str; 2] {
+    match kind {
+        Kind::SecretContract => ["contract", "contracts"],
+        Kind::PostgreSQLInstance => ["instance", "instances"],
+        Kind::PostgreSQLDatabase => ["database", "databases"],
+        Kind::PostgreSQLTenant => ["tenant", "tenants"],
+    }
+}
+
 /// Parses a kind in any form that kubectl accepts: singular, plural or short name, optionally followed by version and group,
-/// as in `secretcontract.secrets.codepop.tech`.
+/// as in `secretcontract.secrets.codepop.tech`. The manual's names, such as `tenant`, work too.
 pub fn kind(text: &str) -> Result<Kind, String> {
     let (text, group) = text.split_once('.').map_or((text, None), |(text, group)| (text, Some(group)));
     let known = |kind: &Kind| {
@@ -23,8 +33,10 @@ pub fn kind(text: &str) -> Result<Kind, String> {
             let of_version = group.strip_prefix(kind.version()).and_then(|rest| rest.strip_prefix('.'));
             of_version.unwrap_or(group) == kind.group()
         };
-        let mut names =
-            [kind.plural(), kind.singular()].into_iter().chain(short_names(*kind).iter().copied());
+        let mut names = [kind.plural(), kind.singular()]
+            .into_iter()
+            .chain(manual_names(*kind))
+            .chain(short_names(*kind).iter().copied());
         group.is_none_or(is_of) && names.any(|name| name.eq_ignore_ascii_case(text))
     };
     Kind::ALL
@@ -41,6 +53,8 @@ mod tests {
     fn a_kind_has_the_names_that_kubectl_knows() {
         for (name, expected) in [
             ("sctr", Kind::SecretContract),
+            ("tenant", Kind::PostgreSQLTenant),
+            ("Contracts", Kind::SecretContract),
             ("PGT", Kind::PostgreSQLTenant),
             ("postgresqldatabases", Kind::PostgreSQLDatabase),
             ("secretcontract.secrets.codepop.tech", Kind::SecretContract),

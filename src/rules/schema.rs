@@ -165,6 +165,10 @@ fn fields_of(
     }
     let is_known = |name: &str| schema.properties.as_ref().is_some_and(|fields| fields.contains_key(name));
     for name in object.keys().filter(|name| is_checked(name) && !is_known(name)) {
+        if let Some(remedy) = suggestion::misplaced_field(name) {
+            findings.push(Finding::misplaced_field(below(name).path(), remedy));
+            continue;
+        }
         // Searching for a similar field name is expensive. Skip it once there are too many errors to be typos.
         let names = known.clone().map(|(name, _)| name.as_str());
         let nearest = if findings.len() < SUGGESTED { suggestion::nearest(name, names) } else { None };

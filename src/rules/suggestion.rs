@@ -20,6 +20,14 @@ pub fn nearest<'a>(word: &str, known: impl Iterator<Item = &'a str>) -> Option<&
         .map(|(_, candidate)| candidate)
 }
 
+/// For a field that users expect on the wrong kind, says where it belongs.
+pub(crate) fn misplaced_field(name: &str) -> Option<&'static str> {
+    (name == "reclaimPolicy").then_some(
+        "an administrator sets it as spec.reclaimPolicy of the PostgreSQLDatabase, or for new databases as \
+         spec.defaults.reclaimPolicy of the PostgreSQLInstance",
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -23,4 +23,5 @@ mod scan;
 mod scan_references;
 mod scan_values;
 mod startup;
+mod terminal;
 mod words;

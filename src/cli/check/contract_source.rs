@@ -25,8 +25,7 @@ const NOT_IN_INPUT: &str = ContractReason::NotInInput.next_step();
 const IN_CLUSTER: &str = "an ExternalSecret makes it in the cluster, where --server looks it up";
 
 /// The remedy when the user may not read an object.
-const FORBIDDEN: &str =
-    "ask for permission to read it, or apply the contract: covenant status shows what the controller finds";
+const FORBIDDEN: &str = "ask for permission to read it, or apply the contract, and covenant status shows what the controller finds";
 
 /// The remedy when an ExternalSecret has an API version that Covenant is not configured to read.
 const OTHER_VERSION: &str = "name its version with --external-secret-api-version, or change it";

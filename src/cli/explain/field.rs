@@ -9,7 +9,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 use crate::api::Kind;
 use crate::cli::exit::Failure;
 use crate::cli::layout::{Style, paragraphs};
-use crate::rules::suggestion::nearest;
+use crate::rules::suggestion::{misplaced_field, nearest};
 
 /// Describes the field at `path`, or the kind itself if `path` is empty. Indices are ignored:
 /// `spec.requiredKeys[2].name` means the `name` of any item.
@@ -68,10 +68,11 @@ fn unknown(kind: Kind, walked: &[String], name: &str, holder: &JSONSchemaProps) 
     let place = std::iter::once(kind.as_str()).chain(walked.iter().map(String::as_str));
     let place = place.collect::<Vec<_>>().join(".");
     let fields: Vec<&str> = holder.properties.iter().flatten().map(|(name, _)| name.as_str()).collect();
-    let remedy = match nearest(name, fields.iter().copied()) {
-        Some(near) => format!("do you mean {place}.{near}?"),
-        None if fields.is_empty() => "it has no fields".to_owned(),
-        None => format!("it has {}", fields.join(", ")),
+    let remedy = match (misplaced_field(name), nearest(name, fields.iter().copied())) {
+        (Some(remedy), _) => remedy.to_owned(),
+        (_, Some(near)) => format!("do you mean {place}.{near}?"),
+        _ if fields.is_empty() => "it has no fields".to_owned(),
+        _ => format!("it has {}", fields.join(", ")),
     };
     Failure::new(format!("{place} has no field {name:?}"), remedy)
 }

@@ -4,41 +4,53 @@
 //! their doc comments, and fields by the CRD schemas.
 
 mod field;
+mod glossary;
 
 use std::fmt::Write as _;
 
+pub use self::glossary::GLOSSARY;
 use super::exit::Failure;
 use super::kinds::{kind, short_names};
 use super::layout::{Style, paragraphs, remedy};
 use super::words::{self, Word};
 use crate::api::Kind;
-use crate::rules::suggestion::nearest;
+use crate::rules::suggestion::{misplaced_field, nearest};
 
 /// Explains a term or field. Without a topic, lists all terms.
 pub fn explain(topic: Option<&str>) -> Result<String, Failure> {
     let Some(topic) = topic else { return Ok(listed()) };
+    // Accept a finding's name as it is printed, in brackets.
     let topic = topic.trim();
+    let topic = topic.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(topic);
     let (first, path) = topic.split_once('.').map_or((topic, None), |(first, path)| (first, Some(path)));
     if let Ok(kind) = kind(first) {
         return field::explain(kind, path.unwrap_or_default());
     }
     let known = words::all();
     let meant: Vec<&Word> = known.iter().filter(|word| word.word.eq_ignore_ascii_case(topic)).collect();
-    if meant.is_empty() {
+    let mut texts: Vec<String> = meant.into_iter().map(entry_text).collect();
+    if let Some((word, meaning)) = glossary::find(topic) {
+        texts.push(format!("{word}  (glossary)\n\n{}", paragraphs(meaning, 4, Style::of_output().width)));
+    }
+    if texts.is_empty() {
         return Err(unknown(topic, &known));
     }
-    let texts: Vec<String> = meant.into_iter().map(entry_text).collect();
     Ok(texts.join("\n"))
 }
 
 fn entry_text(word: &Word) -> String {
-    let width = Style::of_output().width;
+    let style = Style::of_output();
+    let width = style.width;
     let step = if word.next_step.is_empty() { String::new() } else { remedy(word.next_step, 4, width) };
-    format!("{}  ({})\n\n{}{step}", word.word, word.of, paragraphs(&word.meaning, 4, width))
+    let title = style.line(&format!("{}  ({})", word.word, word.of));
+    format!("{title}\n{}{step}", paragraphs(&word.meaning, 4, width))
 }
 
 fn unknown(topic: &str, known: &[Word]) -> Failure {
-    let names = || known.iter().map(|word| word.word.as_str());
+    if let Some(remedy) = misplaced_field(topic) {
+        return Failure::new(format!("{topic} is a field"), remedy);
+    }
+    let names = || known.iter().map(|word| word.word.as_str()).chain(GLOSSARY.map(|(word, _)| word));
     let end = format!("/{}", topic.to_ascii_lowercase());
     let near = names()
         .find(|name| name.ends_with(&end))
@@ -59,6 +71,8 @@ fn listed() -> String {
          covenant explain sctr.spec.rotation.maxAge\n\nKINDS\n{}",
         paragraphs(&kinds, 4, Style::of_output().width)
     );
+    let glossary = GLOSSARY.map(|(word, _)| word).join(", ");
+    let _ = write!(text, "\nGLOSSARY\n{}", paragraphs(&glossary, 4, Style::of_output().width));
     let words = words::all();
     for heading in words::HEADINGS {
         let _ = writeln!(text, "\n{heading}");
@@ -70,7 +84,8 @@ fn listed() -> String {
             }
         }
         for (of, names) in here {
-            let _ = write!(text, "  {of}:\n{}", paragraphs(&names.join(", "), 4, Style::of_output().width));
+            text += &paragraphs(&format!("{of}:"), 2, Style::of_output().width);
+            text += &paragraphs(&names.join(", "), 4, Style::of_output().width);
         }
     }
     text
@@ -102,6 +117,14 @@ mod tests {
     }
 
     #[test]
+    fn glossary_words_are_found_in_any_spelling() {
+        for (topic, word) in [("Twin", "twin"), ("reopen", "re-open"), ("hand-back", "hand back")] {
+            assert!(explain(Some(topic)).unwrap().contains(&format!("{word}  (glossary)")), "{topic}");
+        }
+        assert_eq!(explain(Some("[KeyNotMade]")), explain(Some("KeyNotMade")));
+    }
+
+    #[test]
     fn no_term_has_the_name_of_a_kind() {
         for word in words::all() {
             assert!(kind(word.word.split('.').next().unwrap()).is_err(), "{word:?}");
@@ -113,6 +136,7 @@ mod tests {
         for (topic, proposal) in [
             ("KeysInvald", "KeysInvalid"),
             ("env-name-grammar", "contract/env-name-grammar"),
+            ("tenant.spec.reclaimPolicy", "spec.reclaimPolicy of the PostgreSQLDatabase"),
             ("secretcontrat", "SecretContract"),
             ("nonsense-beyond-repair", "covenant explain lists them"),
         ] {

@@ -66,6 +66,7 @@ fn item(entry: &Entry, finding: &Finding) -> String {
     if let Some(position) = position(entry, finding).strip_suffix(": ") {
         let _ = write!(text, " {}", code(position));
     }
+    let _ = write!(text, " ({})", finding.reason);
     let first =
         finding.parts.first().into_iter().flat_map(|part| [part.message.clone(), part.remedy.clone()]);
     let related = finding.related().iter().map(|part| entry.prefix(part) + &part.message);

@@ -204,10 +204,11 @@ fn read(
 fn print_report(report: &ScanReport, flags: &Flags) -> Result<Code, Failure> {
     let output =
         flags.output.unwrap_or(if shared::is_for_workflow() { Output::Github } else { Output::Text });
-    let counts = text::counts(&report.summary) + "\n";
+    let style = Style::of_findings();
+    let counts = style.line(&text::counts(&report.summary));
     print(&match output {
         Output::Text | Output::Markdown | Output::Github if flags.quiet => counts,
-        Output::Text => text::render(report, flags.all, Style::of_output()) + &counts,
+        Output::Text => text::render(report, flags.all, style) + &counts,
         Output::Markdown => markdown::render(report, flags.all),
         Output::Github => shared::annotations(&report.entries) + &counts,
         Output::Json => return print_json(report),

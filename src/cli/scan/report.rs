@@ -71,6 +71,8 @@ pub enum Outcome {
     MakerPresumed,
     /// Nothing creates the Secret, but all references to it are optional.
     Optional,
+    /// There is an error or a warning about the Secret, which .covenant.yaml ignores.
+    Ignored,
     /// The Secret has every key that its references need.
     Ok,
 }
@@ -160,6 +162,8 @@ pub struct ScanSummary {
     pub base: Option<String>,
     /// Number of findings that are hidden because the --base revision has them too.
     pub older: usize,
+    /// Number of findings that are hidden because .covenant.yaml ignores them.
+    pub ignored: usize,
 }
 
 impl ScanReport {

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use super::report::{JsonObject, Outcome, ScanReport, ScanSummary, Secret, position};
 use crate::cli::exit::printable;
-use crate::cli::layout::{Paint, Style, remedy};
+use crate::cli::layout::{Paint, Style, fault, remedy, wrapped};
 use crate::cli::report::painted;
 use crate::format::dns_subdomain;
 use crate::go::quote::quote_bounded;
@@ -25,7 +25,7 @@ const WIDEST: usize = 60;
 /// Renders the report, except for the final summary line.
 pub fn render(report: &ScanReport, all: bool, style: Style) -> String {
     let mut text = table(&rows(report, all), style);
-    text.extend(rest(report, all).map(|rest| rest + "\n"));
+    text.extend(rest(report, all).map(|rest| style.line(&rest)));
     let findings = report.by_severity();
     if !text.is_empty() {
         text.push('\n');
@@ -33,20 +33,21 @@ pub fn render(report: &ScanReport, all: bool, style: Style) -> String {
     for (entry, finding) in findings.iter().filter(|(entry, _)| !entry.on_stderr) {
         let severity = painted(finding.severity.as_str(), finding.severity, style);
         let Some((first, related)) = finding.parts.split_first() else { continue };
-        // Do not wrap the message. Editors parse `file:line: message` from a single line, as for compilers.
-        let _ = writeln!(text, "{}{severity}: {}", position(entry, finding), printable(&first.message));
+        let message = printable(&first.message);
+        let line = format!("{}{severity}: {message} [{}]", position(entry, finding), finding.reason);
+        let _ = writeln!(text, "{}", wrapped(&line, 0, 4, style.width));
         for part in related {
-            let _ = writeln!(text, "  {}{}", entry.prefix(part), printable(&part.message));
+            text += &fault(&(entry.prefix(part) + &printable(&part.message)), 2, style.width);
         }
         let steps = std::iter::once(first.remedy.clone()).chain(entry.hints(finding));
         text.extend(
-            steps.filter(|step| !step.is_empty()).map(|step| remedy(&printable(&step), 2, usize::MAX)),
+            steps.filter(|step| !step.is_empty()).map(|step| remedy(&printable(&step), 2, style.width)),
         );
     }
     if !findings.is_empty() {
         text.push('\n');
     }
-    text.extend(references(report.summary.references).map(|line| line + "\n"));
+    text.extend(references(report.summary.references).map(|line| style.line(&line)));
     text
 }
 
@@ -114,6 +115,7 @@ fn cells(secret: &Secret, most: usize) -> [String; 5] {
         Outcome::KeysUnknown => "keys unknown",
         Outcome::MakerPresumed => "maker presumed",
         Outcome::Optional => "optional",
+        Outcome::Ignored => "ignored",
         Outcome::Ok => "ok",
     };
     let namespace = if secret.namespace == SecretName::ANY_NAMESPACE {
@@ -138,6 +140,7 @@ pub fn rest(report: &ScanReport, all: bool) -> Option<String> {
         (Outcome::MakerPresumed, "with a presumed maker"),
         (Outcome::Optional, "optional and not made"),
         (Outcome::NotReadable, "not readable"),
+        (Outcome::Ignored, "with an ignored finding"),
     ];
     let parts = parts.into_iter().filter_map(|(outcome, words)| {
         let count = report.secrets.iter().filter(|secret| secret.result == outcome).count();
@@ -153,6 +156,7 @@ pub fn rest(report: &ScanReport, all: bool) -> Option<String> {
     (!all && !parts.is_empty()).then(|| format!("{start} {parts} (--all shows them)"))
 }
 
+/// Renders the rows as a table, or as a list if the table would be wider than the terminal.
 fn table(rows: &[[String; 5]], style: Style) -> String {
     if rows.is_empty() {
         return String::new();
@@ -164,16 +168,36 @@ fn table(rows: &[[String; 5]], style: Style) -> String {
             *width = length.max(*width);
         }
     }
+    let row_width = |row: &[String; 5]| -> usize {
+        let cells = row.iter().zip(widths).map(|(cell, width)| cell.chars().count().max(width));
+        cells.sum::<usize>() + 2 * (COLUMNS.len() - 1)
+    };
+    if rows.iter().any(|row| row_width(row) > style.width) {
+        return rows.iter().map(|row| list_item(row, style)).collect();
+    }
     let line = |[cells @ .., result]: [&str; 5]| {
         let mut line = String::new();
         for (cell, width) in cells.iter().zip(widths) {
             let _ = write!(line, "{cell:width$}  ");
         }
-        let severity = [Severity::Error, Severity::Warning].into_iter().find(|it| it.as_str() == result);
-        line + &painted(result, severity.unwrap_or(Severity::Note), style)
+        line + &painted_result(result, style)
     };
     let rows = rows.iter().map(|row| line(row.each_ref().map(String::as_str)) + "\n");
     style.paint(Paint::Bold, &line(COLUMNS)) + "\n" + &rows.collect::<String>()
+}
+
+/// Renders one row of the table on several lines. No name is shortened, so that each can be copied.
+fn list_item([namespace, name, made_by, used_by, result]: &[String; 5], style: Style) -> String {
+    let title = style.paint(Paint::Bold, &format!("{namespace}/{name}"));
+    let mut text = style.line(&format!("Secret {title}: {}", painted_result(result, style)));
+    text += &fault(&format!("made by {made_by}"), 2, style.width);
+    text += &fault(&format!("used by {used_by}"), 2, style.width);
+    text
+}
+
+fn painted_result(result: &str, style: Style) -> String {
+    let severity = [Severity::Error, Severity::Warning].into_iter().find(|it| it.as_str() == result);
+    painted(result, severity.unwrap_or(Severity::Note), style)
 }
 
 /// The summary line, such as `12 Pod templates, 9 Secrets in use; 1 error, 0 warnings; 40 other objects skipped`.
@@ -192,6 +216,9 @@ pub fn counts(summary: &ScanSummary) -> String {
     }
     if summary.older > 0 {
         let _ = write!(text, "; {} not shown", counted(summary.older, "older finding"));
+    }
+    if summary.ignored > 0 {
+        let _ = write!(text, "; {} ignored", counted(summary.ignored, "finding"));
     }
     if summary.unreadable > 0 {
         let _ = write!(text, "; {} unreadable", summary.unreadable);

@@ -36,7 +36,7 @@ use crate::process::flags::duration_between;
 /// Flags of `covenant status`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Flags {
-    /// Objects to show, such as secretcontract/web or sctr web. A kind without a name selects all objects of that kind. By
+    /// Objects to show, such as contract/web, tenant/orders or pgt orders. A kind without a name selects all objects of that kind. By
     /// default, shows the namespace's contracts and Tenants, and the Databases and Instances that they use.
     #[arg(value_name = "KIND/NAME")]
     pub targets: Vec<String>,
@@ -162,17 +162,30 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
 
 /// Formats the reports as text, with the Events of each object that was named or is not Ready. Events are listed at most
 /// once per kind.
+///
+/// Of several objects, those that are fine come first with one line each, so that the problems stay on the screen.
 fn text_with_events(server: &Server, namespace: Option<&str>, subjects: &[Subject]) -> String {
+    let style = Style::of_output();
+    let are_several = subjects.len() > 1;
+    let (brief, detailed): (Vec<_>, Vec<_>) =
+        subjects.iter().partition(|subject| are_several && !subject.is_named && subject.report.is_fine());
     let mut events = BTreeMap::new();
-    let mut texts = Vec::new();
-    for Subject { kind, object, report, is_named, .. } in subjects {
-        let mut text = text::of(report, Style::of_output());
+    let mut texts: Vec<String> = Vec::new();
+    if !brief.is_empty() {
+        texts.push(brief.iter().map(|subject| text::brief(&subject.report, style)).collect());
+    }
+    for Subject { kind, object, report, is_named, .. } in detailed {
+        let mut text = text::of(report, style);
         // If a kind's Events cannot be listed, print that error once, under the first object.
         if (*is_named || !report.is_ready()) && events.get(kind).is_none_or(Events::are_known) {
             let events = events.entry(*kind).or_insert_with(|| Events::read(server, *kind, namespace));
             text += &events.of(object, now());
         }
         texts.push(text);
+    }
+    if are_several {
+        let reports: Vec<_> = subjects.iter().map(|subject| &subject.report).collect();
+        texts.push(style.line(&text::counts(&reports)));
     }
     texts.join("\n")
 }

@@ -84,6 +84,11 @@ impl Report {
         format!("{} {place}{}", self.kind, self.name)
     }
 
+    /// Whether the object is Ready and the report has nothing else to say.
+    pub(super) fn is_fine(&self) -> bool {
+        self.is_ready() && !self.is_deleted && self.problems.is_empty() && self.notes.is_empty()
+    }
+
     pub(super) fn is_ready(&self) -> bool {
         self.ready == ConditionStatus::True
     }

@@ -7,6 +7,7 @@ use super::report::Report;
 use crate::api::conditions::{ConditionStatus, READY};
 use crate::cli::exit::printable;
 use crate::cli::layout::{Paint, Style, fault, remedy};
+use crate::rules::text::counted;
 
 /// The indentation of a condition's line, and of the errors and the remedy below it.
 const CONDITION_INDENT: usize = 2;
@@ -19,23 +20,22 @@ pub(super) fn of(report: &Report, style: Style) -> String {
         report.notes.iter().map(|note| message_lines(note, CONDITION_INDENT, style)).collect();
     let Some(reason) = report.reason.as_deref().map(printable) else {
         return format!(
-            "{title} has not been evaluated yet\n{}{notes}",
+            "{}{}{notes}",
+            style.line(&format!("{title} has not been evaluated yet")),
             remedy_lines(&check_controller(), CONDITION_INDENT, style)
         );
     };
-    let mut text = match report.stored {
-        ConditionStatus::True => format!("{title} is Ready\n"),
-        ConditionStatus::False => {
-            format!("{title} is {}: {reason}\n", style.paint(Paint::Red, "not Ready"))
-        }
-        ConditionStatus::Unknown => format!("{title}: Ready is Unknown: {reason}\n"),
-    };
+    let mut text = style.line(&match report.stored {
+        ConditionStatus::True => format!("{title} is Ready"),
+        ConditionStatus::False => format!("{title} is {}: {reason}", style.paint(Paint::Red, "not Ready")),
+        ConditionStatus::Unknown => format!("{title}: Ready is Unknown: {reason}"),
+    });
     if report.is_deleted {
         text.push_str("  It is being deleted.\n");
     } else if report.is_outdated {
-        text.push_str(
-            "  This is about an older version of the spec; the controller has not evaluated the new one yet.\n",
-        );
+        let note =
+            "This is about an older version of the spec; the controller has not evaluated the new one yet.";
+        text.push_str(&fault(note, CONDITION_INDENT, style.width));
     }
     if let Some(phase) = &report.phase {
         let _ = writeln!(text, "  Phase: {}", printable(phase));
@@ -46,7 +46,8 @@ pub(super) fn of(report: &Report, style: Style) -> String {
         if problem.condition != READY {
             let beside = if problem.counts_for_ready { "" } else { "; it does not count for Ready" };
             let (condition, reason) = (printable(&problem.condition), printable(&problem.reason));
-            let _ = writeln!(text, "  {condition} is {} ({reason}){beside}", problem.status);
+            let heading = format!("{condition} is {} ({reason}){beside}", problem.status);
+            text.push_str(&fault(&heading, CONDITION_INDENT, style.width));
             indentation = ERROR_INDENT;
         }
         for found in &problem.faults {
@@ -58,18 +59,25 @@ pub(super) fn of(report: &Report, style: Style) -> String {
     text
 }
 
-/// Formats a message. If the message has a shell or SQL command followed by `Note:`, the note starts on a new line, so that
-/// it does not look like part of the command. Any text that does not end in a full stop counts as a command.
+/// Formats the single line of an object about which there is nothing more to say.
+pub(super) fn brief(report: &Report, style: Style) -> String {
+    style.line(&format!("{} is Ready", printable(&report.title())))
+}
+
+/// The summary line, such as `51 objects: 41 Ready, 9 not Ready, 1 Unknown`.
+pub(super) fn counts(reports: &[&Report]) -> String {
+    let count = |status| reports.iter().filter(|report| report.ready == status).count();
+    format!(
+        "{}: {} Ready, {} not Ready, {} Unknown",
+        counted(reports.len(), "object"),
+        count(ConditionStatus::True),
+        count(ConditionStatus::False),
+        count(ConditionStatus::Unknown),
+    )
+}
+
 fn message_lines(message: &str, indentation: usize, style: Style) -> String {
-    let (mut text, mut start) = (String::new(), 0);
-    let notes = message.match_indices(" Note: ").map(|(at, _)| at);
-    let breaks = notes.filter(|at| message.get(..*at).is_some_and(|before| !before.ends_with('.')));
-    for end in breaks.chain([message.len()]) {
-        let part = message.get(start..end).unwrap_or_default();
-        text.push_str(&fault(&printable(part), indentation, style.width));
-        start = end + 1;
-    }
-    text
+    fault(&printable(message), indentation, style.width)
 }
 
 /// Formats the remedy. Its command goes on a separate line and is never wrapped, so that it can be copied.
@@ -177,7 +185,30 @@ mod tests {
     fn a_note_after_a_statement_starts_a_new_line() {
         let style = Style { colour: false, width: 100 };
         let lines = message_lines("Bound. Note: run REVOKE x FROM PUBLIC Note: more.", 2, style);
-        assert_eq!(lines, "  Bound. Note: run REVOKE x FROM PUBLIC\n  Note: more.\n");
+        assert_eq!(lines, "  Bound. Note: run\n    REVOKE x FROM PUBLIC\n    Note: more.\n");
+    }
+
+    #[test]
+    fn long_message_fits_80_columns_except_for_its_commands() {
+        let message = "The database cannot be dropped. Objects remain in the database \"reports\". There, an administrator of \
+            the server runs: REASSIGN OWNED BY \"orders\", \"_orders\" TO \"reports\"; DROP OWNED BY \"orders\", \"_orders\"; \
+            To give up the drop: kubectl annotate pgdb shop-orders database.ayatori.ddupan.top/abandon=true (needs the verb \
+            reopen).";
+        let status = json!({"conditions": [condition("Ready", "False", "DropBlocked", message)]});
+        let object = json!({"metadata": {"name": "shop-orders"}, "status": status});
+        let report = Report::of(Kind::PostgreSQLDatabase, &object);
+        assert_eq!(
+            of(&report, Style { colour: false, width: 80 }),
+            r#"PostgreSQLDatabase shop-orders is not Ready: DropBlocked
+  The database cannot be dropped. Objects remain in the database "reports".
+    There, an administrator of the server runs:
+    REASSIGN OWNED BY "orders", "_orders" TO "reports"; DROP OWNED BY "orders", "_orders";
+    To give up the drop:
+    kubectl annotate pgdb shop-orders database.ayatori.ddupan.top/abandon=true
+    (needs the verb reopen).
+  → run the statement in the message; the drop then continues automatically
+"#
+        );
     }
 
     #[test]

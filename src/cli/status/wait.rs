@@ -34,6 +34,7 @@ pub(super) fn wait(
         return Err(Failure::new("not all objects can be read", "name those to wait for, as in sctr/web"));
     };
     let mut requests = Tracker::default();
+    let mut announced = String::new();
     loop {
         // Check for a pending password change first, and only then let `awaited` check the Secrets. In the opposite order, a
         // rotation could finish between the two checks. The wait would then end before the Pods have the new password.
@@ -49,6 +50,10 @@ pub(super) fn wait(
         if begun.elapsed() >= limit {
             tell(format!("timed out: {awaited}"));
             return Ok((subjects, false));
+        }
+        if awaited != announced {
+            tell(format!("waiting: {awaited}"));
+            announced = awaited;
         }
         std::thread::sleep(PAUSE);
         match read() {
@@ -118,7 +123,8 @@ fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String>
     if report.is_deleted && !report.is_ready() {
         Some(format!("{title} is being deleted"))
     } else if !report.is_ready() {
-        Some(format!("{title} is not Ready"))
+        let reason = report.reason.as_deref().filter(|_| !report.is_outdated);
+        Some(format!("{title} is not Ready ({})", reason.unwrap_or("not evaluated yet")))
     } else if pods.map_or_else(|| names_workloads(object), |pods| pods.status != ConditionStatus::True) {
         Some(format!("PodsCurrent of {title} is not True"))
     } else if workload_findings.iter().any(|one| one.reason == WorkloadFindingReason::KeyNotInSecret.as_str())

@@ -236,6 +236,11 @@ impl Finding {
         Self::forbidden(RuleId::FieldUnknown, field, detail)
     }
 
+    /// Creates the error `Forbidden: unknown field; <remedy>`, for a field of another kind.
+    pub(super) fn misplaced_field(field: FieldPath, remedy: &'static str) -> Self {
+        Self::forbidden(RuleId::FieldUnknown, field, Message::new("unknown field", remedy))
+    }
+
     /// Adds `<field> in body` to the message, as in the API server's schema errors.
     #[must_use]
     pub(super) fn in_body(mut self) -> Self {

@@ -137,9 +137,9 @@ fn secret_errors_are_reported_with_key_and_line() {
     assert_eq!((run.code, json!(keys)), (2, json!(["token", "url", "port"])));
     let people = check_input(&[], &[GOOD, secret].join("---\n"));
     for line in [
-        "-:10: error: the value of \"token\" in data is not base64\n",
-        "-:12: error: the value of \"url\" in data is not base64\n",
-        "-:14: error: the value of \"port\" in stringData is not a string\n",
+        "-:10: error: the value of \"token\" in data is not base64 [InputUnreadable]\n",
+        "-:12: error: the value of \"url\" in data is not base64 [InputUnreadable]\n",
+        "-:14: error: the value of \"port\" in stringData is not a string [InputUnreadable]\n",
         "Secret \"web\" cannot be read\n",
         "→ fix it on line 6\n",
     ] {
@@ -215,7 +215,11 @@ fn the_keys_that_an_external_secret_makes_are_known() {
     let run = check_input(&["-"], &[contract.clone(), external("web", data)].join("---\n"));
     let words = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
     assert_eq!(run.code, 1, "{}", run.out);
-    assert!(words.contains("\"SA_JSON\" is missing → is \"SA-JSON\" meant, on line "), "{}", run.out);
+    assert!(
+        words.contains("\"SA_JSON\" is missing [KeysInvalid] → is \"SA-JSON\" meant, on line "),
+        "{}",
+        run.out
+    );
     assert!(!words.contains("\"API_TOKEN\" is missing"), "{}", run.out);
 
     let template =

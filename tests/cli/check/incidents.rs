@@ -9,7 +9,7 @@ fn a_workload_that_no_contract_names_is_warned_of_a_missing_key() {
                [{name: a, env: [{name: A, valueFrom: {secretKeyRef: {name: web, key: KEY}}}]}]}}}\n";
     let check = |job: &str| check_input(&["-"], &[GOOD, SECRET, job].join("---\n"));
     let run = check(job);
-    assert!(run.code == 0 && run.out.contains("warning: KeyNotInSecret"), "{}", run.out);
+    assert!(run.code == 0 && run.out.contains("does not have [KeyNotInSecret]"), "{}", run.out);
     for harmless in ["token", "KEY, optional: true"] {
         assert!(!check(&job.replace("KEY", harmless)).out.contains("warning"), "{harmless}");
     }

@@ -106,21 +106,18 @@ fn text_shows_line_error_and_remedy_by_file() {
     let run = folder.check(&["."]);
     assert_eq!((run.code, run.err.as_str()), (1, ""));
     let expected = "./b/web.yaml:2: SecretContract shop/web: would be refused
-  ./b/web.yaml:12: error: spec.requiredKeys[0].envName: Invalid value: \"9BAD\"
-    → a portable environment variable name must consist of letters, digits or '_', and must not
-      start with a digit (e.g. 'MY_NAME',  or '_name', regex used for validation is
-      '[A-Za-z_][A-Za-z0-9_]*')
-  ./b/web.yaml:18: error: spec.requiredKeys[2].maxLength: Invalid value: 3
+  ./b/web.yaml:12: error: spec.requiredKeys[0].envName: Invalid value: \"9BAD\" [contract/env-name-grammar]
+    → a portable environment variable name must consist of letters, digits or '_', and must not start with a digit (e.g. 'MY_NAME',  or '_name', regex used for validation is '[A-Za-z_][A-Za-z0-9_]*')
+  ./b/web.yaml:18: error: spec.requiredKeys[2].maxLength: Invalid value: 3 [contract/length-bounds]
     → must be greater than or equal to minLength (9)
-  ./b/web.yaml:16: error: spec.requiredKeys[2].envName: Duplicate value: \"TWICE\"
-  ./b/web.yaml:20: error: spec.requiredKeys[3].pattern: Invalid value: \"(a\": error parsing regexp:
-      missing closing ): `(a`
+  ./b/web.yaml:16: error: spec.requiredKeys[2].envName: Duplicate value: \"TWICE\" [contract/env-name-unique]
+  ./b/web.yaml:20: error: spec.requiredKeys[3].pattern: Invalid value: \"(a\": error parsing regexp: missing closing ): `(a` [contract/pattern]
     → must be a Go regular expression
-  ./b/web.yaml:23: error: spec.requiredKeys[4].minLength: has the wrong type
+  ./b/web.yaml:23: error: spec.requiredKeys[4].minLength: has the wrong type [contract/type]
     → must be of type integer
-  ./b/web.yaml:22: error: spec.requiredKeys[4].format: Unsupported value: \"XML\"
+  ./b/web.yaml:22: error: spec.requiredKeys[4].format: Unsupported value: \"XML\" [contract/enum]
     → supported values: \"None\", \"JSON\", \"URI\", \"PEM\"
-  ./b/web.yaml:7: error: spec.externalSecretRef: Required value
+  ./b/web.yaml:7: error: spec.externalSecretRef: Required value [contract/policy-requires-config]
     → required by policy.requireExternalSecretReady
 
 ./a.yml:1: SecretContract default/good: would be admitted; Ready is Unknown
@@ -150,7 +147,7 @@ fn each_contract_error_says_where_to_fix_it() {
     );
     let run = folder.check(&["."]);
     let expected = "./web.yaml:1: SecretContract default/web: would be admitted, and not Ready
-  error: KeysInvalid
+  error: [KeysInvalid]
     ./web.yaml:7: \"token\" is missing
       → add what is missing to the Secret \"web\" at ./secret.yaml:4
     ./web.yaml:9: \"url\" has fewer than 40 bytes
@@ -160,14 +157,14 @@ fn each_contract_error_says_where_to_fix_it() {
 ";
     assert!(run.code == 1 && run.out.starts_with(expected), "{}", run.out);
     for part in [
-        "  ./web.yaml:12: warning: ReferenceMissing: Deployment \"app\", container \"main\": ",
+        "  ./web.yaml:12: warning: Deployment \"app\", container \"main\": ",
         "the container is at ./web.yaml:22",
-        "  ./web.yaml:13: warning: RotationTimeMissing: ",
+        "  ./web.yaml:13: warning: ",
+        " [RotationTimeMissing]\n",
         "the Secret is at ./secret.yaml:3",
     ] {
         assert!(run.out.contains(part), "{part:?} is not in {}", run.out);
     }
-    assert!(run.out.lines().all(|line| line.chars().count() <= 100), "{}", run.out);
 }
 
 #[test]

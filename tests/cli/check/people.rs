@@ -25,7 +25,7 @@ fn every_workload_is_reported_and_each_container_once() {
     let run = check_input(&["-"], &input);
     let message = words(&run.out);
     for part in [
-        "-:8: error: ReferenceMissing: Deployment \"web\", container \"sidecar\": each of the keys \"token\", \"url\" of Secret \
+        "-:8: error: Deployment \"web\", container \"sidecar\": each of the keys \"token\", \"url\" of Secret \
          \"web\" reaches neither ",
         "-:9: unknown: Deployment \"worker\" is not part of the input, so nothing is known of it → correct the name, or give it \
          to covenant check",
@@ -89,8 +89,8 @@ fn conflicting_objects_point_at_each_other() {
     let folder = Folder::new("taken");
     folder.file("a.yaml", tenant("one", "one")).file("b.yaml", [GOOD, &tenant("two", "two")].join("---\n"));
     let message = words(&folder.check(&["."]).out);
-    let taken = "Duplicate value: \"orders\": is taken on this Instance by another claim → choose another name → \
-                 PostgreSQLTenant";
+    let taken = "Duplicate value: \"orders\": is taken on this Instance by another claim [tenant/duplicate] → \
+                 choose another name → PostgreSQLTenant";
     assert!(message.contains(&format!("{taken} shop/two has it, at ./b.yaml:6")), "{message}");
     assert!(message.contains(&format!("{taken} shop/one has it, at ./a.yaml:1")), "{message}");
 }
@@ -143,7 +143,7 @@ fn a_mistyped_key_and_a_wrong_namespace_are_recognised() {
     let web = contract("web", "{secretRef: {name: web}, requiredKeys: [{name: API_TOKEN}, {name: url}]}");
     let typed = SECRET.replace("token", "API_TOKN");
     let run = check_input(&["-"], &[web.as_str(), &typed].join("---\n"));
-    let message = "-:4: error: KeysInvalid: \"API_TOKEN\" is missing\n    → is \"API_TOKN\" meant, on line 9? Give it the same name ";
+    let message = "-:4: error: \"API_TOKEN\" is missing [KeysInvalid]\n    → is \"API_TOKN\" meant, on line 9? Give it the same name ";
     assert!(run.out.contains(message) && !run.out.contains("CANARY"), "{}", run.out);
     let elsewhere = SECRET.replace("{name: web}", "{name: web, namespace: shop}");
     let run = check_input(&["-"], &[GOOD, &elsewhere].join("---\n"));
@@ -173,9 +173,10 @@ fn invalid_uri_is_reported_with_the_usual_cause() {
         assert!(run.code == 1 && !run.out.contains("Zk"), "{}", run.out);
         words(&run.out)
     };
-    let encode = "\"token\" is not an absolute URI → percent-encode / ? # % @ and spaces in its user name and password";
+    let encode = "\"token\" is not an absolute URI [KeysInvalid] → percent-encode / ? # % @ and spaces in its user name and password";
     assert!(message("'postgresql://lf:Zk?9%w;1x@db.example.test:5432/lf'").contains(encode));
-    let line_break = "\"token\" is not an absolute URI: it ends in a line break → encode it without one";
+    let line_break =
+        "\"token\" is not an absolute URI: it ends in a line break [KeysInvalid] → encode it without one";
     assert!(message("\"https://example.test/Zk\\n\"").contains(line_break));
 }
 
@@ -191,8 +192,8 @@ fn notes_are_shown_for_a_ready_contract() {
     let run = check_input(&["-"], &[&web, secret, workload].join("---\n"));
     let message = words(&run.out);
     for part in [
-        "would be Ready -:4: note: RulesSatisfied: a line break ends the value of \"token\"",
-        "-:4: note: WorkloadsReferenceSecret: Deployment \"web\", container \"app\": a later source",
+        "would be Ready -:4: note: a line break ends the value of \"token\"",
+        "-:4: note: Deployment \"web\", container \"app\": a later source",
         "1 Ready",
     ] {
         assert!(message.contains(part), "{part:?} is not in {}", run.out);

@@ -28,7 +28,7 @@ fn mistyped_secret_field_or_kind_gets_a_suggestion() {
         (": v1", ": V1", "-:6: error: apiVersion \"V1\" does not exist: is \"v1\" meant?"),
     ] {
         let (code, output) = output(&[GOOD, &SECRET.replace(right, wrong)]);
-        let output = output.replace(" → ", ": ");
+        let output = output.replace(" [InputUnreadable] → ", ": ");
         assert!(code == 2 && output.contains(expected), "{wrong}: {output}");
     }
     for other in ["kind: Service", "kind: ServiceAccount", "kind: Event", "kind: ConfigMap"] {
@@ -76,7 +76,7 @@ fn kustomize_generated_name_is_recognised() {
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {template: {spec: {containers: [{name: app, \
                     envFrom: [{secretRef: {name: web-tbdk9tf7c9}}]}]}}}\n";
     let (code, text) = output(&[&web, &generated, workload]);
-    let expected = "-:4: error: SecretNotFound: Secret \"web\" does not exist → \"web-tbdk9tf7c9\" on line 6 has a name that kustomize \
+    let expected = "-:4: error: Secret \"web\" does not exist [SecretNotFound] → \"web-tbdk9tf7c9\" on line 6 has a name that kustomize \
                     made";
     assert!(code == 1 && text.contains(expected) && text.contains("names.yaml"), "{text}");
     assert!(!text.contains("secretKeyRef"), "the container has the right Secret: {text}");

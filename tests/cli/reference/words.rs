@@ -1,5 +1,6 @@
 //! Generates the reference pages for conditions, reasons, phases and rules from the terms that `covenant explain` knows.
 
+use covenant::cli::explain::GLOSSARY;
 use covenant::cli::words::{self, Word};
 
 use super::{Page, code};
@@ -54,4 +55,11 @@ fn rules() {
         page.table(["Rule", "Meaning"], words.into_iter().map(|word| [code(word.word), word.meaning]));
     }
     page.assert_current("rules.md");
+}
+
+#[test]
+fn glossary() {
+    let mut page = Page::new("Glossary", "`covenant explain WORD` shows the same texts.");
+    page.table(["Word", "Meaning"], GLOSSARY.map(|(word, meaning)| [word.to_owned(), meaning.to_owned()]));
+    page.assert_current("glossary.md");
 }

@@ -73,3 +73,52 @@ fn a_file_outside_the_repository_is_not_read() {
     std::os::unix::fs::symlink("../.covenant.yaml", outer.0.0.join("inner/.covenant.yaml")).unwrap();
     assert!(outer.run(&["scan", "inner"]).err.contains("leaves the repository"));
 }
+
+#[test]
+fn finding_is_ignored_only_for_the_listed_secrets() {
+    let repository = Repository::with_overlays("ignore", &["dev", "prod"]);
+    repository.file("base/web.yaml", &deployment("web", "mail", "login"));
+    let ignore = |finding: &str, secret: &str| {
+        let content = format!("scan:\n  ignore:\n  - {{finding: {finding}, secret: '{secret}'}}\n");
+        repository.file(".covenant.yaml", &content)
+    };
+    for pattern in ["mail", "default/m*", "*"] {
+        assert_eq!(ignore("KeyNotMade", pattern).scan(&["--strict"]), expected(0, ""));
+    }
+    let text = repository.run(&["scan", "."]).out;
+    assert!(text.contains("0 errors, 0 warnings; 1 finding ignored"), "{text}");
+    assert!(text.contains("Secrets: 1 with an ignored finding") && !text.contains("fine"), "{text}");
+
+    let both = "note UnusedSetting .covenant.yaml:3 []; error KeyNotMade base/web.yaml:10 [dev,prod]";
+    for (finding, secret) in [("KeyNotMade", "shop/mail"), ("ImplausibleValue", "mail")] {
+        let (code, findings) = ignore(finding, secret).scan(&[]);
+        assert!(code == 1 && both.split("; ").all(|finding| findings.contains(finding)), "{findings}");
+    }
+    assert!(!repository.run(&["scan", "dev"]).out.contains("UnusedSetting"));
+
+    ignore("KeyNotMade", "*").file("dev/mail.yaml", "a: [");
+    assert_eq!(repository.scan(&[]).0, 2, "an unreadable file is never hidden");
+}
+
+#[test]
+fn wrong_entry_in_the_ignore_list_is_refused() {
+    let repository = Repository::with_overlays("ignore-wrong", &["prod"]);
+    for (list, error) in [
+        ("[{finding: KeyNotMad, secret: a}]", "unknown finding \"KeyNotMad\" (is \"KeyNotMade\" meant?)"),
+        ("[{finding: RootBroken, secret: '*'}]", "cannot be ignored"),
+        ("[{finding: InputUnreadable, secret: '*'}]", "cannot be ignored"),
+        ("[{finding: MakerUnknown, secret: a}]", "made-elsewhere"),
+        (
+            "[{finding: KeyNotMade, secret: 'a:key'}]",
+            "the secret in scan.ignore must be one [NAMESPACE/]NAME",
+        ),
+        ("[{finding: KeyNotMade, secrets: a}]", "is \"secret\" meant?"),
+        ("[{finding: KeyNotMade}]", "needs a finding and a secret"),
+        ("[KeyNotMade]", "needs a finding and a secret"),
+        ("{finding: KeyNotMade, secret: a}", "must be a list"),
+    ] {
+        let run =
+            repository.file(".covenant.yaml", &format!("scan:\n  ignore: {list}\n")).run(&["scan", "."]);
+        assert!(run.code == 2 && run.err.contains(":2: ") && run.err.contains(error), "{list}: {}", run.err);
+    }
+}

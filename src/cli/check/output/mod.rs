@@ -33,11 +33,13 @@ impl Output {
 
     /// Prints the report in this format. If `quiet` is set, the text and GitHub formats print only the summary line.
     pub fn print(self, report: &Report, quiet: bool) -> Result<Code, Failure> {
-        let counts = text::counts(&report.summary) + "\n";
+        let style = Style::of_findings();
+        let counts = style.line(&text::counts(&report.summary));
+        let pointer: String = text::pointer_to_scan(report).lines().map(|line| style.line(line)).collect();
         print(&match self {
             Self::Text | Self::Github if quiet => counts,
-            Self::Text => text::render(report, Style::of_output()) + text::pointer_to_scan(report) + &counts,
-            Self::Github => shared::annotations(&report.results) + text::pointer_to_scan(report) + &counts,
+            Self::Text => text::render(report, style) + &pointer + &counts,
+            Self::Github => shared::annotations(&report.results) + &pointer + &counts,
             Self::Json => return print_json(report),
             Self::Sarif => return shared::print_sarif(&report.results),
             Self::Junit => return shared::print_junit("check", &report.results),

@@ -1,14 +1,14 @@
 //! Renders the text report of `covenant check`.
 //!
-//! Objects with errors come first. Each problem is printed as `file:line: message`, with its remedy below. A finding with
-//! several problems, such as three missing keys, lists them all but counts as one error in the summary line.
+//! Objects with errors come first. Each problem is printed as `file:line: message [Name]`, with its remedy below. A finding
+//! with several problems, such as three missing keys, lists them all but counts as one error in the summary line.
 
 use std::collections::HashSet;
 use std::fmt::Write as _;
 
 use crate::api::Kind;
 use crate::api::conditions::ConditionStatus;
-use crate::cli::check::report::{CheckReason, Entry, Finding, Part, Report, Summary, Verdict};
+use crate::cli::check::report::{Entry, Finding, Part, Report, Summary, Verdict};
 use crate::cli::exit::printable;
 use crate::cli::layout::{Paint, Style, remedy, wrapped};
 use crate::cli::report::painted;
@@ -40,8 +40,7 @@ pub fn render(report: &Report, style: Style) -> String {
                 lines.extend(finding_lines(entry, finding, style));
             }
         }
-        lines
-            .extend(entry.unknowns.iter().map(|part| ReportLine::single(entry, None, None, part, "", style)));
+        lines.extend(entry.unknowns.iter().map(|part| ReportLine::single(entry, None, part, style)));
         if lines.is_empty() {
             continue;
         }
@@ -55,13 +54,15 @@ pub fn render(report: &Report, style: Style) -> String {
         let document = entry.kind.is_none().then_some((&entry.file, entry.document));
         if std::mem::replace(&mut last_document, document) != document || document.is_none() {
             let gap = if text.is_empty() { "" } else { "\n" };
-            let _ = writeln!(text, "{gap}{}", style.paint(Paint::Bold, &heading(entry)));
+            let heading = wrapped(&heading(entry), 0, FINDING + 2 * STEP, style.width);
+            let _ = writeln!(text, "{gap}{}", style.paint(Paint::Bold, &heading));
         }
         text += &with_remedies(&lines, style);
     }
     if harmless > SHOWN {
         let rest = counted(harmless - SHOWN, "more object");
-        let _ = writeln!(text, "\n…and {rest} with only notes or unknowns (-o json lists them)");
+        text.push('\n');
+        text += &style.line(&format!("…and {rest} with only notes or unknowns (-o json lists them)"));
     }
     if text.is_empty() { text } else { text + "\n" }
 }
@@ -115,33 +116,31 @@ struct ReportLine<'a> {
 }
 
 impl<'a> ReportLine<'a> {
-    /// Formats a finding that has a single problem. If `severity` is `None`, the line is labelled `unknown`.
-    fn single(
-        entry: &Entry,
-        severity: Option<Severity>,
-        subject: Option<&str>,
-        part: &'a Part,
-        hint: &'a str,
-        style: Style,
-    ) -> Self {
-        let start = format!("{:FINDING$}{}", "", position(entry, part));
-        let taken = start.chars().count() + label(severity, Style { colour: false, ..style }).len();
-        let problem =
-            subject.map_or_else(|| part.message.clone(), |subject| format!("{subject}: {}", part.message));
-        let problem = wrapped(&printable(&problem), taken, FINDING + 2 * STEP, style.width);
-        let text = start + &label(severity, style) + &problem;
+    /// Formats a finding that has a single problem. Without a `finding`, the line is labelled `unknown`.
+    fn single(entry: &Entry, finding: Option<&'a Finding>, part: &'a Part, style: Style) -> Self {
+        let label = label(finding.map(|finding| finding.severity), style);
+        let problem = match finding {
+            Some(finding @ Finding { field: Some(field), .. }) => {
+                format!("{field}: {} [{}]", part.message, finding.identifier())
+            }
+            Some(finding) => format!("{} [{}]", part.message, finding.identifier()),
+            None => part.message.clone(),
+        };
+        let line = format!("{}{label}{}", position(entry, part), printable(&problem));
+        let text = format!("{:FINDING$}{}", "", wrapped(&line, FINDING, FINDING + 2 * STEP, style.width));
+        let hint = finding.and_then(|finding| finding.hint.as_deref()).unwrap_or_default();
         Self { text, indentation: FINDING + STEP, remedies: [&part.remedy, hint] }
     }
 }
 
 fn finding_lines<'a>(entry: &Entry, finding: &'a Finding, style: Style) -> Vec<ReportLine<'a>> {
-    let reason = Some(finding.reason).filter(|reason| *reason != CheckReason::InputUnreadable.as_str());
-    let subject = finding.field.as_deref().or(reason);
-    let hint = finding.hint.as_deref().unwrap_or_default();
     if let [part] = finding.parts.as_slice() {
-        return vec![ReportLine::single(entry, Some(finding.severity), subject, part, hint, style)];
+        return vec![ReportLine::single(entry, Some(finding), part, style)];
     }
-    let (label, subject) = (label(Some(finding.severity), style), printable(subject.unwrap_or_default()));
+    let hint = finding.hint.as_deref().unwrap_or_default();
+    let label = label(Some(finding.severity), style);
+    let field = finding.field.as_deref().map(|field| printable(field) + " ").unwrap_or_default();
+    let subject = format!("{field}[{}]", finding.identifier());
     let text = format!("{:FINDING$}{label}{subject}", "");
     let (taken, indentation) = (FINDING + STEP, FINDING + 2 * STEP);
     let mut lines = vec![ReportLine { text, indentation, remedies: ["", ""] }];

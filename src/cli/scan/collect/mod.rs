@@ -1,12 +1,14 @@
 //! Evaluates all build roots of a scan, such as kustomize overlays, and merges their results into one report.
 
 mod findings;
+mod ignored;
 mod notes;
 mod secrets;
 
 use std::collections::{HashMap, HashSet};
 
 use self::findings::MergedFindings;
+use self::ignored::IgnoreList;
 use self::secrets::MergedSecrets;
 use super::indexer::Sources;
 use super::report::{Gap, JsonFinding, ScanReport, ScanSummary};
@@ -53,15 +55,23 @@ impl Scan {
         let (mut findings, mut secrets) =
             (MergedFindings::new(&self.sources), MergedSecrets::new(&self.sources));
         let (mut older, mut references) = (MergedFindings::new(&self.sources), Tally::default());
-        for (root, evaluated) in
+        let mut ignore_list = IgnoreList::new(&config.ignore);
+        let mut ignored = MergedFindings::new(&self.sources);
+        for (root, mut evaluated) in
             self.roots.iter().zip(self.roots.evaluate(self.base.as_ref().map(|it| &it.baseline)))
         {
             references += Tally::of(&evaluated.rows);
+            let accepted = ignore_list.extract(&mut evaluated.findings);
             secrets.add(root, &evaluated);
+            for finding in &accepted {
+                ignored.add(root, finding);
+                secrets.mark_ignored(finding);
+            }
             findings.add_users(&evaluated);
             evaluated.findings.iter().for_each(|finding| findings.add(root, finding));
             evaluated.older.iter().for_each(|finding| older.add(root, finding));
         }
+        let ignored = ignored.len();
         let (mut older, mut entries) = (older.len(), findings.into_entries());
         if self.base.is_none() {
             entries
@@ -70,6 +80,9 @@ impl Scan {
                 config.made_elsewhere.iter().filter(|it| config.is_whole && !secrets.has_any(&it.value));
             entries
                 .extend(unused.map(|it| gaps::unused_setting("made-elsewhere", &it.text, Some(&it.place))));
+            if config.is_whole {
+                entries.extend(ignore_list.unused());
+            }
         }
         let (in_use, secrets) = secrets.finish();
         let gaps = self.gaps(&mut older);
@@ -102,6 +115,7 @@ impl Scan {
             roots: self.side.roots.len(),
             base: self.base.map(|base| base.name),
             older,
+            ignored,
         };
         let findings = shared::findings(&entries).map(JsonFinding::new).collect();
         if self.roots.iter().len() == 1 {

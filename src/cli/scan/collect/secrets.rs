@@ -6,7 +6,7 @@ use crate::cli::scan::indexer::Sources;
 use crate::cli::scan::report::{JsonObject, Outcome, Secret};
 use crate::rules::finding::Severity;
 use crate::rules::scan::roots::{Evaluated, Role, Root};
-use crate::rules::scan::{Declaration, Evaluation, ObjectRef, Row, SecretName};
+use crate::rules::scan::{Declaration, Evaluation, Finding, ObjectRef, Row, SecretName};
 
 /// Accumulates the Secrets that the overlays use.
 pub struct MergedSecrets<'a> {
@@ -48,6 +48,14 @@ impl<'a> MergedSecrets<'a> {
             known.made_by.extend(secret.made_by);
             known.used_by.extend(secret.used_by);
             known.roots.extend(secret.roots);
+        }
+    }
+
+    /// Records that `finding` is ignored. Its Secret is then not reported as fine.
+    pub fn mark_ignored(&mut self, finding: &Finding) {
+        let secret = finding.secret.as_ref().and_then(|name| self.listed.get_mut(name));
+        if let Some(secret) = secret.filter(|_| finding.severity != Severity::Note) {
+            secret.result = secret.result.min(Outcome::Ignored);
         }
     }
 

@@ -1,5 +1,7 @@
 //! Colours and line wrapping for text output.
 
+mod commands;
+
 use std::io::{self, IsTerminal as _};
 
 use terminal_size::{Width, terminal_size};
@@ -7,9 +9,8 @@ use terminal_size::{Width, terminal_size};
 /// The line width, in characters, if the output is not a terminal.
 const WIDTH: usize = 100;
 
-/// The markers that introduce a suggested shell command in a message. The rest of the message is the command, and is not
-/// wrapped.
-const COMMANDS: [&str; 3] = [": kubectl ", ": helm ", ": covenant "];
+/// The line width that turns wrapping off.
+const UNLIMITED: usize = usize::MAX;
 
 /// The colour and width settings for text output.
 #[derive(Clone, Copy, Debug)]
@@ -31,6 +32,18 @@ impl Style {
             && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
             && std::env::var_os("TERM").is_none_or(|terminal| terminal != "dumb");
         Self { colour, width: columns.unwrap_or(WIDTH) }
+    }
+
+    /// The style for a list of findings. Redirected output is not wrapped, because editors and `grep` need each finding on
+    /// one line.
+    pub(crate) fn of_findings() -> Self {
+        let style = Self::of_output();
+        if io::stdout().is_terminal() { style } else { Self { width: UNLIMITED, ..style } }
+    }
+
+    /// Wraps a line of prose that starts at the left margin, and adds the line break.
+    pub(crate) fn line(self, text: &str) -> String {
+        fault(text, 0, self.width)
     }
 
     /// Wraps `text` in ANSI colour codes, if colours are enabled.
@@ -58,9 +71,8 @@ pub enum Paint {
     Cyan,
 }
 
-/// Formats a problem with a hanging indent. Text with a kubectl command is not wrapped, so that it can be copied.
+/// Formats a problem with a hanging indent.
 pub fn fault(text: &str, indentation: usize, width: usize) -> String {
-    let width = if text.contains("kubectl ") { usize::MAX } else { width };
     format!("{:indentation$}{}\n", "", wrapped(text, indentation, indentation + 2, width))
 }
 
@@ -70,20 +82,37 @@ pub fn remedy(text: &str, indentation: usize, width: usize) -> String {
     format!("{:indentation$}→ {words}\n", "")
 }
 
-/// Wraps `text` at spaces to `width`. The first line starts at column `taken`, the others at `indentation`. Words and
-/// suggested commands are never split. No final line break is added.
+/// Wraps `text` at spaces to `width`. The first line starts at column `taken`, the others at `indentation`. A suggested
+/// command or SQL statement gets a line of its own and is never split, so that it can be copied. No final line break is
+/// added.
 pub fn wrapped(text: &str, taken: usize, indentation: usize, width: usize) -> String {
-    let commands = COMMANDS.iter().filter_map(|start| text.find(start));
-    let (prose, command) =
-        commands.min().and_then(|colon| text.split_at_checked(colon + 1)).unwrap_or((text, ""));
-    let mut lines = String::with_capacity(text.len());
+    if width == UNLIMITED {
+        return text.to_owned();
+    }
+    let mut lines = Vec::new();
     let mut column = taken;
-    for (place, word) in prose.split(' ').chain(command.strip_prefix(' ')).enumerate() {
-        let length = word.chars().count();
+    let mut rest = text;
+    while let Some(split) = commands::split(rest).filter(|split| may_begin_line(split.after)) {
+        lines.push(filled(split.before, column, indentation, width));
+        lines.push(split.command.to_owned());
+        column = indentation;
+        rest = split.after;
+    }
+    if !rest.is_empty() {
+        lines.push(filled(rest, column, indentation, width));
+    }
+    lines.join(&format!("\n{:indentation$}", ""))
+}
+
+/// Fills lines with the words of `prose`. A word that is longer than a line is not split.
+fn filled(prose: &str, taken: usize, indentation: usize, width: usize) -> String {
+    let mut lines = String::with_capacity(prose.len());
+    let mut column = taken;
+    for (place, word) in prose.split(' ').enumerate() {
+        let length = visible_length(word);
         if place > 0 {
-            // Never start a line with "::", because GitHub Actions would run it as a workflow command.
-            let may_begin_line = !word.is_empty() && !word.starts_with("::");
-            if may_begin_line && column + 1 + length > width && column > indentation {
+            let is_too_long = column + 1 + length > width && column > indentation;
+            if is_too_long && !word.is_empty() && may_begin_line(word) {
                 lines.push('\n');
                 lines.extend(std::iter::repeat_n(' ', indentation));
                 column = indentation;
@@ -96,6 +125,19 @@ pub fn wrapped(text: &str, taken: usize, indentation: usize, width: usize) -> St
         column += length;
     }
     lines
+}
+
+/// GitHub Actions would run a line that starts with `::` as a workflow command.
+fn may_begin_line(text: &str) -> bool {
+    !text.starts_with("::")
+}
+
+/// The number of characters in `text`, without the colour codes of [`Style::paint`].
+fn visible_length(text: &str) -> usize {
+    let mut parts = text.split('\u{1b}');
+    let first = parts.next();
+    let painted = parts.map(|part| part.split_once('m').map_or(part, |(_, shown)| shown));
+    first.into_iter().chain(painted).map(|part| part.chars().count()).sum()
 }
 
 /// Wraps and indents paragraphs that are separated by blank lines. Every line ends in a line break.
@@ -118,6 +160,8 @@ mod tests {
         assert_eq!(wrapped("one  two", 0, 2, 80), "one  two", "what is quoted keeps its spaces");
         assert_eq!(wrapped("much-too-long x", 0, 2, 5), "much-too-long\n  x");
         assert_eq!(wrapped("é é é", 0, 0, 3), "é é\né", "characters count, not bytes");
+        let red = Style { colour: true, width: 7 }.paint(Paint::Red, "one");
+        assert_eq!(wrapped(&format!("{red} two"), 0, 0, 7).lines().count(), 1, "colours take no room");
         assert_eq!(wrapped("", 3, 2, 80), "");
     }
 
@@ -125,9 +169,10 @@ mod tests {
     fn a_command_stays_whole() {
         assert_eq!(remedy("make it, or look", 2, 14), "  → make it,\n    or look\n");
         assert_eq!(
-            fault("run kubectl get secret a-long-name", 2, 14),
-            "  run kubectl get secret a-long-name\n"
+            fault("look at it first: kubectl get secret a-long-name. Then go on", 2, 14),
+            "  look at it\n    first:\n    kubectl get secret a-long-name\n    Then go on\n"
         );
+        assert_eq!(wrapped("look: kubectl get a", 0, 2, UNLIMITED), "look: kubectl get a");
     }
 
     #[test]

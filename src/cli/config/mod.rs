@@ -1,9 +1,13 @@
 //! Reads `.covenant.yaml`, in which a repository stores its flags for `scan` and `check`.
 
+mod ignore;
+
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
+pub use self::ignore::Ignore;
 use super::exit::Failure;
 use super::flags::namespace;
 use super::input::object::{Object, Place};
@@ -19,7 +23,7 @@ const NAME: &str = ".covenant.yaml";
 
 /// The sections of `.covenant.yaml`, one for each command, with the keys that each allows.
 const KEYS: [(&str, &[&str]); 2] = [
-    ("scan", &["exclude", "made-elsewhere", "namespace", "complete", "strict"]),
+    ("scan", &["exclude", "made-elsewhere", "ignore", "namespace", "complete", "strict"]),
     ("check", &["exclude", "namespace", "strict"]),
 ];
 
@@ -35,6 +39,8 @@ pub struct Config {
     pub exclude: Vec<Listed<String>>,
     /// Secrets that are created outside the repository, as for `--made-elsewhere`.
     pub made_elsewhere: Vec<Listed<Declaration>>,
+    /// The findings that the repository accepts.
+    pub ignore: Vec<Listed<Ignore>>,
     /// The default namespace, as for `--namespace`.
     pub namespace: Option<String>,
     /// Same as `--complete`.
@@ -146,6 +152,7 @@ impl ConfigReader<'_> {
             config.strict = self.switch(&[section, "strict"]);
             if section == "scan" {
                 config.made_elsewhere = self.list(&[section, "made-elsewhere"], str::parse);
+                config.ignore = self.ignore_list(&[section, "ignore"]);
                 config.complete = self.switch(&[section, "complete"]);
             }
         }
@@ -178,11 +185,45 @@ impl ConfigReader<'_> {
             .collect()
     }
 
-    fn text<T>(&mut self, path: &[&str], parse: fn(&str) -> Result<T, &'static str>) -> Option<Listed<T>> {
+    fn ignore_list(&mut self, path: &[&str]) -> Vec<Listed<Ignore>> {
+        match self.object.at(path) {
+            None | Some(Value::Null) => Vec::new(),
+            Some(Value::Array(items)) => (0..items.len())
+                .filter_map(|index| self.ignore_entry(&[path, &[&index.to_string()]].concat()))
+                .collect(),
+            Some(_) => {
+                self.error(path, "must be a list; begin each entry with a dash");
+                Vec::new()
+            }
+        }
+    }
+
+    fn ignore_entry(&mut self, path: &[&str]) -> Option<Listed<Ignore>> {
+        let keys = ["finding", "secret"];
+        let entry = self.object.at(path)?;
+        if entry.is_object() {
+            self.keys(path, &keys);
+        }
+        if keys.iter().any(|key| entry.get(key).is_none_or(Value::is_null)) {
+            self.error(path, "needs a finding and a secret, as in {finding: KeyNotMade, secret: shop/mail}");
+        }
+        let reason = self.text(&[path, &["finding"]].concat(), ignore::finding);
+        let secrets = self.text(&[path, &["secret"]].concat(), ignore::secrets)?;
+        let reason = reason?.value;
+        Some(Listed {
+            text: format!("{reason} for {}", secrets.text),
+            value: Ignore { reason, secrets: secrets.value },
+            place: self.object.place_of(path),
+        })
+    }
+
+    fn text<T, E: Display>(&mut self, path: &[&str], parse: fn(&str) -> Result<T, E>) -> Option<Listed<T>> {
         let parsed = match self.object.at(path)? {
             Value::Null => return None,
-            Value::String(text) => parse(text).map(|value| (value, text.clone())),
-            _ => Err("must be a string; put it in quotes"),
+            Value::String(text) => {
+                parse(text).map(|value| (value, text.clone())).map_err(|error| error.to_string())
+            }
+            _ => Err("must be a string; put it in quotes".to_owned()),
         };
         let (value, text) = parsed.inspect_err(|error| self.error(path, error)).ok()?;
         Some(Listed { value, text, place: self.object.place_of(path) })
@@ -200,6 +241,7 @@ impl ConfigReader<'_> {
         let subject = match path {
             [] => "the file".to_owned(),
             [section, key, _] => format!("an entry of {section}.{key}"),
+            [section, key, _, field] => format!("the {field} in {section}.{key}"),
             _ => path.join("."),
         };
         self.errors.push((self.object.lines.line_of(path), format!("{subject} {error}")));

@@ -1,0 +1,51 @@
+//! Parses an entry of the list `scan.ignore`.
+
+use crate::cli::words::CheckReason;
+use crate::go::quote::quote_bounded;
+use crate::rules::scan::{Declaration, ScanReason};
+use crate::rules::suggestion::nearest;
+
+/// The findings which say that the scan could not see something. Ignoring them would make the report look complete.
+const NEVER_IGNORED: [ScanReason; 7] = [
+    ScanReason::RootBroken,
+    ScanReason::NotFollowed,
+    ScanReason::FileSkipped,
+    ScanReason::ChartNotRendered,
+    ScanReason::NoPodTemplate,
+    ScanReason::NotReadable,
+    ScanReason::UnusedSetting,
+];
+
+/// A finding that a repository accepts for some Secrets.
+pub struct Ignore {
+    /// The finding to ignore.
+    pub reason: ScanReason,
+    /// The Secrets for which it is ignored.
+    pub secrets: Declaration,
+}
+
+/// Parses the field `finding`.
+pub(super) fn finding(text: &str) -> Result<ScanReason, String> {
+    let never = || format!("is {text}, which is not about one Secret and cannot be ignored");
+    match ScanReason::from_word(text) {
+        Some(ScanReason::MakerUnknown) => {
+            Err(format!("is {text}; list that Secret in made-elsewhere instead"))
+        }
+        Some(reason) if NEVER_IGNORED.contains(&reason) => Err(never()),
+        Some(reason) => Ok(reason),
+        None if text == CheckReason::InputUnreadable.as_str() => Err(never()),
+        None => {
+            let remedy = match nearest(text, ScanReason::ALL.iter().map(|reason| reason.as_str())) {
+                Some(meant) => format!("is \"{meant}\" meant?"),
+                None => "use the name in brackets at the end of the finding".to_owned(),
+            };
+            Err(format!("is the unknown finding {} ({remedy})", quote_bounded(text)))
+        }
+    }
+}
+
+/// Parses the field `secret`: a pattern as in `made-elsewhere`, but without keys.
+pub(super) fn secrets(text: &str) -> Result<Declaration, &'static str> {
+    let pattern = text.parse().ok().filter(|_| !text.contains(':'));
+    pattern.ok_or("must be one [NAMESPACE/]NAME of lower-case letters, digits, '-', '.' and '*'")
+}

@@ -1,0 +1,54 @@
+//! The words that the manual and the messages use in a special sense.
+
+/// Each word of the glossary with its meaning, in alphabetical order.
+pub const GLOSSARY: [(&str, &str); 11] = [
+    (
+        "abandon",
+        "To give up a drop that cannot finish. Covenant skips the remaining steps, and leaves on the server what it has not \
+         dropped yet. An administrator asks for it with the abandon annotation.",
+    ),
+    (
+        "hand back",
+        "To bind a Released Database to a new Tenant that has the namespace and name of its former Tenant, for example \
+         after a restore. An administrator asks for it with the hand-back annotation.",
+    ),
+    (
+        "maker",
+        "An object that creates a Secret, such as an ExternalSecret, a Certificate or a Secret manifest.",
+    ),
+    ("overlap", "The time after a rotation during which both the previous and the new login work."),
+    ("owner", "The PostgreSQL role that owns a Tenant's database. It is also the Tenant's first login."),
+    (
+        "re-open",
+        "To make a Released Database, with its data, available to other Tenants. An administrator does so by removing \
+         spec.tenantRef.",
+    ),
+    (
+        "revoke",
+        "To replace a password at once and without an overlap, because it has leaked. Logins with the old password fail.",
+    ),
+    (
+        "root",
+        "A set of objects that are applied together, such as a kustomize overlay or the folder of a Flux Kustomization.",
+    ),
+    (
+        "rotate",
+        "To replace a password in a planned way. With spec.rotation, the old login works during an overlap.",
+    ),
+    (
+        "stray",
+        "Describes a plain folder, or a kustomization nested in another one's folder, that neither Flux nor Argo CD refers \
+         to. It may be only an example, so its Secrets do not count for the roots that are deployed.",
+    ),
+    (
+        "twin",
+        "The second login role of a database, such as _orders beside orders. Its sessions act as the owner. Rotations \
+         alternate between the two roles.",
+    ),
+];
+
+/// Looks up a word and its meaning. Case, spaces and hyphens are ignored, so `reopen` finds `re-open`.
+pub(super) fn find(topic: &str) -> Option<(&'static str, &'static str)> {
+    let letters = |word: &str| word.replace([' ', '-'], "").to_ascii_lowercase();
+    GLOSSARY.into_iter().find(|(word, _)| letters(word) == letters(topic))
+}

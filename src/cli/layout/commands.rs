@@ -1,0 +1,146 @@
+//! Finds the shell commands and SQL statements in a message, so that they can be printed unbroken.
+//!
+//! The messages of `covenant status` are plain strings from the cluster, so a command is recognised by its wording.
+
+/// The beginnings of shell commands. A message introduces them with a colon.
+const PROGRAMS: [&str; 4] = ["kubectl ", "helm ", "covenant ", "request=$("];
+
+/// The beginnings of SQL statements.
+const STATEMENTS: [&str; 10] = [
+    "ALTER ",
+    "COMMENT ON ",
+    "CREATE ",
+    "DO $$",
+    "DROP ",
+    "GRANT ",
+    "REASSIGN OWNED ",
+    "REVOKE ",
+    "ROLLBACK PREPARED ",
+    "SELECT ",
+];
+
+/// The words that introduce an SQL statement. Elsewhere, as in "a DROP DATABASE was interrupted", it is only mentioned.
+const BEFORE_STATEMENT: [&str; 4] = [": ", " run ", " runs ", " out with "];
+
+/// The beginnings of prose that continues after a command.
+const AFTER_COMMAND: [&str; 4] = [" (", " [", " Note:", " in the database "];
+
+/// A message, divided at its first command.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Split<'a> {
+    pub(super) before: &'a str,
+    /// The command, without the punctuation of the sentence around it.
+    pub(super) command: &'a str,
+    pub(super) after: &'a str,
+}
+
+/// Divides `text` at its first command. Returns `None` if there is no command.
+pub(super) fn split(text: &str) -> Option<Split<'_>> {
+    // Skip double quotes, so that a name from a manifest is never presented as a command.
+    let (before, rest) = unquoted(text, &["\""]).find(|(before, rest)| is_start(before, rest))?;
+    let is_sql = starts_with_any(rest, &STATEMENTS);
+    let mut positions = unquoted(rest, &["\"", "'", "$$"]);
+    let end = positions.find_map(|(command, after)| Some((command, prose_after(command, after, is_sql)?)));
+    let (command, after) = end.unwrap_or((rest, ""));
+    Some(Split { before: before.trim_end(), command, after: after.trim_start() })
+}
+
+fn is_start(before: &str, rest: &str) -> bool {
+    if starts_with_any(rest, &PROGRAMS) {
+        return before.ends_with(": ");
+    }
+    starts_with_any(rest, &STATEMENTS) && BEFORE_STATEMENT.iter().any(|words| before.ends_with(words))
+}
+
+/// If the command ends between `command` and `after`, returns the prose that follows it.
+fn prose_after<'a>(command: &str, after: &'a str, is_sql: bool) -> Option<&'a str> {
+    if is_sql && command.ends_with(';') {
+        let has_next_statement = starts_with_any(after.trim_start(), &STATEMENTS);
+        return (!has_next_statement).then(|| after.strip_prefix('.').unwrap_or(after));
+    }
+    if !is_sql && let Some(prose) = after.strip_prefix("; ") {
+        return Some(prose);
+    }
+    // A dot can also be a path, as in `helm template ..`.
+    let is_path = command.ends_with([' ', '.', '/']);
+    let is_full_stop = !is_path && (after == "." || after.starts_with(". "));
+    if is_full_stop {
+        return after.strip_prefix('.');
+    }
+    starts_with_any(after, &AFTER_COMMAND).then_some(after)
+}
+
+/// Iterates over the positions in `text` that are outside `quotes`. Each item is the text before and after the position.
+fn unquoted<'a>(text: &'a str, quotes: &'static [&str]) -> impl Iterator<Item = (&'a str, &'a str)> {
+    let mut position = 0;
+    std::iter::from_fn(move || {
+        let (before, rest) = text.split_at_checked(position)?;
+        let first = rest.chars().next()?;
+        position += quotes.iter().find_map(|quote| quoted_length(rest, quote)).unwrap_or(first.len_utf8());
+        Some((before, rest))
+    })
+}
+
+/// The length of the quotation that `text` starts with, including both quotes.
+fn quoted_length(text: &str, quote: &str) -> Option<usize> {
+    let content = text.strip_prefix(quote)?;
+    let is_escaped = |end: usize| {
+        let inside = content.get(..end).unwrap_or_default();
+        let backslashes = inside.chars().rev().take_while(|letter| *letter == '\\').count();
+        quote == "\"" && backslashes % 2 == 1
+    };
+    let (end, _) = content.match_indices(quote).find(|(end, _)| !is_escaped(*end))?;
+    Some(end + 2 * quote.len())
+}
+
+fn starts_with_any(text: &str, beginnings: &[&str]) -> bool {
+    beginnings.iter().any(|beginning| text.starts_with(beginning))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn command_is_separated_from_its_sentence() {
+        for (text, command, after) in [
+            ("To free it: kubectl delete pgdb a.b.", "kubectl delete pgdb a.b", ""),
+            ("Run: kubectl get a. Then wait.", "kubectl get a", "Then wait."),
+            ("Run: kubectl get a; then wait", "kubectl get a", "then wait"),
+            (
+                "Run: kubectl patch -p '[{\"a\": \"b. C\"}]' (why).",
+                "kubectl patch -p '[{\"a\": \"b. C\"}]'",
+                "(why).",
+            ),
+            ("render it: helm template . | covenant scan .", "helm template . | covenant scan .", ""),
+            ("render it: helm template a [Name]", "helm template a", "[Name]"),
+            (
+                "It runs: REVOKE a FROM b; DROP OWNED BY b; Then go.",
+                "REVOKE a FROM b; DROP OWNED BY b;",
+                "Then go.",
+            ),
+            ("It runs: DO $$BEGIN a; IN (b); END$$;.", "DO $$BEGIN a; IN (b); END$$;", ""),
+            ("It runs: ALTER ROLE \"a; b\" LOGIN Note: more.", "ALTER ROLE \"a; b\" LOGIN", "Note: more."),
+            (
+                "it runs CREATE EXTENSION \"a\" in the database \"b\"",
+                "CREATE EXTENSION \"a\"",
+                "in the database \"b\"",
+            ),
+        ] {
+            let found = split(text).unwrap();
+            assert_eq!((found.command, found.after), (command, after), "{text}");
+        }
+    }
+
+    #[test]
+    fn mentions_and_quoted_names_are_not_commands() {
+        for text in [
+            "a DROP DATABASE was interrupted",
+            "as kubectl reads it",
+            r#"the key "a: kubectl delete ns b" is missing"#,
+            r#"the key "a\": kubectl delete ns b" is missing"#,
+        ] {
+            assert_eq!(split(text), None);
+        }
+    }
+}
