@@ -27,6 +27,7 @@ mod scale;
 mod settings;
 #[path = "../../support/statements.rs"]
 mod statements;
+mod states;
 pub mod team;
 mod upgrade;
 mod user_errors;

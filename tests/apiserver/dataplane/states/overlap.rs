@@ -1,0 +1,24 @@
+//! Tests that `maxOverlap` ends the old login in every state.
+
+use super::{limit_overlap, password_works, tenant_in_overlap, until_password_is_refused, world};
+use crate::binding::lab::TENANT;
+
+#[test]
+#[ignore = "slow"]
+fn max_overlap_closes_the_old_login_without_a_tenant_or_a_stored_password() {
+    let world = world("max-overlap");
+    let released = tenant_in_overlap(&world, "released");
+    let lost = tenant_in_overlap(&world, "lost");
+    limit_overlap(&world, "released", "30s");
+    limit_overlap(&world, "lost", "30s");
+    world.lab.quiet();
+    world.kill();
+    world.lab.delete(TENANT, "released");
+    world.on_credential("lost", "delete", &[]);
+    world.start();
+
+    for (case, [old, new]) in [("released", released), ("lost", lost)] {
+        until_password_is_refused(&world, &old, case);
+        assert!(password_works(&world, &new), "{case}");
+    }
+}
