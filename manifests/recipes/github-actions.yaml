@@ -5,6 +5,9 @@ on:
   pull_request:
 permissions:
   contents: read
+  # Both are for the upload to code scanning. A private repository needs GitHub Code Security for that; without it, remove
+  # these permissions and the steps that write or upload SARIF. The annotations work everywhere.
+  actions: read
   security-events: write
 jobs:
   check:
@@ -20,8 +23,11 @@ jobs:
         run: covenant scan . --base HEAD^1
       - name: Results of the scan for code scanning
         if: always()
-        run: covenant scan . --base HEAD^1 -o sarif > covenant-scan.sarif || true
-      - if: always()
+        # If covenant cannot start its work, it prints nothing, and GitHub refuses an empty file.
+        run: |
+          covenant scan . --base HEAD^1 -o sarif > covenant-scan.sarif || true
+          test -s covenant-scan.sarif || rm covenant-scan.sarif
+      - if: always() && hashFiles('covenant-scan.sarif') != ''
         uses: github/codeql-action/upload-sarif@v4
         with:
           sarif_file: covenant-scan.sarif
@@ -32,8 +38,10 @@ jobs:
         run: covenant check deploy
       - name: Results for code scanning
         if: always()
-        run: covenant check -o sarif deploy > covenant.sarif || true
-      - if: always()
+        run: |
+          covenant check -o sarif deploy > covenant.sarif || true
+          test -s covenant.sarif || rm covenant.sarif
+      - if: always() && hashFiles('covenant.sarif') != ''
         uses: github/codeql-action/upload-sarif@v4
         with:
           sarif_file: covenant.sarif

@@ -17,9 +17,10 @@ covenant-scan:
     # The whole history, so that the clone has the base of the merge request.
     GIT_DEPTH: "0"
   script:
-    - covenant scan . --base "$CI_MERGE_REQUEST_DIFF_BASE_SHA" -o junit > covenant.xml
+    # A merged results pipeline checks out a merge with the target branch. Only there is the first variable set.
+    - covenant scan . --base "${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}" -o junit > covenant.xml
   after_script:
-    - covenant scan . --base "$CI_MERGE_REQUEST_DIFF_BASE_SHA" || true
+    - covenant scan . --base "${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}" || true
 
 # For repositories with SecretContracts or PostgreSQL kinds, here in the folder deploy.
 covenant:

@@ -20,7 +20,7 @@ pub enum Named {
     /// A file, standard input, or something that does not exist.
     File(PathBuf),
     /// A folder, which is read as a repository.
-    Folder(Folder),
+    Folder(Box<Folder>),
 }
 
 /// A folder from the command line, with the exclude patterns that apply to it.
@@ -30,6 +30,7 @@ pub struct Folder {
     /// The folder's location in its Git repository.
     pub location: Location,
     excludes: Vec<Exclude>,
+    work_tree: WorkTree,
 }
 
 impl Named {
@@ -53,11 +54,12 @@ impl Named {
             location.exclude(pattern, base).map_err(failure)
         });
         let excludes = excludes.collect::<Result<_, _>>()?;
-        Ok(Self::Folder(Folder { path: path.to_owned(), location, excludes }))
+        let work_tree = WorkTree::new(&location);
+        Ok(Self::Folder(Box::new(Folder { path: path.to_owned(), location, excludes, work_tree })))
     }
 
     /// Returns the folder, or `None` for a file.
-    pub const fn folder(&self) -> Option<&Folder> {
+    pub fn folder(&self) -> Option<&Folder> {
         if let Self::Folder(folder) = self { Some(folder) } else { None }
     }
 }
@@ -65,7 +67,35 @@ impl Named {
 impl Folder {
     /// Finds and builds the kustomizations and other manifests in this folder, reading from disk.
     pub fn read(&self) -> Repository {
-        self.read_from(&WorkTree::new(&self.location))
+        self.read_and_count_ignored().0
+    }
+
+    /// Like [`read`](Self::read), but also counts the ignored paths and nested checkouts that were skipped.
+    pub fn read_and_count_ignored(&self) -> (Repository, usize) {
+        let repository = self.read_from(&self.work_tree);
+        let ignored = self.work_tree.take_skipped().len();
+        if ignored > 0 && Self::is_empty(&repository) {
+            // The folder has nothing else, so the user must mean the ignored files.
+            return (self.read_from(&WorkTree::unfiltered(&self.location)), 0);
+        }
+        (repository, ignored)
+    }
+
+    /// The files on disk.
+    pub const fn work_tree(&self) -> &WorkTree {
+        &self.work_tree
+    }
+
+    /// Whether `file` is in this folder and not excluded. The path is relative to the top of the repository.
+    pub fn scans(&self, file: &str) -> bool {
+        let folder = &self.location.folder;
+        Path::new(file).starts_with(folder) && !self.excludes.iter().any(|it| it.covers_file(file, folder))
+    }
+
+    /// The paths in this folder that a sparse checkout leaves out, formatted for output.
+    pub fn outside_checkout(&self) -> impl Iterator<Item = String> {
+        let left_out = self.work_tree.checkout().into_iter().flat_map(|checkout| &checkout.left_out);
+        left_out.filter(|path| self.scans(path)).map(|path| self.location.display(path))
     }
 
     /// Like [`read`](Self::read), but reads from `files`, such as the files of a Git revision.

@@ -184,4 +184,17 @@ fn every_ci_recipe_fails_on_a_commit_that_only_deletes_a_producer() {
     let upload = repository.0.join(steps[3]["with"]["sarif_file"].as_str().unwrap());
     let log: Value = serde_json::from_slice(&std::fs::read(upload).unwrap()).unwrap();
     assert_eq!(log["runs"][0]["results"][0]["ruleId"], "MakerRemoved");
+
+    git("git commit -qm fourth --allow-empty");
+    let merged =
+        [("CI_MERGE_REQUEST_DIFF_BASE_SHA", "HEAD^^"), ("CI_MERGE_REQUEST_TARGET_BRANCH_SHA", "HEAD^")];
+    let line = &recipe("gitlab-ci.yaml")["covenant-scan"]["script"][0];
+    let output = repository.shell(line.as_str().unwrap(), &merged);
+    assert!(output.status.success(), "the target branch removed the Secret, not the merge request");
+
+    git("git checkout -q --orphan new && git commit -qm first");
+    assert_eq!(run(&steps[2]["run"]), Some(0));
+    let upload = steps[3]["with"]["sarif_file"].as_str().unwrap();
+    assert!(!repository.0.join(upload).exists(), "a scan that cannot start leaves no empty file");
+    assert!(steps[3]["if"].as_str().unwrap().contains(&format!("hashFiles('{upload}')")));
 }

@@ -19,7 +19,7 @@ use crate::go::quote::quote_bounded;
 use crate::rules::scan::Declaration;
 use crate::rules::suggestion::nearest;
 
-const NAME: &str = ".covenant.yaml";
+const NAMES: [&str; 2] = [".covenant.yaml", ".covenant.yml"];
 
 /// The sections of `.covenant.yaml`, one for each command, with the keys that each allows.
 const KEYS: [(&str, &[&str]); 2] = [
@@ -110,7 +110,7 @@ fn find(path: &Path) -> Option<(String, Location)> {
             .unwrap_or_else(|| start.clone())
     };
     let folders = start.ancestors().take_while(|folder| folder.starts_with(&last));
-    let file = folders.map(|folder| folder.join(NAME)).find(|file| file.is_file())?;
+    let file = folders.flat_map(|folder| NAMES.map(|name| folder.join(name))).find(|file| file.is_file())?;
     let file = file.strip_prefix(&location.top).ok()?.to_string_lossy().into_owned();
     Some((file, location))
 }

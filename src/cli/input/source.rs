@@ -27,6 +27,11 @@ pub(crate) fn has_manifest_ending(file: &Path) -> bool {
     file.extension().is_some_and(|ending| ENDINGS.iter().any(|known| ending == *known))
 }
 
+/// Whether the file is named like a manifest or a kustomization.
+pub(crate) fn is_input(file: &Path) -> bool {
+    has_manifest_ending(file) || KUSTOMIZATION_NAMES.iter().any(|name| file.ends_with(name))
+}
+
 /// The file's name for use in messages.
 pub fn display_name(name: &str) -> &str {
     if name == "-" { "standard input" } else { name }

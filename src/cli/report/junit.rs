@@ -1,6 +1,7 @@
 //! JUnit XML: one suite per file, one test case per object. Errors become `failure`, unreadable input `error`, and other
 //! findings `system-out`.
 
+use std::collections::HashMap;
 use std::fmt::Write as _;
 
 use super::entry::{Entry, Finding};
@@ -16,7 +17,7 @@ pub fn render(command: &str, entries: &[Entry]) -> String {
     for suite in entries.chunk_by(|entry, next| entry.file == next.file) {
         let name = suite.first().map_or("", origin);
         let _ = writeln!(xml, "  <testsuite name=\"{}\" {}>", escaped(name), counts(suite));
-        xml.extend(suite.iter().map(case));
+        xml.extend(suite.iter().zip(case_names(suite)).map(|(entry, name)| case(entry, &name)));
         xml += "  </testsuite>\n";
     }
     xml + "</testsuites>\n"
@@ -37,23 +38,43 @@ fn counts(entries: &[Entry]) -> String {
     format!("tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\" skipped=\"0\" time=\"0\"")
 }
 
-fn case(entry: &Entry) -> String {
-    let (errors, rest): (Vec<_>, Vec<_>) =
-        entry.findings.iter().partition(|finding| finding.severity == Severity::Error);
-    let name = match &entry.kind {
+/// Returns a different name for each entry of a suite, because GitLab keeps only one of several test cases with the same
+/// name. Entries for the same object are told apart by their roots, or else by a number.
+fn case_names(suite: &[Entry]) -> Vec<String> {
+    let name = |entry: &Entry| match &entry.kind {
         Some(kind) => format!("{kind} {}", entry.title()),
         None if entry.has_position() => format!("document {}", entry.document),
         None => "all objects".to_owned(),
     };
+    let mut uses = HashMap::<_, usize>::new();
+    for entry in suite {
+        *uses.entry(name(entry)).or_default() += 1;
+    }
+    let mut taken = HashMap::<_, usize>::new();
+    let mut names = Vec::new();
+    for entry in suite {
+        let mut name = name(entry);
+        if let Some(roots) = entry.in_roots().filter(|_| uses.get(&name) != Some(&1)) {
+            name = format!("{name} {roots}");
+        }
+        let number = taken.entry(name.clone()).or_default();
+        *number += 1;
+        names.push(if *number > 1 { format!("{name} ({number})") } else { name });
+    }
+    names
+}
+
+fn case(entry: &Entry, name: &str) -> String {
+    let (errors, rest): (Vec<_>, Vec<_>) =
+        entry.findings.iter().partition(|finding| finding.severity == Severity::Error);
     let line = errors.first().map_or(entry.line, |first| entry.line_of(first));
     let file = errors.first().map_or(entry.file.as_str(), |first| entry.file_of(first));
     let position = entry.has_position().then(|| format!(" file=\"{}\" line=\"{line}\"", escaped(file)));
     let mut xml = format!(
         "    <testcase classname=\"{}\" name=\"{}\"{} time=\"0\"",
-        // Use the file as the class name, so that objects with the same name in different files stay distinct. GitLab drops
-        // a test case if another has the same class name and test name.
+        // Use the file as the class name, so that objects with the same name in different files stay distinct.
         escaped(origin(entry)),
-        escaped(&name),
+        escaped(name),
         position.unwrap_or_default(),
     );
     if entry.findings.is_empty() {

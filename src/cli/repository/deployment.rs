@@ -152,6 +152,10 @@ impl Deployment {
 
     /// Applies the steps that follow kustomize: Flux substitutes variables, and Argo CD fills in the destination namespace.
     pub fn post_process(&self, build: &mut Build) -> Result<(), Stop> {
+        // Flux and Argo CD have only what is in Git, unless a plugin provides more.
+        if !build.problems.iter().any(|problem| problem.kind == ProblemKind::Plugin) {
+            build.problems.append(&mut build.kept_out);
+        }
         match &self.tool {
             Tool::Flux { variables: Some(variables) } => variables.substitute(build, &self.path),
             Tool::Argo { namespace: Some(namespace), .. } => {

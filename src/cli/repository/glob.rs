@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::segments::{ancestors, below};
+use super::segments::{ancestors, below, parent};
 use crate::api::Message;
 use crate::go::regexp::{Budget, Program};
 
@@ -104,5 +104,10 @@ impl Exclude {
     /// count.
     pub(super) fn covers(&self, folder: &str, scanned: &str) -> bool {
         ancestors(folder).any(|folder| below(scanned, folder).is_none() && self.matches(folder, true))
+    }
+
+    /// Like [`covers`](Self::covers), but for a file.
+    pub(crate) fn covers_file(&self, file: &str, scanned: &str) -> bool {
+        self.matches(file, false) || parent(file).is_some_and(|folder| self.covers(folder, scanned))
     }
 }

@@ -5,16 +5,19 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use super::paths::Paths;
-use super::problem::{Problem, ProblemKind, message};
+use super::problem::{Problem, ProblemKind};
 use super::resource::Resource;
 use crate::api::Message;
 use crate::cli::input::object::{self, Part, Place};
 use crate::cli::input::source::{self, MAX_BYTES};
-use crate::cli::input::yaml::{self, Node, Tree, Unreadable};
+use crate::cli::input::yaml::{self, Dialect, Node, Tree, Unreadable};
 
 /// The first bytes of a file that git-crypt has encrypted.
 const GIT_CRYPT: &[u8] = b"\0GITCRYPT";
 const ENCRYPTED: Message = Message::new("is encrypted by git-crypt", "run git-crypt unlock to include it");
+
+pub const TOO_MUCH_INPUT: Message =
+    Message::new("all manifests together are larger than 100 MiB", "exclude some folders");
 
 /// The result of parsing a YAML or JSON file.
 #[derive(Default)]
@@ -29,8 +32,12 @@ pub struct Parsed {
 impl Parsed {
     /// Parses YAML that is embedded as a string in another file, such as an inline patch.
     pub fn inline(outer: &Node) -> Self {
+        Self::inline_as(outer, Dialect::Kubectl)
+    }
+
+    pub fn inline_as(outer: &Node, dialect: Dialect) -> Self {
         let mut parsed = Self::default();
-        for (_, tree) in yaml::trees(outer.text().unwrap_or_default(), None) {
+        for (_, tree) in yaml::trees_as(outer.text().unwrap_or_default(), None, dialect) {
             match tree {
                 Ok(tree) => {
                     parsed.documents.push(Tree { node: tree.node.embedded_in(outer), repeated: Vec::new() });
@@ -66,7 +73,7 @@ impl Parsed {
 
 pub struct Loader<'a> {
     pub paths: Paths<'a>,
-    parsed: HashMap<String, Rc<Parsed>>,
+    parsed: HashMap<String, HashMap<Dialect, Rc<Parsed>>>,
     /// The total size of the files that are kept in memory, in bytes.
     loaded_bytes: usize,
 }
@@ -98,42 +105,61 @@ impl<'a> Loader<'a> {
     /// Adds `bytes` to the total size of the loaded files. Fails if the total would exceed the limit.
     pub fn keep(&mut self, file: &str, bytes: usize) -> Result<(), Problem> {
         if self.loaded_bytes.saturating_add(bytes) > MAX_BYTES {
-            let summary = format!("all manifests together are larger than {} MiB", MAX_BYTES >> 20);
-            return Err(self.problem(ProblemKind::Limit, file, 1, message(summary, "exclude some folders")));
+            return Err(self.problem(ProblemKind::Limit, file, 1, TOO_MUCH_INPUT));
         }
         self.loaded_bytes += bytes;
         Ok(())
     }
 
+    /// Fails if the manifests among `files` exceed the limit together. This parses nothing, so it needs little time and memory.
+    pub fn check_total_size(&self, files: &[&str]) -> Result<(), Problem> {
+        let mut total = 0;
+        for file in files {
+            total +=
+                self.text(file).ok().filter(|text| looks_like_manifest(text)).map_or(0, |text| text.len());
+            if total > MAX_BYTES {
+                return Err(self.problem(ProblemKind::Limit, file, 1, TOO_MUCH_INPUT));
+            }
+        }
+        Ok(())
+    }
+
     /// Parses a file that a kustomization names, whatever it contains. The result is cached.
     pub fn parse(&mut self, file: &str) -> Rc<Parsed> {
-        self.parse_if(file, |_| true).unwrap_or_default()
+        self.parse_as(file, Dialect::Kubectl)
+    }
+
+    pub fn parse_as(&mut self, file: &str, dialect: Dialect) -> Rc<Parsed> {
+        self.parse_if(file, dialect, |_| true).unwrap_or_default()
     }
 
     /// Parses a file that was found by walking a folder. Returns `None` if it does not look like a Kubernetes manifest.
     pub fn parse_found(&mut self, file: &str) -> Option<Rc<Parsed>> {
-        self.parse_if(file, looks_like_manifest)
+        self.parse_if(file, Dialect::Kubectl, looks_like_manifest)
     }
 
-    fn parse_if(&mut self, file: &str, is_wanted: fn(&str) -> bool) -> Option<Rc<Parsed>> {
-        if let Some(parsed) = self.parsed.get(file) {
+    fn parse_if(&mut self, file: &str, dialect: Dialect, is_wanted: fn(&str) -> bool) -> Option<Rc<Parsed>> {
+        let known = self.parsed.get(file);
+        if let Some(parsed) = known.and_then(|known| known.get(&dialect)) {
             return Some(Rc::clone(parsed));
         }
+        let is_counted = known.is_some();
         let parsed = match self.text(file) {
             Ok(text) if !is_wanted(&text) => return None,
-            Ok(text) => self.keep(file, text.len()).map(|()| self.documents(file, &text)),
+            Ok(text) if is_counted => Ok(self.documents(file, &text, dialect)),
+            Ok(text) => self.keep(file, text.len()).map(|()| self.documents(file, &text, dialect)),
             Err(problem) => Err(problem),
         };
         let parsed =
             Rc::new(parsed.unwrap_or_else(|problem| Parsed { problems: vec![problem], ..Parsed::default() }));
-        self.parsed.insert(file.to_owned(), Rc::clone(&parsed));
+        self.parsed.entry(file.to_owned()).or_default().insert(dialect, Rc::clone(&parsed));
         Some(parsed)
     }
 
-    fn documents(&self, file: &str, text: &str) -> Parsed {
+    fn documents(&self, file: &str, text: &str, dialect: Dialect) -> Parsed {
         let name: Arc<str> = self.paths.location.display(file).into();
         let mut parsed = Parsed { is_manifest: looks_like_manifest(text), ..Parsed::default() };
-        for (document, tree) in yaml::trees(text, Some(Arc::clone(&name))) {
+        for (document, tree) in yaml::trees_as(text, Some(Arc::clone(&name)), dialect) {
             match tree {
                 Ok(tree) => parsed.documents.push(tree),
                 Err(Unreadable { line, problem }) => {

@@ -2,11 +2,12 @@
 //! elsewhere.
 //!
 //! A *root* is a set of objects that are applied together, such as the output of one overlay. Nothing is downloaded and no
-//! program is run. A build step that needs either is skipped, and reported as a [`Problem`] of the root.
+//! build tool is run. A build step that needs either is skipped, and reported as a [`Problem`] of the root.
 //!
 //! | Module | Job |
 //! |---|---|
 //! | `files`, `location` | reads files from the work tree or a Git revision; locates the scanned folder in the repository |
+//! | `git`, `checkout` | asks Git what it ignores, and what a sparse checkout leaves out |
 //! | `segments`, `paths`, `glob` | resolves `..` and links without leaving the repository; walks folders; `--exclude` |
 //! | `loader`, `resource` | parses each file once; tracks an object's names during a build |
 //! | `kustomize` | builds one kustomization |
@@ -15,9 +16,11 @@
 //! | `root`, `roots`, `naming` | selects the roots and names them |
 
 mod argo;
+mod checkout;
 mod deployment;
 mod files;
 mod flux;
+pub(crate) mod git;
 mod glob;
 mod graph;
 mod kustomize;
@@ -35,6 +38,7 @@ mod survey;
 mod unlisted;
 mod variables;
 
+pub(crate) use checkout::Checkout;
 pub use files::{FileKind, Files, WorkTree};
 pub use glob::Exclude;
 pub use location::Location;

@@ -9,7 +9,7 @@ use super::location::Location;
 use super::problem::{Problem, ProblemKind};
 use super::segments::{join, parent};
 use crate::cli::input::object::Place;
-use crate::cli::input::source::{self, KUSTOMIZATION_NAMES};
+use crate::cli::input::source;
 
 /// The maximum number of symbolic links to follow for one path. Linux has the same limit.
 const MAX_LINKS: usize = 40;
@@ -137,8 +137,7 @@ impl<'a> Paths<'a> {
             let mut folders = Vec::new();
             for (name, kind) in self.list(&folder) {
                 let path = join(&folder, &name);
-                let is_input =
-                    source::has_manifest_ending(Path::new(&name)) || KUSTOMIZATION_NAMES.contains(&&*name);
+                let is_input = source::is_input(Path::new(&name));
                 let target = if kind == FileKind::Link {
                     self.resolve(&folder, &name)
                 } else {

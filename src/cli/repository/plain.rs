@@ -16,6 +16,24 @@ pub enum Plain {
     Other,
 }
 
+/// The top-level fields by which a document is recognized as a Kubernetes object.
+const OBJECT_FIELDS: [&str; 3] = ["apiVersion", "kind", "metadata"];
+
+/// Like [`read`], but for a file that nothing includes. Errors in such a file count only if it is meant as a manifest. Test
+/// data and the files of other tools can have an `apiVersion` or a `kind` too.
+pub fn read_loose(loader: &mut Loader<'_>, file: &str) -> Plain {
+    match read(loader, file) {
+        Plain::Manifest { objects, problems }
+            if objects.is_empty()
+                && problems.iter().all(|problem| problem.kind == ProblemKind::Syntax)
+                && !loader.text(file).is_ok_and(|text| is_meant_as_manifest(&text)) =>
+        {
+            Plain::Unreadable(problems)
+        }
+        plain => plain,
+    }
+}
+
 pub fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
     let chart = chart_of(loader, file);
     if let Some(chart) = chart.filter(|_| loader.text(file).is_ok_and(|text| text.contains("{{"))) {
@@ -28,8 +46,7 @@ pub fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
     }
     // Treat a document as an object if it has two of these three fields. One is not enough: Chart.yaml has apiVersion, and a
     // values file may have kind. Requiring all three would hide a misspelled field, which the caller should report.
-    let is_field_of_object =
-        |key: &str| ["apiVersion", "kind", "metadata"].iter().any(|field| field.eq_ignore_ascii_case(key));
+    let is_field_of_object = |key: &str| OBJECT_FIELDS.iter().any(|field| field.eq_ignore_ascii_case(key));
     objects
         .retain(|object| object.node.entries().iter().filter(|(key, _)| is_field_of_object(key)).count() > 1);
     if objects.is_empty() && problems.is_empty() {
@@ -37,6 +54,39 @@ pub fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
     } else {
         Plain::Manifest { objects, problems }
     }
+}
+
+/// Whether `text`, which need not be valid, has two of the fields of an object at its top level.
+fn is_meant_as_manifest(text: &str) -> bool {
+    let is_content = |line: &&str| !matches!(line.trim(), "" | "---") && !line.trim().starts_with('#');
+    let lines: Vec<_> = text.split(['\n', '\r']).filter(is_content).collect();
+    let first = lines.first().copied().unwrap_or_default();
+    let outermost = match first.trim_start().trim_start_matches("--- ").chars().next() {
+        Some('[' | '-') => return false,
+        Some('{') => outermost_map(text),
+        _ => {
+            let indentation = |line: &str| line.len() - line.trim_start_matches(' ').len();
+            let top_level = lines.iter().filter(|line| indentation(line) <= indentation(first));
+            top_level.copied().collect::<Vec<_>>().join("\n")
+        }
+    };
+    let words: Vec<_> = outermost.split(|letter: char| !letter.is_alphanumeric()).collect();
+    OBJECT_FIELDS.iter().filter(|field| words.contains(field)).count() > 1
+}
+
+/// The text of a JSON object without its nested objects and arrays.
+fn outermost_map(text: &str) -> String {
+    let mut outermost = String::new();
+    let mut depth = 0_usize;
+    for letter in text.chars() {
+        match letter {
+            '{' | '[' => depth += 1,
+            '}' | ']' => depth = depth.saturating_sub(1),
+            _ if depth <= 1 => outermost.push(letter),
+            _ => {}
+        }
+    }
+    outermost
 }
 
 /// If `file` is in the `templates` folder of a Helm chart, returns the chart's folder.

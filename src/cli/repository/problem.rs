@@ -19,7 +19,7 @@ pub enum ProblemKind {
     Plugin,
     /// A kustomization's `replacements`, which Covenant does not apply.
     Replacements,
-    /// A file that git-crypt has encrypted.
+    /// The content of a file is not available here: git-crypt has encrypted it, or a sparse checkout leaves it out.
     Encrypted,
     /// A patch does not apply. Kustomize would fail, but Covenant skips the patch and continues.
     Patch,

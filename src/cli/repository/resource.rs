@@ -57,7 +57,7 @@ pub struct Resource {
     /// Whether the object is generated, and gets a hash suffix on its name at the end of the build.
     pub needs_hash: bool,
     pub history: Rc<History>,
-    repeated: Vec<RepeatedKey>,
+    pub repeated: Vec<RepeatedKey>,
 }
 
 impl Resource {

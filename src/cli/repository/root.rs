@@ -1,11 +1,14 @@
 //! The result of reading a repository: its roots, which are sets of objects that are applied together.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::PathBuf;
+use std::sync::Arc;
 
+use super::loader::TOO_MUCH_INPUT;
 use super::problem::Problem;
 use super::resource::Resource;
+use crate::cli::exit::Failure;
 use crate::cli::input::object::Object;
 
 /// The result of reading a folder of manifests and kustomizations.
@@ -23,6 +26,16 @@ pub struct Repository {
     pub plain_files: Vec<PathBuf>,
     /// The exclude patterns that matched nothing.
     pub unused_excludes: Vec<String>,
+}
+
+impl Repository {
+    /// Fails if the folder was not read because its manifests are too large.
+    pub(crate) fn require_within_limit(&self) -> Result<(), Failure> {
+        if self.problems.iter().any(|problem| problem.message == TOO_MUCH_INPUT) {
+            return Err(Failure::unusable(TOO_MUCH_INPUT.to_string()));
+        }
+        Ok(())
+    }
 }
 
 /// A set of objects that are applied together, such as the output of one overlay or a folder that Flux deploys.
@@ -51,6 +64,10 @@ pub struct Root {
     pub(super) unlisted: Vec<Resource>,
     /// A hash of kustomizations and patches, used to detect changes when the build is incomplete. See `Build::inputs`.
     pub(super) inputs: u64,
+    /// See `Build::files`.
+    pub(super) files: BTreeSet<Arc<str>>,
+    /// See `Build::kept_out`.
+    pub(super) kept_out: BTreeSet<Problem>,
 }
 
 impl Root {
@@ -63,6 +80,19 @@ impl Root {
     /// build's files, but no kustomization includes them.
     pub fn unlisted_objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.unlisted.iter().map(Resource::to_object)
+    }
+
+    /// Fails the build if a generator lacks a file that is kept out of Git.
+    pub(crate) fn require_all_files(&mut self) {
+        self.is_broken |= !self.kept_out.is_empty();
+        self.problems.extend(std::mem::take(&mut self.kept_out));
+        self.problems.sort();
+    }
+
+    /// The files that the build read: those that its objects come from, and its kustomizations, patches and other inputs.
+    pub(crate) fn files_read(&self) -> BTreeSet<Arc<str>> {
+        let origins = self.resources.iter().filter_map(|resource| resource.node.origin());
+        origins.map(|origin| &origin.file).chain(&self.files).cloned().collect()
     }
 
     /// Hashes a build that had errors or skipped steps. `--base` compares this hash between two Git revisions to see whether

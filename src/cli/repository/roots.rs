@@ -141,7 +141,7 @@ impl Finder<'_> {
         for Found { folder, file } in survey.loose.into_iter().filter(|found| seen.insert(found.file.clone()))
         {
             let is_left_out = is_in_kustomization(&mut self.builder, &folder);
-            match plain::read(&mut self.builder.loader, &file) {
+            match plain::read_loose(&mut self.builder.loader, &file) {
                 Plain::Manifest { objects, problems } => {
                     let mut output =
                         Output { plain_problems: problems.into_iter().collect(), ..Output::default() };
@@ -309,7 +309,7 @@ impl Finder<'_> {
 
     fn root(&self, folder: &str, output: Output) -> Root {
         let Output {
-            build: Build { resources, mut problems, inputs, .. },
+            build: Build { resources, mut problems, inputs, files, kept_out, .. },
             mut plain_problems,
             is_kustomized,
             ..
@@ -329,6 +329,8 @@ impl Finder<'_> {
             resources,
             unlisted: Vec::new(),
             inputs,
+            files,
+            kept_out,
         }
     }
 

@@ -4,6 +4,16 @@ pub fn join(folder: &str, name: &str) -> String {
     if folder.is_empty() { name.to_owned() } else { format!("{folder}/{name}") }
 }
 
+/// Resolves the relative path `written` from `folder` without looking at the files, so that it need not exist. Returns `None`
+/// if it leads above the top-level folder.
+pub fn joined_lexically(folder: &str, written: &str) -> Option<String> {
+    let mut path = folder.to_owned();
+    for step in written.split('/').filter(|step| !matches!(*step, "" | ".")) {
+        path = if step == ".." { parent(&path)?.to_owned() } else { join(&path, step) };
+    }
+    Some(path)
+}
+
 pub fn parent(path: &str) -> Option<&str> {
     (!path.is_empty()).then(|| path.rsplit_once('/').map_or("", |(parent, _)| parent))
 }

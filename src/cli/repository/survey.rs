@@ -34,6 +34,13 @@ pub fn survey(builder: &mut Builder<'_>, excludes: &[Exclude]) -> Survey {
     }
     let mut seen = HashSet::new();
     found.retain(|found| seen.insert((found.folder.clone(), found.file.clone())));
+    // Templates are not loaded, so they do not count towards the limit.
+    let files = found.iter().map(|found| found.file.as_str());
+    let files: Vec<_> = files.filter(|file| plain::chart_of(&mut builder.loader, file).is_none()).collect();
+    if let Err(problem) = builder.loader.check_total_size(&files) {
+        builder.loader.paths.problems.insert(problem);
+        return Survey { tops: Vec::new(), loose: Vec::new(), unused_excludes: Vec::new() };
+    }
 
     let mut kustomizations = BTreeMap::new();
     for Found { folder, file } in &found {

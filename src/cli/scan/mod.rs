@@ -7,6 +7,7 @@
 //! [`rules::scan`](crate::rules::scan), and `cluster` adds those that `--server` reads. `collect` merges the results into
 //! one `report`, which `text`, `markdown` and the formats shared with `check` print.
 
+mod changes;
 mod cluster;
 mod collect;
 mod contracts;

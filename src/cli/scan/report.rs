@@ -20,7 +20,7 @@ pub struct ScanReport {
     pub secrets: Vec<Secret>,
     /// All errors, warnings and notes.
     pub findings: Vec<JsonFinding>,
-    /// Every build step and file that was skipped or could not be read. With --base, only the new ones.
+    /// Every build step and file that was skipped or could not be read. With --base, only the new ones, and the changed files that were not read.
     pub gaps: Vec<Gap>,
     /// Totals over the whole scan.
     pub summary: ScanSummary,
@@ -164,6 +164,10 @@ pub struct ScanSummary {
     pub older: usize,
     /// Number of findings that are hidden because .covenant.yaml ignores them.
     pub ignored: usize,
+    /// With --base, the number of changed files that may hold manifests or values and were not read. `gaps` lists them.
+    pub changed_not_read: usize,
+    /// Number of folders and manifests that were skipped because Git ignores them, or because they are nested checkouts.
+    pub ignored_by_git: usize,
 }
 
 impl ScanReport {

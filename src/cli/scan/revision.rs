@@ -1,20 +1,24 @@
-//! Reads the files of a Git revision for `--base`, using the `git` command. It reads only Git's object database: it does not
-//! touch the work tree or the index, run filters or hooks, or fetch.
+//! Reads the files of a Git revision for `--base`, using the `git` command. It does not change the work tree or the index,
+//! run hooks, or fetch.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::path::Path;
-use std::process::{Child, ChildStdout, Command, Output, Stdio};
+use std::process::{Child, ChildStdout, Output, Stdio};
 
 use crate::cli::exit::Failure;
 use crate::cli::input::source::MAX_BYTES;
-use crate::cli::repository::{FileKind, Files};
+use crate::cli::repository::{Checkout, FileKind, Files, git};
 use crate::go::quote::quote_bounded;
 
-/// The file tree of one Git commit.
-pub struct Revision {
+/// The file tree of one Git commit. It lacks the paths that a sparse checkout leaves out of the work tree, so that they do
+/// not seem deleted.
+pub struct Revision<'a> {
     name: String,
+    /// `None` in a repository without commits.
+    commit: Option<String>,
+    checkout: Option<&'a Checkout>,
     /// The entries of each folder by name, each with its file type and Git object ID.
     folders: HashMap<String, BTreeMap<String, (FileKind, String)>>,
     blobs: RefCell<Blobs>,
@@ -28,16 +32,20 @@ struct Blobs {
     missing: Option<String>,
 }
 
-impl Revision {
+impl<'a> Revision<'a> {
     /// Opens the revision `name` of the repository whose work tree is `top`.
-    pub fn open(top: &Path, name: &str) -> Result<Self, Failure> {
+    pub fn open(top: &Path, name: &str, checkout: Option<&'a Checkout>) -> Result<Self, Failure> {
         let mut folders = HashMap::from([(String::new(), BTreeMap::new())]);
-        if let Some(commit) = resolve(top, name)? {
-            let tree = run(top, &["ls-tree", "-r", "-t", "-z", "--full-tree", &commit])?;
+        let commit = resolve(top, name)?;
+        if let Some(commit) = &commit {
+            let tree = run(top, &["ls-tree", "-r", "-t", "-z", "--full-tree", commit])?;
             if !tree.status.success() {
                 return Err(incomplete(name, "its list of files"));
             }
             for (path, kind, object) in String::from_utf8_lossy(&tree.stdout).split('\0').filter_map(entry) {
+                if checkout.is_some_and(|checkout| checkout.leaves_out(path)) {
+                    continue;
+                }
                 let (folder, name) = split(path);
                 folders
                     .entry(folder.to_owned())
@@ -45,13 +53,15 @@ impl Revision {
                     .insert(name.to_owned(), (kind, object.to_owned()));
             }
         }
-        let mut command = git(top, &["cat-file", "--batch"]);
+        let mut command = git::command(top, &["cat-file", "--batch"]);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
         let mut git = command.spawn().map_err(not_started)?;
         let answers =
             BufReader::new(git.stdout.take().ok_or_else(|| Failure::internal("git has no output"))?);
         Ok(Self {
             name: name.to_owned(),
+            commit,
+            checkout,
             folders,
             blobs: RefCell::new(Blobs { git, answers, missing: None }),
         })
@@ -59,10 +69,22 @@ impl Revision {
 
     /// Fails if any file could not be read. Comparing with an incomplete revision could miss objects that the change
     /// removes.
-    pub fn finish(self) -> Result<(), Failure> {
+    pub fn require_complete(&self) -> Result<(), Failure> {
         let missing = self.blobs.borrow_mut().missing.take();
         missing
             .map_or(Ok(()), |file| Err(incomplete(&self.name, &format!("its file {}", quote_bounded(&file)))))
+    }
+
+    /// Lists the tracked files that may differ from this revision. Git compares only their sizes and times, so some may be
+    /// unchanged. Returns `None` if Git fails.
+    pub fn possibly_changed(&self, top: &Path) -> Option<Vec<String>> {
+        match &self.commit {
+            Some(commit) => git::paths(
+                top,
+                &["diff-index", "-z", "--name-only", "--no-renames", "--ignore-submodules", commit, "--"],
+            ),
+            None => git::paths(top, &["ls-files", "-z"]),
+        }
     }
 
     fn entry(&self, path: &str) -> Option<&(FileKind, String)> {
@@ -71,7 +93,7 @@ impl Revision {
     }
 }
 
-impl Files for Revision {
+impl Files for Revision<'_> {
     fn kind(&self, path: &str) -> Option<FileKind> {
         if path.is_empty() { Some(FileKind::Folder) } else { self.entry(path).map(|(kind, _)| *kind) }
     }
@@ -92,6 +114,14 @@ impl Files for Revision {
 
     fn read_link(&self, link: &str) -> io::Result<String> {
         String::from_utf8(self.read(link)?).map_err(io::Error::other)
+    }
+
+    fn is_ignored(&self, path: &str) -> bool {
+        self.kind(path).is_none() && self.checkout.is_some_and(|checkout| checkout.ignores(path))
+    }
+
+    fn is_outside_checkout(&self, path: &str) -> bool {
+        self.checkout.is_some_and(|checkout| checkout.leaves_out(path))
     }
 }
 
@@ -158,19 +188,8 @@ fn resolve(top: &Path, name: &str) -> Result<Option<String>, Failure> {
     })
 }
 
-fn git(top: &Path, arguments: &[&str]) -> Command {
-    let mut git = Command::new("git");
-    git.args(arguments).current_dir(top).stdin(Stdio::null());
-    // Inside a Git hook, these variables may point at a different repository.
-    git.env_remove("GIT_DIR").env_remove("GIT_WORK_TREE");
-    // In a partial clone, Git would download missing objects. `GIT_NO_LAZY_FETCH` prevents that. Older Git versions ignore
-    // that variable, so also forbid all network protocols.
-    git.env("GIT_NO_LAZY_FETCH", "1").env("GIT_ALLOW_PROTOCOL", "");
-    git
-}
-
 fn run(top: &Path, arguments: &[&str]) -> Result<Output, Failure> {
-    git(top, arguments).output().map_err(not_started)
+    git::command(top, arguments).output().map_err(not_started)
 }
 
 fn not_started(error: io::Error) -> Failure {

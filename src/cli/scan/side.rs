@@ -3,7 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::Path;
+use std::sync::Arc;
 
+use super::changes::Changes;
 use super::indexer::Indexer;
 use super::revision::Revision;
 use crate::cli::exit::Failure;
@@ -31,6 +33,12 @@ pub struct Side {
     pub charts: BTreeSet<String>,
     /// For each folder, the exclude patterns that match nothing in it.
     pub unused_excludes: Vec<Vec<String>>,
+    /// The number of paths that were skipped because Git ignores them, or because they are checkouts of their own.
+    pub ignored: usize,
+    /// The paths that a sparse checkout leaves out.
+    pub outside_checkout: BTreeSet<String>,
+    /// For the `--base` revision, how the work tree differs from it.
+    pub changes: Changes,
 }
 
 /// The result of building one overlay or other build root.
@@ -46,6 +54,10 @@ pub struct Built {
     pub digest: Option<u64>,
     /// The build's errors and skipped steps.
     pub problems: Vec<(Effect, Problem)>,
+    /// Whether the build's objects were scanned.
+    pub is_scanned: bool,
+    /// The files that the build read.
+    pub files: BTreeSet<Arc<str>>,
 }
 
 /// Feeds the objects of the work tree or the `--base` revision to the indexer, one overlay at a time.
@@ -73,7 +85,10 @@ impl<'a> SideReader<'a> {
             match path {
                 Named::File(file) => files.push(file.as_path()),
                 Named::Folder(folder) => {
-                    let repository = folder.read();
+                    let (repository, ignored) = folder.read_and_count_ignored();
+                    repository.require_within_limit()?;
+                    self.side.ignored += ignored;
+                    self.side.outside_checkout.extend(folder.outside_checkout());
                     if Folder::is_empty(&repository) {
                         self.indexer.add(input::empty_path(&folder.path));
                         self.side.entries.append(&mut self.indexer.entries);
@@ -94,8 +109,8 @@ impl<'a> SideReader<'a> {
         for path in paths {
             let folder = match path {
                 Named::Folder(folder) if folder.location.is_git => folder,
-                Named::Folder(Folder { path, .. }) => {
-                    let what = format!("--base: {} is not in a Git repository", path.display());
+                Named::Folder(folder) => {
+                    let what = format!("--base: {} is not in a Git repository", folder.path.display());
                     return Err(Failure::new(what, "scan a clone, or leave --base out"));
                 }
                 Named::File(path) => {
@@ -103,9 +118,11 @@ impl<'a> SideReader<'a> {
                     return Err(Failure::new(what, "name the folder, as in covenant scan . --base main"));
                 }
             };
-            let revision = Revision::open(&folder.location.top, name)?;
+            let revision = Revision::open(&folder.location.top, name, folder.work_tree().checkout())?;
             let repository = folder.read_from(&revision);
-            revision.finish()?;
+            revision.require_complete()?;
+            repository.require_within_limit()?;
+            self.side.changes.add(folder, &revision)?;
             self.folder(folder, repository);
         }
         Ok(())
@@ -143,7 +160,10 @@ impl<'a> SideReader<'a> {
         }
     }
 
-    fn root(&mut self, id: String, root: repository::Root) {
+    fn root(&mut self, id: String, mut root: repository::Root) {
+        if self.settings.is_complete {
+            root.require_all_files();
+        }
         let effect = |problem: &Problem| {
             (Effect::of(problem, Some(&root), self.settings.is_complete), problem.clone())
         };
@@ -157,6 +177,8 @@ impl<'a> SideReader<'a> {
             builds: !root.is_broken && root.problems.iter().all(|problem| problem.kind != ProblemKind::Patch),
             digest: root.digest(),
             problems: problems.collect(),
+            is_scanned: !root.is_broken,
+            files: root.files_read(),
         });
         // Assume that `${NAME}` gets substituted. Flux or a deploy script may do that without any sign in the repository.
         self.open(true);

@@ -214,6 +214,9 @@ pub fn counts(summary: &ScanSummary) -> String {
     if let Some(base) = &summary.base {
         let _ = write!(text, " since {}", printable(base));
     }
+    if summary.changed_not_read > 0 {
+        let _ = write!(text, "; {} not read", counted(summary.changed_not_read, "changed file"));
+    }
     if summary.older > 0 {
         let _ = write!(text, "; {} not shown", counted(summary.older, "older finding"));
     }
@@ -225,6 +228,9 @@ pub fn counts(summary: &ScanSummary) -> String {
     }
     if summary.skipped > 0 {
         let _ = write!(text, "; {} skipped", counted(summary.skipped, "other object"));
+    }
+    if summary.ignored_by_git > 0 {
+        let _ = write!(text, "; {} skipped", counted(summary.ignored_by_git, "ignored path"));
     }
     text
 }

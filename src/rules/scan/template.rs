@@ -39,9 +39,10 @@ pub(super) fn unknown_fields(external_secret: &Value) -> Vec<(&str, &str)> {
 }
 
 /// Collects the top-level fields that a Go template reads, such as `user` in `{{ .user }}`. Stops at the first action that
-/// rebinds `.`.
+/// rebinds `.`. A field that a condition looks up by name is left out, because the template expects that it may be missing.
 fn fields(template: &str) -> BTreeSet<&str> {
     let mut fields = BTreeSet::new();
+    let mut optional = BTreeSet::new();
     let mut rest = template;
     while let Some((_, action)) = rest.split_once("{{") {
         rest = action.trim_start_matches('-').trim_start();
@@ -49,9 +50,18 @@ fn fields(template: &str) -> BTreeSet<&str> {
             break;
         }
         fields.extend(indexed_field(rest));
+        optional.extend(tested_names(rest));
         rest = read_action(rest, &mut fields);
     }
-    fields
+    &fields - &optional
+}
+
+/// The quoted names in an action such as `if index . "port"` or `else if hasKey . "port"`. Empty for other actions.
+fn tested_names(text: &str) -> impl Iterator<Item = &str> {
+    let action = text.split_once("}}").map_or(text, |(action, _)| action);
+    let is_condition = action.trim_start_matches("else").trim_start().starts_with("if");
+    let condition = if is_condition { action } else { "" };
+    condition.split(['"', '`']).skip(1).step_by(2)
 }
 
 /// Extracts `name` from a template action that starts with `index . "name"`. Returns `None` if the action uses `default`,
@@ -112,6 +122,10 @@ mod tests {
             (r#"{{ index $ `a` | b64dec }} {{ index . "b" | default "x" }} {{ if index . "c" }}"#, &["a"]),
             (r#"{{ index .a "b" }} {{ index $c "d" }}"#, &["a"]),
             ("{{/* .a */}}{{ .b }}{{ range .c }}{{ .d }}{{ end }}", &["b"]),
+            (
+                r#"{{ .a }}{{ if index . "b" }}{{ .b }}{{ else if hasKey . "c" }}{{ .c }}{{ .d }}{{ end }}"#,
+                &["a", "d"],
+            ),
             ("{{ \"open", &[]),
         ] {
             assert_eq!(Vec::from_iter(fields(template)), expected, "{template}");

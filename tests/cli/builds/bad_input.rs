@@ -89,6 +89,7 @@ kind: [
 \0GITCRYPT\0
 == plain/syntax.yaml
 kind: a: b
+apiVersion: v1
 == plain/template.yaml
 apiVersion: v1
 kind: Secret

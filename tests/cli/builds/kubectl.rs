@@ -59,6 +59,11 @@ fn patches_are_as_in_kustomize() {
 }
 
 #[test]
+fn yaml_words_merge_keys_and_field_specs_are_as_in_kustomize() {
+    assert!(compare(include_str!("overlays/details.txt")));
+}
+
+#[test]
 fn one_base_under_two_prefixes_is_as_in_kustomize() {
     assert!(compare(include_str!("overlays/tenants.txt")));
 }
@@ -68,6 +73,8 @@ fn builds_that_fail_in_kustomize_also_fail_here() {
     for fields in [
         "resources: [web.yaml, web.yaml]",
         "resources: web.yaml",
+        "resources: [repeated-key.yaml]",
+        "secretGenerator: [{name: a, literal: [a=b]}]",
         "resources: [../empty]",
         "components: [../empty-component]",
         "resources: [../component]",
@@ -78,6 +85,7 @@ fn builds_that_fail_in_kustomize_also_fail_here() {
         "secretGenerator: [{name: a, literals: [a=b]}, {name: a, literals: [c=d]}]",
     ] {
         let others = "== empty/kustomization.yaml\nresources:\n== empty-component/kustomization.yaml\nkind: Component\n\
+            == top/repeated-key.yaml\n{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {}, spec: {}}\n\
             == top/web.yaml\n@Pod web\n== base/kustomization.yaml\nnamespace: a\n== component/kustomization.yaml\nkind: Component\nnamespace: a";
         assert!(!compare(&format!("== top/kustomization.yaml\n{fields}\n{others}")), "{fields}");
     }

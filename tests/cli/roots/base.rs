@@ -92,7 +92,7 @@ fn work_tree_and_index_are_not_touched() {
         ([read(".git/index"), read(".git/HEAD"), read("prod/mail.yaml")], repository.git(&["count-objects"]))
     };
     let before = state();
-    assert_eq!(repository.scan(&BASE).0, 1);
+    assert_eq!(repository.run(&["scan", ".", "--base", "HEAD"]).code, 1);
     assert_eq!(state(), before);
 }
 

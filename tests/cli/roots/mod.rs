@@ -6,6 +6,8 @@
 mod base;
 mod check;
 mod config;
+mod files;
+mod generators;
 mod scan;
 
 use std::process::Command;
@@ -86,6 +88,10 @@ impl Repository {
 
     /// Runs `scan .`. Returns the exit code and the findings, each as `SEVERITY REASON FILE:LINE [OVERLAYS]`.
     fn scan(&self, flags: &[&str]) -> (i32, String) {
+        if flags.contains(&"--base") {
+            // Otherwise each new file would get a note, because Git does not track it.
+            self.git(&["add", "--intent-to-add", "--ignore-removal", "."]);
+        }
         let run = self.run(&[&["scan", ".", "-o", "json"], flags].concat());
         let findings: Vec<_> = run.json()["findings"].as_array().unwrap().iter().map(finding).collect();
         (run.code, findings.join("; "))

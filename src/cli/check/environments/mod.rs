@@ -77,7 +77,8 @@ impl Environments {
         match path {
             Named::File(file) => self.input.each(file, visit)?,
             Named::Folder(folder) => {
-                let repository = folder.read();
+                let mut repository = folder.read();
+                repository.roots.iter_mut().for_each(Root::require_all_files);
                 read_plain(&mut self.input, folder, &repository, &mut visit)?;
                 for root in repository.roots.iter().filter(|root| root.is_kustomized) {
                     let problems = root
@@ -140,9 +141,10 @@ impl Environments {
                     effect => self.gaps.insert(effect, problem, None),
                 }
             }
-            for root in
+            for mut root in
                 repository.roots.into_iter().filter(|it| it.is_kustomized && ids.insert(folder.id_of(it)))
             {
+                root.require_all_files();
                 for problem in &root.problems {
                     self.gaps.insert(Effect::of(problem, Some(&root), true), problem, Some(&root.name));
                 }

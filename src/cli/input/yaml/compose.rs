@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::node::{Entry, Node, Origin};
 use super::problem::{self, RepeatedKey, Unreadable, line_of};
-use super::resolve;
+use super::{Dialect, resolve};
 use crate::api::Message;
 
 /// The maximum nesting depth of lists and maps. Real Kubernetes objects, even large CRDs, stay below 100 levels.
@@ -34,6 +34,7 @@ pub(crate) struct Tree {
 pub(super) fn trees(
     text: &str,
     first_line: u32,
+    dialect: Dialect,
     mut origin: impl FnMut() -> Option<Arc<Origin>>,
 ) -> impl Iterator<Item = Result<Tree, Unreadable>> {
     let mut options = Options::default();
@@ -51,6 +52,7 @@ pub(super) fn trees(
                         parser,
                         text,
                         first_line,
+                        dialect,
                         origin,
                         anchors,
                         alias_weight: 0,
@@ -78,6 +80,7 @@ struct Composer<'p, 'a> {
     text: &'a str,
     /// The line of the file on which `text` begins.
     first_line: u32,
+    dialect: Dialect,
     origin: Option<Arc<Origin>>,
     anchors: HashMap<usize, Node>,
     alias_weight: usize,
@@ -130,7 +133,7 @@ impl<'a> Composer<'_, 'a> {
         let here = Node::written(self.origin.clone(), line, block_line);
         let (node, anchor) = match event {
             Event::Scalar(text, style, anchor, tag) => {
-                let value = resolve::resolve(&text, style, tag.as_deref());
+                let value = resolve::resolve(&text, style, tag.as_deref(), self.dialect);
                 match value.map_err(|problem| self.at(&span, problem))? {
                     Value::String(text) => (here.with_shared_text(self.intern(&text)), anchor),
                     value => (here.with_value(value), anchor),
@@ -217,8 +220,8 @@ impl<'a> Composer<'_, 'a> {
                 entries.extend(merged.into_iter().map(|entry| (entry, true)));
                 continue;
             }
-            let key =
-                resolve::key(&text, style, tag.as_deref()).ok_or_else(|| self.at(&span, problem::KEY))?;
+            let key = resolve::key(&text, style, tag.as_deref(), self.dialect)
+                .ok_or_else(|| self.at(&span, problem::KEY))?;
             if let Some(lookalike) = problem::lookalike_before(&key).filter(|_| plain) {
                 return Err(self.at(&span, lookalike));
             }
@@ -229,6 +232,10 @@ impl<'a> Composer<'_, 'a> {
             let mut value = self.node(found, depth + 1)?.on_line(line);
             value.lacks_colon = value.is_null() && self.ends_entry(&span);
             entries.push(((self.intern(&key), value), false));
+        }
+        if self.dialect == Dialect::Kustomize {
+            // The last entry of a key wins, so move the merged entries to the front.
+            entries.sort_by_key(|(_, is_merged)| !is_merged);
         }
         entries.sort_by(|((left, _), _), ((right, _), _)| left.cmp(right));
         for pair in entries.windows(2) {
@@ -262,8 +269,6 @@ impl<'a> Composer<'_, 'a> {
 
 /// Returns the entries that a YAML merge key (`<<: *other`) adds to a map. If `source` is a list of maps, earlier maps take
 /// precedence.
-///
-/// Merged entries override the entries written above the `<<`. This follows kubectl, not the YAML spec.
 fn merge(source: &Node) -> Option<Vec<Entry>> {
     let maps = if source.is_list() { source.items() } else { std::slice::from_ref(source) };
     maps.iter().all(Node::is_map).then(|| maps.iter().rev().flat_map(Node::entries).cloned().collect())

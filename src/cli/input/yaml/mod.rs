@@ -29,6 +29,15 @@ pub use problem::{
 /// A YAML tree that is used to look up the line of a field.
 pub type Lines = Node;
 
+/// The tool whose reading of YAML to reproduce.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Dialect {
+    /// `yes`, `on` and `y` are booleans, and a merge key overrides the keys above it.
+    Kubectl,
+    /// How kustomize reads resources: only `true` and `false` are booleans, and a merge key overrides nothing.
+    Kustomize,
+}
+
 /// One document of a YAML or JSON text.
 pub struct Document {
     /// The document's 1-based number in the text. Empty documents are counted too.
@@ -58,6 +67,15 @@ pub(crate) fn trees(
     text: &str,
     file: Option<Arc<str>>,
 ) -> impl Iterator<Item = (u32, Result<Tree, Unreadable>)> {
+    trees_as(text, file, Dialect::Kubectl)
+}
+
+/// Like [`trees`], but in the given dialect.
+pub(crate) fn trees_as(
+    text: &str,
+    file: Option<Arc<str>>,
+    dialect: Dialect,
+) -> impl Iterator<Item = (u32, Result<Tree, Unreadable>)> {
     let mut document = 0;
     let mut origin = move || {
         document += 1;
@@ -70,7 +88,7 @@ pub(crate) fn trees(
         Some(Err(error)) => Box::new(std::iter::once(Err(error))),
         None => match hidden_separator(text) {
             Some(error) => Box::new(std::iter::once(Err(error))),
-            None => Box::new(compose::trees(text, 1, origin)),
+            None => Box::new(compose::trees(text, 1, dialect, origin)),
         },
     };
     (1..).zip(trees).filter(|(_, tree)| !tree.as_ref().is_ok_and(|tree| tree.node.is_null()))
@@ -134,7 +152,7 @@ fn json_mistake(text: &str, error: &serde_json::Error, complete: usize) -> Optio
 /// Parses one JSON value with the YAML parser, to get line numbers. Falls back to the JSON parser if the YAML parser fails,
 /// for example on a very long key. All fields then get the value's first line.
 fn json(line: u32, text: &str, origin: Option<Arc<Origin>>) -> Result<Tree, Unreadable> {
-    let read = compose::trees(text, line, || origin.clone()).next();
+    let read = compose::trees(text, line, Dialect::Kubectl, || origin.clone()).next();
     read.unwrap_or(Err(Unreadable { line, problem: problem::SYNTAX })).or_else(|error| {
         let value =
             serde_json::from_str(text).ok().filter(|_| error.problem != problem::DEPTH).ok_or(error)?;

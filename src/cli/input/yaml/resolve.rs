@@ -8,14 +8,26 @@ use base64::Engine as _;
 use granit_parser::{ScalarStyle, Tag};
 use serde_json::{Number, Value};
 
-use super::problem;
+use super::{Dialect, problem};
 use crate::api::Message;
 
 /// Resolves a scalar. Without a tag, a plain scalar's type is inferred and a quoted scalar is a string.
-pub(super) fn resolve(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Result<Value, Message> {
+pub(super) fn resolve(
+    text: &str,
+    style: ScalarStyle,
+    tag: Option<&Tag>,
+    dialect: Dialect,
+) -> Result<Value, Message> {
     let guess_as = |fits: fn(&Value) -> bool| Some(guess(text)?).filter(fits).ok_or(problem::TAG);
     match tag.and_then(|tag| tag.suffix_in_namespace("tag:yaml.org,2002:")).as_deref() {
-        None if tag.is_none() && style == ScalarStyle::Plain => guess(text),
+        None if tag.is_none() && style == ScalarStyle::Plain => match guess(text)? {
+            Value::Bool(flag)
+                if dialect == Dialect::Kustomize && !text.eq_ignore_ascii_case(&flag.to_string()) =>
+            {
+                Ok(Value::String(text.to_owned()))
+            }
+            value => Ok(value),
+        },
         Some("bool") => guess_as(Value::is_boolean),
         Some("null") => guess_as(Value::is_null),
         Some("int") if integer(&text.replace('_', "")).is_none() => Err(problem::TAG),
@@ -31,8 +43,8 @@ pub(super) fn resolve(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Resu
 }
 
 /// Converts a mapping key to a JSON key, or `None` if it cannot be one.
-pub(super) fn key(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Option<String> {
-    match resolve(text, style, tag).ok()? {
+pub(super) fn key(text: &str, style: ScalarStyle, tag: Option<&Tag>, dialect: Dialect) -> Option<String> {
+    match resolve(text, style, tag, dialect).ok()? {
         Value::String(text) => Some(text),
         Value::Bool(flag) => Some(flag.to_string()),
         Value::Number(number) => Some(number.to_string()),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use super::fields::Field;
 use crate::api::Message;
@@ -67,11 +68,22 @@ pub struct Build {
     /// Comparing the built objects is not enough. For example, if a remote base is skipped, editing a patch for that base
     /// changes no built object.
     pub inputs: u64,
+    /// The files that the build has read, formatted for output. Files that objects come from need not be listed. `--base`
+    /// names each changed file that no build has read.
+    pub files: BTreeSet<Arc<str>>,
+    /// The files of generators that are missing, and that Git ignores. The build continues without their content, because
+    /// whoever applies it by hand has them.
+    pub kept_out: BTreeSet<Problem>,
 }
 
 impl Build {
     pub fn report(&mut self, kind: ProblemKind, node: &Node, message: Message) {
         self.problems.insert(Problem::at(kind, node, message));
+    }
+
+    /// Records that the build has read `file`, which is formatted for output.
+    pub fn mark_read(&mut self, file: impl Into<Arc<str>>) {
+        self.files.insert(file.into());
     }
 
     /// Adds a kustomization or a patch to the `inputs` hash, which detects changes between Git revisions. Does nothing until
@@ -107,7 +119,9 @@ impl Build {
         if let Some(limit) = base.problems.iter().find(|problem| problem.kind == ProblemKind::Limit) {
             return Err(Stop(limit.clone()));
         }
-        self.steps.spend(base.problems.len() + base.fields.len(), entry)?;
+        self.steps.spend(base.problems.len() + base.fields.len() + base.files.len(), entry)?;
+        self.kept_out.extend(base.kept_out.iter().cloned());
+        self.files.extend(base.files.iter().cloned());
         self.problems.extend(base.problems.iter().cloned());
         self.fields.extend(base.fields.iter().cloned());
         self.hash_input(base.inputs);

@@ -6,12 +6,16 @@ use std::rc::Rc;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::resource::Resource;
 
-/// Whether a field holds another object's name or a namespace.
+/// What a field holds, and so how kustomize changes it.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub enum Content {
     /// The field names another object. The string is that object's kind.
     NameOf(String),
     Namespace,
+    /// The field gets the kustomization's `namePrefix`.
+    Prefixed,
+    /// The field gets the kustomization's `nameSuffix`.
+    Suffixed,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -32,14 +36,16 @@ impl Field {
     }
 }
 
-/// Parses the `nameReference` and `namespace` field specs in one document of a `configurations` file.
+/// Parses the `nameReference`, `namespace`, `namePrefix` and `nameSuffix` field specs in one document of a `configurations` file.
 pub fn configured(configuration: &Node) -> impl Iterator<Item = Rc<Field>> {
     let names = configuration.items_at(&["nameReference"]).iter().flat_map(|reference| {
         let named = reference.text_at(&["kind"]);
         reference.items_at(&["fieldSpecs"]).iter().map(|spec| (Content::NameOf(named.to_owned()), spec))
     });
     let namespaces = configuration.items_at(&["namespace"]).iter().map(|spec| (Content::Namespace, spec));
-    names.chain(namespaces).map(|(content, spec)| {
+    let prefixed = configuration.items_at(&["namePrefix"]).iter().map(|spec| (Content::Prefixed, spec));
+    let suffixed = configuration.items_at(&["nameSuffix"]).iter().map(|spec| (Content::Suffixed, spec));
+    names.chain(namespaces).chain(prefixed).chain(suffixed).map(|(content, spec)| {
         let [group, kind, path] = ["group", "kind", "path"].map(|key| spec.text_at(&[key]).to_owned());
         Rc::new(Field { content, group, kind, path, create: spec.get("create").is_some_and(Node::is_true) })
     })

@@ -10,14 +10,21 @@ use super::kustomization::file_source;
 use super::{Builder, Kustomization};
 use crate::api::Message;
 use crate::cli::input::yaml::{Entry, Node};
-use crate::cli::repository::problem::{ProblemKind, message};
+use crate::cli::repository::paths::Unresolved;
+use crate::cli::repository::problem::{Problem, ProblemKind, message};
 use crate::cli::repository::resource::Resource;
+use crate::cli::repository::segments::joined_lexically;
+use crate::rules::scan::unknown::placeholder;
 
 const NO_NAME: Message = Message::new("a generator needs a name", "");
 const INVALID_LITERAL: Message = Message::new("a literal must be KEY=VALUE", "");
 const INVALID_KEY: Message = Message::new(
     "a key from this entry is invalid",
     "use only letters, digits, dashes, underscores and dots in keys",
+);
+const KEPT_OUT: Message = Message::new(
+    "the file on this line does not exist, and Git ignores it",
+    "create it before the build, or commit it encrypted",
 );
 const REPEATED_KEY: Message = Message::new("the generator has a key twice", "keep one of them");
 
@@ -37,7 +44,8 @@ impl Builder<'_> {
                     build.report(ProblemKind::Invalid, generator, NO_NAME);
                 } else if let Some(pairs) = self.pairs(build, &kustomization.folder, generator)? {
                     let options = [kustomization.fields.get("generatorOptions"), generator.get("options")];
-                    add_or_merge(build, object(kind, generator, &pairs, options), generator)?;
+                    let new = object(kind, generator, &pairs, options);
+                    add_or_merge(build, new, generator.text_at(&["behavior"]), generator)?;
                 }
             }
         }
@@ -53,7 +61,13 @@ impl Builder<'_> {
         generator: &'a Node,
     ) -> Result<Option<Vec<Pair<'a>>>, Stop> {
         let (mut pairs, mut is_complete) = (Vec::new(), true);
+        let mut unknown_keys = None;
         for entry in generator.items_at(&["envs"]).iter().chain(generator.get("env")) {
+            if self.is_kept_out(build, folder, entry) {
+                unknown_keys =
+                    Some(Pair { key: placeholder("keys"), value: placeholder("value").into(), entry });
+                continue;
+            }
             let content = self.content(build, folder, entry)?;
             is_complete &= content.is_some();
             let content = content.unwrap_or_default();
@@ -81,7 +95,12 @@ impl Builder<'_> {
         }
         for entry in generator.items_at(&["files"]) {
             let (key, path) = file_source(entry.text().unwrap_or_default());
-            let content = self.content(build, folder, &entry.with_text(path))?;
+            let path = entry.with_text(path);
+            let content = if self.is_kept_out(build, folder, &path) {
+                Some(placeholder("value").into())
+            } else {
+                self.content(build, folder, &path)?
+            };
             is_complete &= content.is_some();
             pairs.extend(content.map(|value| Pair { key: key.to_owned(), value, entry }));
         }
@@ -98,7 +117,21 @@ impl Builder<'_> {
         {
             build.report(ProblemKind::Invalid, again.entry, REPEATED_KEY);
         }
+        pairs.extend(unknown_keys);
         Ok(is_complete.then_some(pairs))
+    }
+
+    /// Whether the file that `entry` names is missing and ignored by Git. If so, records that in `build`.
+    fn is_kept_out(&mut self, build: &mut Build, folder: &str, entry: &Node) -> bool {
+        let paths = &mut self.loader.paths;
+        let is_kept_out = entry.text().is_some_and(|written| {
+            paths.resolve(folder, written) == Err(Unresolved::Missing)
+                && joined_lexically(folder, written).is_some_and(|path| paths.files.is_ignored(&path))
+        });
+        if is_kept_out {
+            build.kept_out.insert(Problem::at(ProblemKind::Missing, entry, KEPT_OUT));
+        }
+        is_kept_out
     }
 
     fn content(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Result<Option<Vec<u8>>, Stop> {
@@ -176,9 +209,13 @@ fn with_entries<'a>(node: &Node, path: &[&str], entries: impl IntoIterator<Item 
 
 /// Adds a generated object to the build. With `behavior: merge` or `replace`, updates the existing object of that name
 /// instead.
-fn add_or_merge(build: &mut Build, new: Resource, generator: &Node) -> Result<(), Stop> {
-    let behavior = generator.text_at(&["behavior"]);
-    let old = build.resources.iter_mut().find(|old| old.is_named_by("v1", new.id()));
+pub(super) fn add_or_merge(
+    build: &mut Build,
+    new: Resource,
+    behavior: &str,
+    generator: &Node,
+) -> Result<(), Stop> {
+    let old = build.resources.iter_mut().find(|old| old.is_named_by(new.api_version(), new.id()));
     let (summary, remedy) = match (old, matches!(behavior, "merge" | "replace")) {
         (None, false) => return build.append([new], generator),
         (Some(old), true) => {

@@ -3,6 +3,7 @@
 //! Charts are not rendered. Instead, each chart's values are added to the build as an object, because they can name Secrets.
 //! Generators are not run, but the `plugins` module emulates the KSOPS generator.
 
+use std::collections::HashMap;
 use std::rc::Rc;
 
 use serde_json::json;
@@ -80,11 +81,26 @@ impl Builder<'_> {
         let mut node =
             chart.with_value(json!({"apiVersion": "builtin", "kind": KIND})).with("valuesInline", values);
         let name = ["releaseName", "name", "chartName"].iter().find_map(|field| chart.get(field));
+        if let Some(name) = name {
+            node = node.with("releaseName", name.clone());
+        }
         for (field, value) in [("name", name), ("namespace", chart.get("namespace"))] {
             if let Some(value) = value {
                 node = node.with_field(&["metadata", field], value.clone());
             }
         }
         build.append([Resource::generated(node)], chart)
+    }
+}
+
+/// Several charts may share a release name. Numbers their objects, so that a later one does not replace an earlier one.
+pub(super) fn number_releases(build: &mut Build) {
+    let mut counts = HashMap::new();
+    for release in build.resources.iter_mut().filter(|resource| resource.kind() == KIND) {
+        let count = counts.entry((release.id().namespace.to_owned(), release.name().to_owned())).or_insert(0);
+        *count += 1;
+        if *count > 1 {
+            release.rename(&format!("{}-{count}", release.name()));
+        }
     }
 }

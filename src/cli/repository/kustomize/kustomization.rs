@@ -44,6 +44,11 @@ const OTHER_FIELDS: [&str; 14] = [
     "vars",
 ];
 
+/// The fields of an entry of `configMapGenerator`. An entry of `secretGenerator` also has `type`.
+const GENERATOR_FIELDS: [&str; 8] =
+    ["behavior", "env", "envs", "files", "literals", "name", "namespace", "options"];
+
+const UNKNOWN_GENERATOR_FIELD: Message = Message::new("a generator has no such field", "check its spelling");
 const UNKNOWN_FIELD: Message = Message::new("a kustomization has no such field", "check its spelling");
 const NO_LIST: Message = Message::new("this field must be a list", "put a dash (-) before each entry");
 const NO_MAP: Message =
@@ -82,6 +87,10 @@ impl Kustomization {
                 None => invalid(value, UNKNOWN_FIELD),
                 Some(_) if value.is_null() => {}
                 Some(known) if LISTS.contains(known) && !value.is_list() => invalid(value, NO_LIST),
+                Some(known @ (&"configMapGenerator" | &"secretGenerator")) => {
+                    let generators = value.items().iter().map(|it| generator(it, known, &mut invalid));
+                    fields.push(((*known).into(), value.with_items(generators)));
+                }
                 Some(known) => fields.push(((*known).into(), value.clone())),
             }
         }
@@ -137,6 +146,20 @@ impl Kustomization {
         paths.retain(|path| !path.is_empty() && !path.contains('\n'));
         paths
     }
+}
+
+/// Returns an entry of the generator list `list` with its field names in lower case. Calls `invalid` for each unknown field.
+fn generator(entry: &Node, list: &str, invalid: &mut impl FnMut(&Node, Message)) -> Node {
+    let mut fields = Vec::new();
+    for (key, value) in entry.entries() {
+        let key = key.to_lowercase();
+        if GENERATOR_FIELDS.contains(&key.as_str()) || key == "type" && list == "secretGenerator" {
+            fields.push((key.into(), value.clone()));
+        } else {
+            invalid(value, UNKNOWN_GENERATOR_FIELD);
+        }
+    }
+    entry.with_entries(fields)
 }
 
 /// Splits an entry of a generator's `files`, which is `PATH` or `KEY=PATH`, into key and path. The key defaults to the file

@@ -107,7 +107,11 @@ fn list<'a>(
         let name = key_of(change);
         // If several items of the patch have the same key, use only the first.
         if name.as_ref().is_none_or(|name| patched.insert(name.clone())) {
-            items.extend(value(name.and_then(|name| by_key.get(&name).copied()), change, kind, "")?);
+            match name.and_then(|name| by_key.get(&name).copied()) {
+                // Unlike kubectl, kustomize keeps the old item when an item of the patch asks to replace it.
+                Some(old) if change.text_at(&[DIRECTIVE]) == "replace" => items.push(old.clone()),
+                old => items.extend(value(old, change, kind, "")?),
+            }
         }
     }
     let untouched = old_items.iter().filter(|item| key_of(item).is_none_or(|name| !patched.contains(&name)));

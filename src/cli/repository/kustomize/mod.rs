@@ -31,9 +31,11 @@ use super::files::FileKind;
 use super::loader::{Loader, Parsed};
 use super::paths::Unresolved;
 use super::problem::{PATH_MISSING, PATH_OUTSIDE, Problem, ProblemKind};
+use super::segments::joined_lexically;
 use crate::api::Message;
+use crate::cli::input::object::Place;
 use crate::cli::input::source::KUSTOMIZATION_NAMES;
-use crate::cli::input::yaml::Node;
+use crate::cli::input::yaml::{Dialect, Node, repeated_keys};
 
 const MAX_NESTING: usize = 100;
 const TOO_DEEP: Message =
@@ -42,6 +44,8 @@ const TOO_DEEP: Message =
 const COMPONENT_STEPS: usize = 1_000;
 
 const REMOTE: Message = Message::new("a remote base or file is not fetched", "");
+const SPARSE: Message =
+    Message::new("the sparse checkout lacks the path on this line", "add it with git sparse-checkout add");
 const CYCLE: Message =
     Message::new("kustomizations include each other in a cycle", "remove one of the entries");
 const NO_KUSTOMIZATION: Message =
@@ -120,6 +124,9 @@ impl<'a> Builder<'a> {
     fn steps(&mut self, build: &mut Build, kustomization: &Kustomization) -> Result<(), Stop> {
         let Kustomization { folder, fields, .. } = kustomization;
         build.problems.extend(kustomization.problems.iter().cloned());
+        if !kustomization.file.is_empty() {
+            build.mark_read(self.loader.paths.location.display(&kustomization.file));
+        }
         for entry in kustomization.list("resources").iter().chain(kustomization.list("bases")) {
             self.add_resource(build, folder, entry)?;
         }
@@ -166,12 +173,18 @@ impl<'a> Builder<'a> {
                 }
             }
             Some((path, FileKind::File)) => {
-                let (objects, problems) = self.loader.parse(&path).objects();
+                let (objects, problems) = self.loader.parse_as(&path, Dialect::Kustomize).objects();
                 build.problems.extend(problems);
                 for object in &objects {
                     let has_name = object.node.field(&["metadata", "name"]).is_some();
                     if !object.node.entries().is_empty() && (object.kind().is_empty() || !has_name) {
                         build.report(ProblemKind::Invalid, &object.node, NO_OBJECT);
+                    }
+                    // A Secret with a repeated key is reported later, as unreadable input.
+                    if let Some(first) = object.repeated.first().filter(|_| object.kind() != "Secret") {
+                        let place = Place { line: first.line, ..Place::of(&object.node) };
+                        let message = repeated_keys(&object.repeated);
+                        build.problems.insert(Problem { kind: ProblemKind::Invalid, place, message });
                     }
                 }
                 build
@@ -214,14 +227,25 @@ impl<'a> Builder<'a> {
             None if entry.is_null() => return None,
             None => (ProblemKind::Invalid, NO_PATH),
             Some(path) => match self.loader.paths.resolve(folder, &path) {
-                Ok(found) => return Some(found),
+                Ok((found, kind)) => {
+                    if kind == FileKind::File {
+                        build.mark_read(self.loader.paths.location.display(&found));
+                    }
+                    return Some((found, kind));
+                }
                 Err(_) if is_remote(&path) => (ProblemKind::Remote, REMOTE),
+                Err(_) if self.is_outside_checkout(folder, &path) => (ProblemKind::Encrypted, SPARSE),
                 Err(Unresolved::Missing) => (ProblemKind::Missing, PATH_MISSING),
                 Err(Unresolved::Outside) => (ProblemKind::Outside, PATH_OUTSIDE),
             },
         };
         build.report(kind, entry, message);
         None
+    }
+
+    fn is_outside_checkout(&self, folder: &str, written: &str) -> bool {
+        joined_lexically(folder, written)
+            .is_some_and(|path| self.loader.paths.files.is_outside_checkout(&path))
     }
 
     fn resolve_file(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Option<String> {
@@ -235,8 +259,18 @@ impl<'a> Builder<'a> {
 
     /// Parses the YAML file that `entry` names, and adds any errors to `build`.
     fn parse(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Option<Rc<Parsed>> {
+        self.parse_as(build, folder, entry, Dialect::Kubectl)
+    }
+
+    fn parse_as(
+        &mut self,
+        build: &mut Build,
+        folder: &str,
+        entry: &Node,
+        dialect: Dialect,
+    ) -> Option<Rc<Parsed>> {
         let file = self.resolve_file(build, folder, entry)?;
-        let parsed = self.loader.parse(&file);
+        let parsed = self.loader.parse_as(&file, dialect);
         build.problems.extend(parsed.problems.iter().cloned());
         parsed.documents.iter().for_each(|tree| build.record_input(&tree.node));
         Some(parsed)

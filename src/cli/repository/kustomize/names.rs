@@ -9,6 +9,7 @@ use sha2::{Digest, Sha256};
 
 use super::build::{Build, Stop};
 use super::fields::{self, Content};
+use super::helm;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::resource::{History, Resource};
 
@@ -49,6 +50,7 @@ const ELSEWHERE: [(&str, &str); 12] = [
 fn pod_spec(kind: &str) -> Option<&'static str> {
     match kind {
         "Pod" => Some("spec"),
+        "PodTemplate" => Some("template/spec"),
         "Deployment" | "ReplicaSet" | "DaemonSet" | "StatefulSet" | "Job" => Some("spec/template/spec"),
         "CronJob" => Some("spec/jobTemplate/spec/template/spec"),
         _ => None,
@@ -66,6 +68,7 @@ pub fn finish(build: &mut Build, hashed: &mut BTreeMap<String, String>) -> Resul
         resource.rename(&name);
     }
     update_references(build)?;
+    helm::number_releases(build);
     build.resources.retain(|resource| {
         let local = resource.node.field(&["metadata", "annotations", "config.kubernetes.io/local-config"]);
         local.and_then(Node::scalar).is_none_or(|value| value == "false")

@@ -7,7 +7,7 @@ use super::merge::{Mismatch, merge};
 use super::select::Target;
 use super::{Builder, Kustomization, json_patch};
 use crate::api::Message;
-use crate::cli::input::yaml::Node;
+use crate::cli::input::yaml::{Dialect, Node};
 use crate::cli::repository::loader::Parsed;
 use crate::cli::repository::problem::{ProblemKind, message};
 use crate::cli::repository::resource::Resource;
@@ -58,20 +58,35 @@ impl Builder<'_> {
         Ok(())
     }
 
+    /// Kustomize parses a strategic merge patch like a resource, but converts a JSON patch to JSON as kubectl would.
     fn load_patch(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Option<Rc<Parsed>> {
+        let patch = self.load_patch_as(build, folder, entry, Dialect::Kustomize)?;
+        if patch.documents.first().is_some_and(|tree| tree.node.is_list()) {
+            return self.load_patch_as(build, folder, entry, Dialect::Kubectl);
+        }
+        Some(patch)
+    }
+
+    fn load_patch_as(
+        &mut self,
+        build: &mut Build,
+        folder: &str,
+        entry: &Node,
+        dialect: Dialect,
+    ) -> Option<Rc<Parsed>> {
         let given =
             |field| entry.get(field).filter(|value| value.text().is_some_and(|text| !text.is_empty()));
         let inline = match (entry.text(), given("path"), given("patch")) {
             (Some(text), ..) if text.contains(": ") || text.contains('\n') => entry,
-            (Some(_), ..) => return self.parse(build, folder, entry),
-            (None, Some(path), None) => return self.parse(build, folder, path),
+            (Some(_), ..) => return self.parse_as(build, folder, entry, dialect),
+            (None, Some(path), None) => return self.parse_as(build, folder, path, dialect),
             (None, None, Some(inline)) => inline,
             _ => {
                 build.report(ProblemKind::Patch, entry, NO_PATCH);
                 return None;
             }
         };
-        let parsed = Parsed::inline(inline);
+        let parsed = Parsed::inline_as(inline, dialect);
         build.problems.extend(parsed.problems.iter().cloned());
         Some(Rc::new(parsed))
     }

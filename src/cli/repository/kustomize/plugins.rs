@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use super::build::{Build, Stop};
+use super::generate::add_or_merge;
 use super::{Builder, Kustomization, transform};
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
@@ -10,6 +11,10 @@ use crate::cli::repository::files::FileKind;
 use crate::cli::repository::loader::Parsed;
 use crate::cli::repository::problem::ProblemKind;
 use crate::cli::repository::resource::Resource;
+
+/// The annotations with which a generator plugin asks for a hash suffix, and for merging into an existing object.
+const NEEDS_HASH: &str = "kustomize.config.k8s.io/needs-hash";
+const BEHAVIOR: &str = "kustomize.config.k8s.io/behavior";
 
 const TRANSFORMER: Message = Message::new("a transformer is not run", "");
 
@@ -30,7 +35,13 @@ impl Builder<'_> {
             for transformer in &parsed.documents {
                 is_emulated &= run_builtin(build, &transformer.node)?;
             }
-            if !is_emulated {
+            if is_emulated {
+                parsed
+                    .documents
+                    .iter()
+                    .filter_map(|tree| tree.node.origin())
+                    .for_each(|it| build.mark_read(&*it.file));
+            } else {
                 build.report(ProblemKind::Plugin, entry, TRANSFORMER);
             }
         }
@@ -52,7 +63,16 @@ impl Builder<'_> {
         for entry in generator.items_at(&["files"]) {
             let parsed = self.parse_if_file(folder, entry);
             if parsed.is_none_or(|parsed| parsed.objects().0.iter().all(is_usable_encrypted)) {
+                let known = build.resources.len();
                 self.add_resource(build, folder, entry)?;
+                for mut object in build.resources.split_off(known) {
+                    // The real suffix depends on the decrypted values. Ours differs, but equally in all references.
+                    object.needs_hash =
+                        matches!(annotation(&object, NEEDS_HASH).as_str(), "true" | "True" | "TRUE" | "1");
+                    let behavior = annotation(&object, BEHAVIOR);
+                    build.visit_all(1, entry)?;
+                    add_or_merge(build, object, &behavior, entry)?;
+                }
             } else {
                 is_emulated = false;
             }
@@ -70,14 +90,17 @@ impl Builder<'_> {
 
 /// Whether a SOPS-encrypted object can be added to the build without decrypting it.
 ///
-/// Its apiVersion, kind, name and namespace must be in plain text. It must also have no kustomize annotation. Such an
-/// annotation could request a hash suffix or a merge, which is not emulated here.
+/// Its apiVersion, kind, name and namespace must be in plain text, and so must its instructions to kustomize.
 fn is_usable_encrypted(object: &Resource) -> bool {
     let identity = [object.api_version(), object.kind(), object.name()];
-    let annotations = object.node.entries_at(&["metadata", "annotations"]);
+    let others =
+        [object.namespace().to_owned(), annotation(object, NEEDS_HASH), annotation(object, BEHAVIOR)];
     identity.iter().all(|text| !text.is_empty() && !text.starts_with("ENC["))
-        && !object.namespace().starts_with("ENC[")
-        && !annotations.iter().any(|(key, _)| key.starts_with("kustomize.config.k8s.io/"))
+        && others.iter().all(|text| !text.starts_with("ENC["))
+}
+
+fn annotation(object: &Resource, name: &str) -> String {
+    object.node.field(&["metadata", "annotations", name]).and_then(Node::scalar).unwrap_or_default()
 }
 
 /// Emulates a built-in transformer. Returns false if the transformer is not supported.

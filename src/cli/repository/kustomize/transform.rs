@@ -1,9 +1,10 @@
 //! Applies the fields of a kustomization that change every object: namespace, prefix, suffix, labels and annotations.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use super::build::{Build, Stop};
-use super::fields::{Content, update};
+use super::fields::{Content, Field, update};
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::resource::Resource;
 
@@ -40,9 +41,11 @@ pub fn apply(build: &mut Build, fields: &Node) -> Result<(), Stop> {
     }
     for (field, is_prefix) in [("namePrefix", true), ("nameSuffix", false)] {
         if let Some((node, affix)) = text(field) {
-            build.visit_all(STEPS + affix.len(), node)?;
+            build.visit_all(STEPS + affix.len() + build.fields.len(), node)?;
             let affix = Rc::from(affix);
-            build.resources.iter_mut().for_each(|resource| add_affix(resource, &affix, is_prefix));
+            for resource in &mut build.resources {
+                add_affix(resource, &affix, is_prefix, &build.fields);
+            }
         }
     }
     for entry in fields.items_at(&["labels"]) {
@@ -67,12 +70,21 @@ fn set_namespace(resource: &mut Resource, namespace: &Node) {
     }
 }
 
-fn add_affix(resource: &mut Resource, affix: &Rc<str>, is_prefix: bool) {
+fn add_affix(resource: &mut Resource, affix: &Rc<str>, is_prefix: bool, fields: &BTreeSet<Rc<Field>>) {
     if matches!(resource.kind(), "Namespace" | "CustomResourceDefinition" | "APIService") {
         return;
     }
-    let name = resource.name();
-    resource.rename(&if is_prefix { format!("{affix}{name}") } else { format!("{name}{affix}") });
+    let affixed = |name: &str| if is_prefix { format!("{affix}{name}") } else { format!("{name}{affix}") };
+    resource.rename(&affixed(resource.name()));
+    let content = if is_prefix { Content::Prefixed } else { Content::Suffixed };
+    for field in fields.iter().filter(|field| field.content == content && field.path != "metadata/name") {
+        let mut change = |name: &Node| Some(name.with_text(&affixed(name.text()?)));
+        if field.applies_to(resource)
+            && let Some(node) = update(&resource.node, &field.path, false, &mut change)
+        {
+            resource.node = node;
+        }
+    }
     let history = Rc::make_mut(&mut resource.history);
     if is_prefix { &mut history.prefixes } else { &mut history.suffixes }.push(Rc::clone(affix));
 }

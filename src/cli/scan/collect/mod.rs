@@ -1,5 +1,6 @@
 //! Evaluates all build roots of a scan, such as kustomize overlays, and merges their results into one report.
 
+mod files;
 mod findings;
 mod ignored;
 mod notes;
@@ -92,6 +93,13 @@ impl Scan {
         let is_new =
             |chart: &&String| self.base.as_ref().is_none_or(|base| !base.side.charts.contains(*chart));
         notes.extend(notes::charts(self.side.charts.iter().filter(is_new).collect()));
+        let mut not_read = Vec::new();
+        if let Some(base) = &self.base {
+            not_read = files::not_read(&self.side, base, &gaps);
+            notes.extend(files::not_read_note(&not_read, names_all));
+            notes.extend(files::untracked_note(&self.side, base, names_all));
+        }
+        notes.extend(files::sparse_note(&self.side.outside_checkout));
         notes.extend(notes::unchecked(&secrets));
         // Skip the "no Pod template" finding if some input is unreadable. The Pod templates may be in that input, which
         // already has an error.
@@ -116,6 +124,8 @@ impl Scan {
             base: self.base.map(|base| base.name),
             older,
             ignored,
+            changed_not_read: not_read.len(),
+            ignored_by_git: self.side.ignored,
         };
         let findings = shared::findings(&entries).map(JsonFinding::new).collect();
         if self.roots.iter().len() == 1 {
@@ -125,7 +135,7 @@ impl Scan {
                 entry.roots.clear();
             }
         }
-        let gaps = gaps.iter().map(|(_, problem, roots)| Gap::new(problem, roots)).collect();
+        let gaps = gaps.iter().map(|(_, problem, roots)| Gap::new(problem, roots)).chain(not_read).collect();
         ScanReport { api_version: API_VERSION, secrets, findings, gaps, summary, entries }
     }
 

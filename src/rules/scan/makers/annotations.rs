@@ -16,8 +16,10 @@ const NAMING: [(&str, &[&str]); 3] = [
 ];
 
 /// Annotations that ask cert-manager to issue the certificates of an Ingress or a Gateway.
-const ISSUERS: [&str; 3] =
-    ["cert-manager.io/issuer", "cert-manager.io/cluster-issuer", "kubernetes.io/tls-acme"];
+const ISSUERS: [&str; 2] = ["cert-manager.io/issuer", "cert-manager.io/cluster-issuer"];
+
+/// A boolean annotation that asks cert-manager for a certificate from its default issuer.
+const DEFAULT_ISSUER: &str = "kubernetes.io/tls-acme";
 
 /// Annotations that ask Reflector, kubernetes-replicator or kubed to copy a Secret to other namespaces.
 const COPIED: [&str; 4] = [
@@ -37,7 +39,11 @@ const FILLED_IN: [&str; 5] = [
 ];
 
 pub(super) fn asks_cert_manager(annotations: &Value) -> bool {
+    let is_false = |value: &Value| {
+        *value == false || matches!(value.as_str(), Some("" | "0" | "f" | "F" | "false" | "False" | "FALSE"))
+    };
     ISSUERS.iter().any(|name| annotations.get(name).is_some())
+        || annotations.get(DEFAULT_ISSUER).is_some_and(|value| !is_false(value))
 }
 
 /// The Secrets that `annotations` ask an operator to create. `tls` is the TLS section that belongs to these annotations,

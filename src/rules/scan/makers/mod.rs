@@ -221,12 +221,16 @@ impl Makers {
 /// Resolves conflicts between objects that write the same Secret. Returns the objects whose keys end up in the Secret, and
 /// the objects that have no effect.
 ///
-/// An ExternalSecret that owns its Secret overwrites the data of a plain Secret manifest. A SealedSecret refuses to
+/// An ExternalSecret that creates its Secret overwrites the data of a plain Secret manifest. A SealedSecret refuses to
 /// overwrite a plain Secret.
 pub(super) fn overrule(makers: Vec<&Maker>) -> (Vec<&Maker>, Vec<&Maker>) {
     let is_plain = |maker: &Maker| maker.object.kind == "Secret" && maker.reach == Reach::Namespace;
     let is_owner = |maker: &Maker, kind| maker.role == Role::Owns && maker.object.kind == kind;
-    if makers.iter().any(|maker| is_owner(maker, "ExternalSecret")) {
+    // With `creationPolicy: Orphan`, an ExternalSecret creates the Secret without owning it, and determines its type.
+    let is_orphaning = |maker: &Maker| {
+        maker.object.kind == "ExternalSecret" && maker.type_.is_some() && maker.keys.is_some()
+    };
+    if makers.iter().any(|maker| is_owner(maker, "ExternalSecret") || is_orphaning(maker)) {
         makers.into_iter().partition(|maker| !is_plain(maker))
     } else if makers.iter().any(|maker| is_plain(maker) && maker.keys.is_some()) {
         makers.into_iter().partition(|maker| !is_owner(maker, "SealedSecret"))

@@ -23,8 +23,8 @@ const VAULT: &[&str] = &["/spec/destination/annotations"];
 #[rustfmt::skip]
 const TABLE: &[(&str, &str, Read, &[&str])] = &[
     ("", "Secret", secret, OWN),
-    ("bitnami.com", "SealedSecret", sealed_secret, &["/metadata/annotations", "/spec/template/metadata/annotations"]),
-    ("external-secrets.io", "ExternalSecret", external_secret, &["/metadata/annotations", "/spec/target/template/metadata/annotations"]),
+    ("bitnami.com", "SealedSecret", sealed_secret, &["/spec/template/metadata/annotations"]),
+    ("external-secrets.io", "ExternalSecret", external_secret, &["/spec/target/template/metadata/annotations"]),
     ("external-secrets.io", "ClusterExternalSecret", cluster_external_secret, &[]),
     ("kubernetes-client.io", "ExternalSecret", own_name, &["/spec/template/metadata/annotations"]),
     ("cert-manager.io", "Certificate", certificate, &["/spec/secretTemplate/annotations"]),
@@ -65,7 +65,11 @@ pub(super) fn read(object: &Value, reference: &ObjectRef) -> Vec<Maker> {
             issuer.namespace.clone_from(&reference.namespace);
         }
     }
-    annotations::apply(object, pointers, makers)
+    // An ExternalSecret passes on its own annotations, but only if it has no template.
+    let passes_own = (reference.group(), reference.kind.as_str())
+        == ("external-secrets.io", "ExternalSecret")
+        && object.pointer("/spec/target/template").is_none_or(Value::is_null);
+    annotations::apply(object, if passes_own { OWN } else { pointers }, makers)
 }
 
 fn own_name(_: &Value, name: &str) -> Vec<Maker> {

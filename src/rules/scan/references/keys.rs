@@ -31,7 +31,9 @@ pub(super) fn beside<'a>(field: Field<'_>, siblings: &'a Map<String, Value>, is_
         "key" => is_sure && field.is_any(&["*secretname", "*secretref"]),
         "secretkey" => is_sure && field.name == "secretname" && siblings.len() == 2,
         _ if name.starts_with("existingsecret") => {
-            field.name.starts_with("existingsecret") && name.ends_with("key")
+            // `existingSecretAdminKey` belongs to `existingSecret` or `existingSecretAdmin`, but not to `existingSecretUser`.
+            let stem = field.name.strip_suffix("name").unwrap_or(field.name);
+            stem.starts_with("existingsecret") && name.starts_with(stem) && name.ends_with("key")
         }
         _ => is_sure && KEY_FIELDS.contains(&name),
     };

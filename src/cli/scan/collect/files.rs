@@ -1,0 +1,111 @@
+//! Builds the notes about files: changed files that no root read, untracked files that a root read, and a sparse checkout.
+
+use std::collections::{BTreeSet, HashSet};
+use std::fmt::Write as _;
+use std::path::Path;
+
+use super::Base;
+use crate::cli::gaps::{Effect, Gaps};
+use crate::cli::input::object::Place;
+use crate::cli::report::{Finding, Part};
+use crate::cli::scan::changes::Content;
+use crate::cli::scan::report::Gap;
+use crate::cli::scan::side::Side;
+use crate::rules::finding::Severity;
+use crate::rules::scan::ScanReason;
+use crate::rules::text::{counted, first_of};
+
+/// The maximum number of files that a note lists without `--all`.
+const NAMED: usize = 50;
+
+/// The maximum number of paths that the note about a sparse checkout names.
+const SPARSE_PATHS: usize = 3;
+
+/// Finds the changed files that may hold manifests or values, and that no scanned root read. A deleted file counts as read
+/// if a root read it at the `--base` revision.
+pub fn not_read(side: &Side, base: &Base, gaps: &Gaps) -> Vec<Gap> {
+    let read_now = files_of_roots(side, true);
+    let read_before = files_of_roots(&base.side, true);
+    let in_broken_root = files_of_roots(side, false);
+    let failing = failing_files(side, gaps);
+    let mut seen = HashSet::new();
+    let mut not_read = Vec::new();
+    for file in &base.side.changes.files {
+        let path = file.path.as_str();
+        let read = if file.is_deleted { &read_before } else { &read_now };
+        if read.contains(path) || failing.contains(path) || !seen.insert(path) {
+            continue;
+        }
+        let message = match file.content {
+            _ if in_broken_root.contains(path) => "its root cannot be built",
+            Content::Other => continue,
+            _ if file.is_deleted => "it is deleted, and was not scanned before",
+            Content::Chart => "its Helm chart is not rendered",
+            Content::Manifests => "it is not part of any root",
+        };
+        not_read.push(Gap { file: path.to_owned(), line: 1, message: message.to_owned(), roots: Vec::new() });
+    }
+    not_read
+}
+
+/// The files of the roots that were scanned, or else of those that were not.
+fn files_of_roots(side: &Side, is_scanned: bool) -> HashSet<&str> {
+    let roots = side.roots.iter().filter(|root| root.is_scanned == is_scanned);
+    roots.flat_map(|root| &root.files).map(|file| &**file).collect()
+}
+
+/// The files that need no note, because an error already says that they or their root cannot be read.
+fn failing_files<'a>(side: &'a Side, gaps: &'a Gaps) -> HashSet<&'a str> {
+    let mut files = HashSet::new();
+    let mut names = HashSet::new();
+    for (effect, problem, roots) in gaps.iter() {
+        if matches!(effect, Effect::Unreadable | Effect::NewlyBroken) {
+            files.insert(&*problem.place.file);
+            names.extend(roots);
+        }
+    }
+    let roots = side.roots.iter().filter(|root| names.contains(&root.name));
+    files.extend(roots.flat_map(|root| &root.files).map(|file| &**file));
+    files
+}
+
+/// The note that names the files from [`not_read`].
+pub fn not_read_note(files: &[Gap], names_all: bool) -> Option<Finding> {
+    let headline = format!("the scan did not read {}", counted(files.len(), "changed file"));
+    let files: Vec<_> = files.iter().map(|gap| (gap.file.as_str(), gap.message.as_str())).collect();
+    listing(&headline, &files, names_all)
+}
+
+/// The note for the files that the scan read, but that a commit would not contain.
+pub fn untracked_note(side: &Side, base: &Base, names_all: bool) -> Option<Finding> {
+    let read = files_of_roots(side, true).into_iter();
+    let untracked: BTreeSet<_> =
+        read.filter(|file| base.side.changes.is_untracked(Path::new(file))).collect();
+    let headline = format!("the scan read {} that Git does not track", counted(untracked.len(), "file"));
+    let files: Vec<_> =
+        untracked.into_iter().map(|file| (file, "a commit lacks it until you add it")).collect();
+    listing(&headline, &files, names_all)
+}
+
+/// The note for the paths that a sparse checkout leaves out.
+pub fn sparse_note(left_out: &BTreeSet<String>) -> Option<Finding> {
+    left_out.first()?;
+    let paths = first_of(left_out.iter().cloned(), SPARSE_PATHS);
+    let summary = format!("the checkout is sparse, so the scan does not see {paths}");
+    let remedy = "git sparse-checkout add includes a folder";
+    Some(Finding::new(Severity::Note, ScanReason::FileSkipped.as_str(), &summary, remedy))
+}
+
+/// Builds a note that lists `files`, each with a remark. Returns `None` if there are none.
+fn listing(headline: &str, files: &[(&str, &str)], names_all: bool) -> Option<Finding> {
+    files.first()?;
+    let shown = if names_all { files.len() } else { NAMED };
+    let more = if shown < files.len() { format!("; the first {shown} follow") } else { String::new() };
+    let mut note =
+        Finding::new(Severity::Note, ScanReason::FileSkipped.as_str(), &format!("{headline}{more}"), "");
+    for (file, remark) in files.iter().take(shown) {
+        let _ = write!(note.message, ". {file}: {remark}");
+        note.parts.push(Part::at(&Place { file: (*file).into(), document: 1, line: 1 }, remark, ""));
+    }
+    Some(note)
+}
