@@ -5,9 +5,9 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use serde_json::Value;
 
-use super::makers::{Maker, has_row};
+use super::makers::{Maker, has_row, refusal, sealed_for_other};
 use super::supply::fingerprints;
-use super::{Estate, Finding, ObjectRef, ScanReason, SecretName, template, word_at};
+use super::{Estate, Finding, ObjectRef, ScanReason, SecretName, template};
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
 use crate::rules::suggestion::nearest;
@@ -22,7 +22,7 @@ impl Estate {
         match (reference.group(), reference.kind.as_str()) {
             ("external-secrets.io", "ExternalSecret") => self.add_template(object, reference, &secret),
             (_, "SealedSecret") if !self.settings.is_cluster => {
-                let finding = sealed_for_other_namespace(object, reference).map(|it| it.about(&secret, None));
+                let finding = sealed_for_other(object, reference).map(|it| it.about(&secret, None));
                 self.errors.entry(reference.identity()).or_default().extend(finding);
             }
             _ => {}
@@ -31,6 +31,7 @@ impl Estate {
             self.makers.insert(reference, makers);
             return;
         }
+        self.errors.entry(reference.identity()).or_default().extend(makers.iter().filter_map(refusal));
         self.specs.insert(reference.identity(), fingerprints(object));
         let mut hasher = DefaultHasher::new();
         ["spec", "data", "stringData", "type"].map(|field| object.get(field)).hash(&mut hasher);
@@ -73,23 +74,4 @@ impl Estate {
             self.errors.entry(reference.identity()).or_default().push(finding.about(secret, Some(key)));
         }
     }
-}
-
-/// Warns if a SealedSecret was probably encrypted for another namespace. kubeseal records that namespace in `spec.template`.
-fn sealed_for_other_namespace(object: &Value, reference: &ObjectRef) -> Option<Finding> {
-    let own = word_at(object, "/metadata/namespace").filter(|it| !it.contains('$'))?;
-    let sealed =
-        word_at(object, "/spec/template/metadata/namespace").filter(|it| *it != own && !it.contains('$'))?;
-    let scope =
-        |at| word_at(object, &format!("{at}/metadata/annotations/sealedsecrets.bitnami.com~1cluster-wide"));
-    if ["", "/spec/template"].map(scope).contains(&Some("true")) {
-        return None;
-    }
-    let (own, sealed) = (quote_bounded(own), quote_bounded(sealed));
-    let summary = format!(
-        "{reference} is in namespace {own}, but its template says {sealed}. If it was sealed for that one, it cannot be decrypted"
-    );
-    let remedy = format!("seal it again for namespace {own}");
-    let finding = Finding::error(ScanReason::SealedForOtherNamespace, reference, summary, &remedy);
-    Some(finding.with_severity(Severity::Warning))
 }

@@ -10,7 +10,9 @@ closed_words! {
     pub enum ScanReason {
         /// An object refers to a key that the Secret does not have, and that no object will add to it.
         KeyNotMade,
-        /// A referenced Secret does not exist in the cluster or, with --complete, nothing in the input creates it.
+        /// A referenced Secret does not exist in the cluster or, with --complete, nothing in the input creates it. This is
+        /// also reported for a Secret that the API server would refuse, because of its name or because it lacks a key that
+        /// its type requires.
         SecretNotMade,
         /// Nothing creates a referenced Secret, but another Secret may be the intended one. It has a similar name, the same
         /// name in another namespace, or the referenced keys.
@@ -27,7 +29,7 @@ closed_words! {
         MakerDefinedTwice,
         /// Two ExternalSecrets or SealedSecrets own the same Secret. Their keys are not merged: the second one fails.
         MakerConflict,
-        /// A SealedSecret's template names a different namespace than its metadata, so it probably cannot be decrypted.
+        /// A SealedSecret's template names a different namespace or name than its metadata, so it probably cannot be decrypted.
         SealedForOtherNamespace,
         /// A Secret in imagePullSecrets has a type that the kubelet ignores, or lacks the key that its type requires.
         PullSecretIgnored,

@@ -8,6 +8,7 @@ mod check;
 mod config;
 mod files;
 mod generators;
+mod makers;
 mod scan;
 
 use std::process::Command;

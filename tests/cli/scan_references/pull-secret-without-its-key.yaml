@@ -1,6 +1,6 @@
 # The API server refuses this type without the key .dockerconfigjson.
 # flags: --complete
-# findings: error PullSecretIgnored
+# findings: error SecretNotMade, error PullSecretIgnored
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
 metadata: {name: pull, namespace: shop}

@@ -14,7 +14,6 @@ use crate::cli::repository::paths::Unresolved;
 use crate::cli::repository::problem::{Problem, ProblemKind, message};
 use crate::cli::repository::resource::Resource;
 use crate::cli::repository::segments::joined_lexically;
-use crate::rules::scan::unknown::placeholder;
 
 const NO_NAME: Message = Message::new("a generator needs a name", "");
 const INVALID_LITERAL: Message = Message::new("a literal must be KEY=VALUE", "");
@@ -27,6 +26,10 @@ const KEPT_OUT: Message = Message::new(
     "create it before the build, or commit it encrypted",
 );
 const REPEATED_KEY: Message = Message::new("the generator has a key twice", "keep one of them");
+
+/// Placeholders for the content of a file that is kept out of Git.
+const UNKNOWN_KEYS: &str = "${keys}";
+const UNKNOWN_VALUE: &str = "${value}";
 
 /// A key and value of the generated object. `entry` is the item of `literals`, `envs` or `files` that they come from.
 struct Pair<'a> {
@@ -65,7 +68,7 @@ impl Builder<'_> {
         for entry in generator.items_at(&["envs"]).iter().chain(generator.get("env")) {
             if self.is_kept_out(build, folder, entry) {
                 unknown_keys =
-                    Some(Pair { key: placeholder("keys"), value: placeholder("value").into(), entry });
+                    Some(Pair { key: UNKNOWN_KEYS.to_owned(), value: UNKNOWN_VALUE.into(), entry });
                 continue;
             }
             let content = self.content(build, folder, entry)?;
@@ -97,7 +100,7 @@ impl Builder<'_> {
             let (key, path) = file_source(entry.text().unwrap_or_default());
             let path = entry.with_text(path);
             let content = if self.is_kept_out(build, folder, &path) {
-                Some(placeholder("value").into())
+                Some(UNKNOWN_VALUE.into())
             } else {
                 self.content(build, folder, &path)?
             };

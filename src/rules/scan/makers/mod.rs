@@ -5,6 +5,8 @@
 
 mod annotations;
 mod presumed;
+mod refused;
+mod sealed;
 mod table;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -13,6 +15,8 @@ use serde_json::Value;
 
 pub(super) use self::annotations::of_annotations;
 pub(super) use self::presumed::Presumptions;
+pub(super) use self::refused::refusal;
+pub(super) use self::sealed::sealed_for_other;
 pub(crate) use self::table::has_row;
 pub use self::table::{sealed_keys, tls_secrets};
 use super::references::Mentions;
