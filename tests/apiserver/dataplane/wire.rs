@@ -1,6 +1,7 @@
 //! A plaintext TCP proxy for PostgreSQL that injects a fault or a delay when the client sends a chosen statement.
 
-use std::io::{self, Read, Write};
+use std::collections::VecDeque;
+use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::Receiver;
@@ -35,12 +36,19 @@ enum Disturbance {
 
 type Plan = Arc<Mutex<Option<Planned>>>;
 
+/// How many more changes may arrive until the server stalls. Zero means that it stalls now, and `None` that it will not.
+type Stall = Mutex<Option<u32>>;
+
+/// A statement that contains one of these counts as a change on the server.
+const CHANGES: [&str; 5] = ["CREATE ", "ALTER ", "DROP ", "COMMIT", "pg_terminate_backend"];
+
 /// A proxy in front of a PostgreSQL server. Its threads run until the test process exits.
 pub struct Wire {
     pub port: u16,
     plan: Plan,
     /// The delay that the proxy adds to each client message, in milliseconds.
     delay: Arc<AtomicU64>,
+    stall: Arc<Stall>,
 }
 
 impl Wire {
@@ -48,15 +56,18 @@ impl Wire {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let port = listener.local_addr().expect("an address").port();
         let (plan, delay) = (Plan::default(), Arc::new(AtomicU64::new(0)));
-        let (faults, held) = (plan.clone(), delay.clone());
+        let stall = Arc::<Stall>::default();
+        let (faults, held, stalled) = (plan.clone(), delay.clone(), stall.clone());
         std::thread::spawn(move || {
             for client in listener.incoming().flatten() {
                 let Ok(server) = TcpStream::connect(("127.0.0.1", server)) else { continue };
-                let (faults, held) = (faults.clone(), held.clone());
-                std::thread::spawn(move || serve(&client, &server, &faults, &held));
+                // Messages are relayed one by one, and Nagle's algorithm would delay each by up to 40 ms.
+                let _ = client.set_nodelay(true).and(server.set_nodelay(true));
+                let (faults, held, stalled) = (faults.clone(), held.clone(), stalled.clone());
+                std::thread::spawn(move || serve(&client, &server, &faults, &held, &stalled));
             }
         });
-        Self { port, plan, delay }
+        Self { port, plan, delay, stall }
     }
 
     /// Injects `fault` at the next statement that contains `text`.
@@ -81,19 +92,30 @@ impl Wire {
         self.delay.store(time.as_millis().try_into().expect("a short time"), Ordering::Relaxed);
     }
 
+    /// Simulates a very slow server: holds back the messages of all clients until [`Self::resume`]. The stall begins with
+    /// change number `at_change`, counted from now, or at once if that is zero. If a client disconnects meanwhile, its
+    /// messages are discarded.
+    pub fn stall(&self, at_change: u32) {
+        *lock(&self.stall) = Some(at_change);
+    }
+
+    pub fn resume(&self) {
+        *lock(&self.stall) = None;
+    }
+
     /// Whether the statement passed to `fail`, `fail_after` or `hold` has arrived at the proxy.
     pub fn is_over(&self) -> bool {
         lock(&self.plan).is_none()
     }
 }
 
-fn lock(plan: &Plan) -> MutexGuard<'_, Option<Planned>> {
-    plan.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Relays traffic between the client and PostgreSQL until a fault is injected. Client messages are read one at a time, to
 /// find the statement that triggers the fault.
-fn serve(client: &TcpStream, server: &TcpStream, plan: &Plan, delay: &AtomicU64) {
+fn serve(client: &TcpStream, server: &TcpStream, plan: &Plan, delay: &AtomicU64, stall: &Stall) {
     let is_silent = Arc::new(Mutex::new(false));
     std::thread::scope(|scope| {
         let silent = is_silent.clone();
@@ -101,32 +123,38 @@ fn serve(client: &TcpStream, server: &TcpStream, plan: &Plan, delay: &AtomicU64)
             let _ = answer(client, server, &silent);
             let _ = client.shutdown(Shutdown::Both);
         });
-        let _ = ask(client, server, plan, delay, &is_silent);
+        let _ = ask(client, server, plan, delay, stall, &is_silent);
         let _ = client.shutdown(Shutdown::Both);
         let _ = server.shutdown(Shutdown::Both);
     });
 }
 
 fn ask(
-    mut client: &TcpStream,
+    client: &TcpStream,
     mut server: &TcpStream,
     plan: &Plan,
     delay: &AtomicU64,
+    stall: &Stall,
     silent: &Mutex<bool>,
 ) -> io::Result<()> {
     // `head` is the number of bytes before a message's length field: 0 for the startup message, and 1 (the type byte) for
     // all later messages.
     let mut head = 0;
+    let mut unread = VecDeque::new();
     loop {
         let mut message = vec![0; head + 4];
-        client.read_exact(&mut message)?;
+        (&mut unread).chain(client).read_exact(&mut message)?;
         let length = u32::from_be_bytes(message[head..].try_into().expect("four bytes")) as usize;
         let begun = message.len();
         message.resize(head + length, 0);
-        client.read_exact(&mut message[begun..])?;
+        (&mut unread).chain(client).read_exact(&mut message[begun..])?;
         head = 1;
         std::thread::sleep(Duration::from_millis(delay.load(Ordering::Relaxed)));
         let text = String::from_utf8_lossy(&message);
+        if let Some(left) = lock(stall).as_mut() {
+            *left = left.saturating_sub(CHANGES.iter().any(|change| text.contains(change)).into());
+        }
+        wait_while_stalled(client, stall, &mut unread)?;
         let met = lock(plan).take_if(|planned| {
             let is_last = planned.skipped == 0;
             let is_met = text.contains(&planned.text);
@@ -157,6 +185,22 @@ fn ask(
         }
         return Ok(());
     }
+}
+
+/// Keeps reading into `unread` while it waits, so that it can fail as soon as the client disconnects.
+fn wait_while_stalled(mut client: &TcpStream, stall: &Stall, unread: &mut VecDeque<u8>) -> io::Result<()> {
+    while *lock(stall) == Some(0) {
+        let mut buffer = [0; 1024];
+        client.set_read_timeout(Some(Duration::from_millis(20)))?;
+        match client.read(&mut buffer) {
+            Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
+            Ok(count) => unread.extend(&buffer[..count]),
+            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
+            Err(error) => return Err(error),
+        }
+        client.set_read_timeout(None)?;
+    }
+    Ok(())
 }
 
 fn answer(mut client: &TcpStream, mut server: &TcpStream, silent: &Mutex<bool>) -> io::Result<()> {
