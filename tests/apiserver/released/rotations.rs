@@ -1,5 +1,5 @@
-//! Upgrade test for the rotation state stored by release 54e7fb5. A rotation switches a Tenant's Secret between the
-//! database's owner and a second login role, the *twin*. The Tenants in the namespace `shop` cover each stage:
+//! Upgrade tests for the rotation state stored by the releases 54e7fb5 and 75db775. A rotation switches a Tenant's Secret
+//! between the database's owner and a second login role, the *twin*. The Tenants in the namespace `shop` cover each stage:
 //!
 //! - `plain` has no `spec.rotation`.
 //! - `once` was rotated once and uses the twin. `twice` was rotated twice and uses the owner again.
@@ -78,7 +78,7 @@ fn assert_loads_unchanged(cluster: &Cluster, main: &PostgreSql) {
     assert_eq!(controller.stop(), Some(0));
 
     for (stored, now) in &objects {
-        for field in ["phase", "tenantRef", "databaseRef", "instanceUID", "release", "login"] {
+        for field in ["phase", "tenantRef", "databaseRef", "instanceUID", "release", "login", "pendingRequests"] {
             assert_eq!(now["status"][field], stored["status"][field], "{field} of {now:#}");
         }
     }
@@ -135,10 +135,9 @@ fn assert_reopening_ends_the_access(cluster: &Cluster, main: &PostgreSql) {
     assert!(reads(main, &cluster.delivered("next"), "released") && !reads(main, &former, "released"));
 }
 
-#[test]
-#[ignore = "slow"]
-fn state_stored_by_54e7fb5_replays_no_request_and_still_rotates() {
-    let cluster = Cluster::start(include_str!("54e7fb5.jsonl"));
+/// Loads what a release stored, and runs the current controller on it once. Returns the cluster and its server.
+fn upgraded(rows: &str, dump: &str) -> (Cluster, PostgreSql) {
+    let cluster = Cluster::start(rows);
     cluster.kubectl(&["apply", "-k", &shipped("injection")]);
     for (stored, now) in cluster.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
@@ -146,11 +145,43 @@ fn state_stored_by_54e7fb5_replays_no_request_and_still_rotates() {
     // Use the newest PostgreSQL under test, because the SQL dump from version 15 may not load into an older one.
     let main = server(*majors().last().unwrap());
     cluster.point_at(&[("main", &main)]);
-    cluster.load(include_str!("54e7fb5.sql"), &main);
-
+    cluster.load(dump, &main);
     assert_loads_unchanged(&cluster, &main);
+    (cluster, main)
+}
+
+#[test]
+#[ignore = "slow"]
+fn state_stored_by_54e7fb5_replays_no_request_and_still_rotates() {
+    let (cluster, main) = upgraded(include_str!("54e7fb5.jsonl"), include_str!("54e7fb5.sql"));
     let _controller =
         Controller::start_as(cluster.plane(), "covenant-controller", "rotating", &["--leader-elect=false"]);
     assert_reopening_ends_the_access(&cluster, &main);
     assert_rotation_still_works(&cluster, &main);
+}
+
+/// In this release's state, `midway` has a second `rotate` in `status.pendingRequests`, and its annotation is gone.
+#[test]
+#[ignore = "slow"]
+fn state_stored_by_75db775_has_its_pending_request_carried_out() {
+    let (cluster, main) = upgraded(include_str!("75db775.jsonl"), include_str!("75db775.sql"));
+    let before = TENANTS.map(|tenant| cluster.delivered(tenant));
+    let _controller =
+        Controller::start_as(cluster.plane(), "covenant-controller", "pending", &["--leader-elect=false"]);
+    cluster.kubectl(&["delete", "pod", "midway", "-n", "shop"]);
+    cluster.until_tenant("midway", "rotated a second time", |found| {
+        let status = &found["status"];
+        status["login"]["request"] == "2" && status["pendingRequests"].is_null() && rotation(found)["status"] == "True"
+    });
+    for (tenant, old) in TENANTS.into_iter().zip(&before) {
+        let new = cluster.delivered(tenant);
+        assert!(reads(&main, &new, tenant), "{tenant}");
+        if tenant == "midway" {
+            assert_eq!(new[0], "midway");
+            assert!(!reads(&main, old, tenant));
+        } else {
+            assert!(new == *old, "{tenant} has another login");
+        }
+    }
+    assert_reopening_ends_the_access(&cluster, &main);
 }

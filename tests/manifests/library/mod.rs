@@ -57,6 +57,7 @@ macro_rules! open_words {
 }
 
 mod added;
+mod added_later;
 mod api;
 mod deprecated;
 mod kinds;
