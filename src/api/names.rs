@@ -67,6 +67,10 @@ pub const REVOKE_ANNOTATION: &str = "database.ayatori.ddupan.top/revoke";
 /// UID, and so does the role's comment in PostgreSQL. Setting the annotation requires the RBAC verb `reopen`.
 pub const FORMER_UID_ANNOTATION: &str = "database.ayatori.ddupan.top/former-uid";
 
+/// Covenant sets it on a `PostgreSQLDatabase` to the object's own UID, under which its credential is stored. A restore from
+/// backup changes the UID and keeps the annotation, so a hand-back can find the restored credential.
+pub const CREDENTIAL_UID_ANNOTATION: &str = "database.ayatori.ddupan.top/credential-uid";
+
 /// An administrator sets it on a `PostgreSQLDatabase` to let the object's deletion finish without dropping the database on
 /// the server. Use it when the drop is blocked or the server is permanently gone. Setting it needs the RBAC verb `reopen`.
 /// Any value works, so that a mistyped value cannot cause a drop.

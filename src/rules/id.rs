@@ -100,6 +100,7 @@ rules! {
     TenantLocale = "tenant/locale", [Cel, Webhook, Controller], "provision.locale is a well-formed locale name.";
     TenantDelivery = "tenant/delivery", [Webhook, Controller], "delivery has an absolute caPath, valid new keys, known placeholders, and no reserved label or annotation.";
     TenantRotation = "tenant/rotation", [Webhook, Controller], "rotation has Go durations: every is at least 1h, and maxOverlap at least minOverlap.";
+    TenantHook = "tenant/hook", [Webhook], "A Tenant should not be a hook of Argo CD or Helm, which delete their hooks; it gets a warning.";
 
     TenantTarget = "tenant/frozen-target", [Cel, Webhook, Controller], "provision, databaseRef and secretName are immutable once binding has begun.";
     TenantInstalledExtensions = "tenant/installed-extensions", [Cel, Webhook], "An installed extension cannot be removed from spec.extensions.";
@@ -113,6 +114,7 @@ rules! {
     DatabaseReferenceName = "database/reference-name", [Cel, Webhook, Controller], "instanceRef.name is a valid Kubernetes object name.";
     DatabaseTenantRef = "database/tenant-ref", [Cel, Webhook, Controller], "tenantRef is absent or complete.";
     DatabaseSettings = "database/settings", [Cel, Webhook, Controller], "locale is a well-formed locale name; an import has no locale, encoding or connectionLimit.";
+    DatabaseHook = "database/hook", [Webhook], "A Database should not be a hook of Argo CD or Helm, which delete their hooks; it gets a warning.";
 
     DatabaseInstanceImmutable = "database/instance-immutable", [Cel, Webhook], "A Database never moves to another Instance.";
     DatabaseFrozen = "database/frozen", [Cel, Webhook], "database, loginRole, source, locale, encoding and credentialRef are immutable once the database was observed or bound.";

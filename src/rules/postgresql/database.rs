@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::identifier::{self, Purpose};
-use super::{invalid, locale, reference};
+use super::{hooks, invalid, locale, reference};
 use crate::api::postgresql_database::effective::{EffectiveDatabase, Source};
 use crate::api::texts;
 use crate::format::dns_label;
@@ -51,6 +51,7 @@ pub fn shape(object: &Value, installation: &Installation) -> Findings {
     credential_location(&database, installation, &mut findings);
     settings(&database, &mut findings);
     tenant(&database, &mut findings);
+    hooks::validate(RuleId::DatabaseHook, object, &mut findings);
     findings
 }
 

@@ -6,6 +6,7 @@
 mod among;
 pub mod database;
 mod delivery;
+mod hooks;
 mod identifier;
 pub mod instance;
 pub mod protection;

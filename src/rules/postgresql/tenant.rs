@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::identifier::{self, Purpose};
-use super::{delivery, locale, reference, rotation};
+use super::{delivery, hooks, locale, reference, rotation};
 use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
 use crate::api::texts;
 use crate::rules::field::FieldPath;
@@ -54,6 +54,7 @@ pub fn shape(object: &Value) -> Findings {
     extensions(&tenant, &mut findings);
     delivery::validate(tenant.delivery, &mut findings);
     rotation::validate(object, &mut findings);
+    hooks::validate(RuleId::TenantHook, object, &mut findings);
     findings
 }
 

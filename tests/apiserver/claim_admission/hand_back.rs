@@ -104,3 +104,13 @@ fn a_database_that_is_restored_last_is_admitted_and_handed_back() {
     cluster.create(&kept).success();
     hand_back(&cluster, &namespace);
 }
+
+#[test]
+fn a_tenant_that_is_a_hook_is_admitted_with_a_warning() {
+    let cluster = cluster();
+    cluster.created(&instance("main"));
+    let mut tenant = dynamic(&cluster.namespace("hook"), "shop", "main");
+    tenant["metadata"]["annotations"] = serde_json::json!({"argocd.argoproj.io/hook": "PreSync"});
+    let output = cluster.rehearse(&tenant);
+    assert!(output.is_success() && output.stderr.contains("Argo CD deletes a hook"), "{output:?}");
+}

@@ -17,12 +17,12 @@ use crate::support::{Finished as _, eventually, wait_for_definitions};
 pub(super) const CREDENTIALS: &str = "covenant-credentials";
 const HAND_BACK: &str = "database.ayatori.ddupan.top/hand-back";
 
-fn world(id: &str) -> World {
+pub(super) fn world(id: &str) -> World {
     World::new(id, *majors().last().unwrap())
 }
 
 /// Runs SQL with the login in the Tenant's Secret.
-fn as_tenant(world: &World, tenant: &str, sql: &str) -> String {
+pub(super) fn as_tenant(world: &World, tenant: &str, sql: &str) -> String {
     let secret = world.secret(tenant);
     let text = |key: &str| secret[key].as_str().unwrap();
     world
@@ -34,7 +34,7 @@ fn as_tenant(world: &World, tenant: &str, sql: &str) -> String {
 }
 
 /// Creates a Ready Tenant, inserts a row with its name into its database, and sets the Database's reclaim policy.
-fn tenant_with_row(world: &World, name: &str, spec: &Value, policy: &str) {
+pub(super) fn tenant_with_row(world: &World, name: &str, spec: &Value, policy: &str) {
     world.tenant(name, spec);
     as_tenant(world, name, &format!("CREATE TABLE rows AS SELECT '{name}' AS name"));
     world.lab.patch(DATABASE, &world.database_of(name), &json!({"spec": {"reclaimPolicy": policy}})).unwrap();

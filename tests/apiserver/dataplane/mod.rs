@@ -19,6 +19,7 @@ mod overlap_crashes;
 mod readiness;
 mod recipes;
 mod requests;
+mod restores;
 mod retired_owner;
 mod revocation;
 mod rotation;

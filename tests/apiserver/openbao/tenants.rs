@@ -312,3 +312,34 @@ fn an_import_is_read_from_any_mount_and_never_written() {
     import("twin", "secret", &format!("covenant/{}", platform.database_uid("other")));
     platform.until_says(DATABASE, "twin", "ImportRefused", "which still exists");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_restored_external_secret_is_taken_back() {
+    let platform = Platform::new("bao-restored");
+    let (world, lab) = (&platform.world, &platform.world.lab);
+    let _operator = platform.operator();
+    let before = world.tenant("shop", &new_database());
+    let owner = |object: &Value| object["metadata"]["ownerReferences"][0]["uid"].as_str().map(str::to_owned);
+    let tenant = owner(&platform.object("externalsecret", DELIVERED));
+    // After a restore from an older backup, the object has no owner, and its label names a Tenant that is long gone.
+    world.kill();
+    let restored = json!({"metadata": {"ownerReferences": null, "labels": {covenant::api::names::TENANT_UID_LABEL: "gone"}}});
+    let patch = [
+        "patch",
+        "externalsecret",
+        DELIVERED,
+        "-n",
+        &lab.namespace,
+        "--type=merge",
+        "-p",
+        &restored.to_string(),
+    ];
+    lab.kubectl(&patch, None);
+    world.start();
+    eventually("the Tenant owns it again", || {
+        (owner(&platform.object("externalsecret", DELIVERED)) == tenant).then_some(())
+    });
+    lab.until_reason(TENANT, "shop", "Ready");
+    assert!(world.secret("shop") == before, "the Secret has changed");
+}

@@ -78,7 +78,9 @@ fn assert_loads_unchanged(cluster: &Cluster, main: &PostgreSql) {
     assert_eq!(controller.stop(), Some(0));
 
     for (stored, now) in &objects {
-        for field in ["phase", "tenantRef", "databaseRef", "instanceUID", "release", "login", "pendingRequests"] {
+        for field in
+            ["phase", "tenantRef", "databaseRef", "instanceUID", "release", "login", "pendingRequests"]
+        {
             assert_eq!(now["status"][field], stored["status"][field], "{field} of {now:#}");
         }
     }
@@ -168,10 +170,13 @@ fn state_stored_by_75db775_has_its_pending_request_carried_out() {
     let before = TENANTS.map(|tenant| cluster.delivered(tenant));
     let _controller =
         Controller::start_as(cluster.plane(), "covenant-controller", "pending", &["--leader-elect=false"]);
+    assert_reopening_ends_the_access(&cluster, &main);
     cluster.kubectl(&["delete", "pod", "midway", "-n", "shop"]);
     cluster.until_tenant("midway", "rotated a second time", |found| {
         let status = &found["status"];
-        status["login"]["request"] == "2" && status["pendingRequests"].is_null() && rotation(found)["status"] == "True"
+        status["login"]["request"] == "2"
+            && status["pendingRequests"].is_null()
+            && rotation(found)["status"] == "True"
     });
     for (tenant, old) in TENANTS.into_iter().zip(&before) {
         let new = cluster.delivered(tenant);
@@ -183,5 +188,4 @@ fn state_stored_by_75db775_has_its_pending_request_carried_out() {
             assert!(new == *old, "{tenant} has another login");
         }
     }
-    assert_reopening_ends_the_access(&cluster, &main);
 }

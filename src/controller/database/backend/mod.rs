@@ -17,6 +17,7 @@ mod namespace;
 mod pool;
 mod provision;
 mod requests;
+mod restore;
 mod settings;
 mod stop;
 mod verify;
@@ -165,6 +166,9 @@ impl Backend for PostgresBackend {
             Err(stop) => Err(worker.with_delivered_login_checked(stop).await),
             observed => observed,
         };
+        if matches!(result, Ok(Observation::Verified { .. })) {
+            worker.record_credential_uid().await;
+        }
         worker.report(result)
     }
 

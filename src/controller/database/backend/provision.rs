@@ -6,14 +6,11 @@ use super::job::Worker;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::ServerIdentity;
-use crate::api::{Kind, names, raw};
+use crate::api::{Kind, raw};
 use crate::cluster::objects;
 use crate::controller::database::binding::{Database, Observation};
 use crate::controller::database::credentials::{Credential, Password, Stored};
-use crate::controller::database::provision::{
-    Action, DropCause, Found, StoredState, Wanted, marked_uid, marker,
-};
-use crate::controller::database::rotation::twin_name;
+use crate::controller::database::provision::{Action, DropCause, Found, StoredState, Wanted, marker};
 use crate::process::clock;
 use crate::rules::facts::Lookup;
 
@@ -36,15 +33,24 @@ impl Worker<'_> {
                 created =
                     found.database.as_ref().map(|found| DropCause::Creation { database_oid: found.oid });
             }
-            // The Database is being returned to a recreated Tenant, and may have a new UID after a restore from backup. Get
-            // the old UID from the SQL comment that Covenant put on the role.
-            if database.is_being_handed_back() {
-                let marked = found.role.as_ref().and_then(|role| marked_uid(role.comment.as_deref()?));
-                former_uid = marked.filter(|uid| *uid != self.uid()).map(str::to_owned).or(former_uid);
-            }
+            former_uid = self.marked_former_uid(&found).or(former_uid);
             let former_uid = former_uid.as_deref();
+            // The credential may be restored later than the Database. Look for it before any request is considered, because
+            // it records which `rotate` and `revoke` annotations are already answered.
+            let is_marked = found.role.as_ref().is_some_and(|role| role.comment == Some(marker(self.uid())));
+            if stored.is_none() && is_marked {
+                stored = self.restored_credential(&mut connection, &found).await?;
+                if stored.is_some() {
+                    continue;
+                }
+            }
             let state = self.stored_state(stored.as_ref(), &found);
-            let action = Wanted { former_uid, ..wanted }.next(&state, &found);
+            let wanted = Wanted { former_uid, ..wanted };
+            let action = if database.is_being_handed_back() {
+                wanted.next_for_hand_back(&state, &found)
+            } else {
+                wanted.next(&state, &found)
+            };
             let action = action.map_err(|blocker| Stop::blocker(blocker, database))?;
             self.check_locale(&mut connection, &found).await?;
             let is_complete = matches!(action, Action::LogIn | Action::RotateLogin);
@@ -62,14 +68,9 @@ impl Worker<'_> {
                     stored = Some(self.begin_reset(before.as_ref(), &found).await?);
                 }
                 (Action::TakeOver, _) => {
-                    stored = self.take_over(former_uid.unwrap_or_default(), stored).await?;
-                    // Write the new UID to the owner role's SQL comment last, because the planner takes that comment as the
-                    // sign that the takeover is done.
-                    let twin = found.own_twin().map(|_| twin_name(role));
-                    for role in twin.iter().chain([role]) {
-                        connection.administrator().await?.set_marker(role, &marker(self.uid())).await?;
-                    }
-                    self.changed(ChangeKind::RoleAdopted, format!("Adopted role {role:?}"));
+                    stored = self
+                        .take_over(&mut connection, &found, former_uid.unwrap_or_default(), stored)
+                        .await?;
                 }
                 (Action::CreateRole, Some(stored)) => {
                     let password = stored.credential.password.expose();
@@ -152,39 +153,6 @@ impl Worker<'_> {
             }
             Lookup::Absent => true,
             _ => false,
-        }
-    }
-
-    /// Takes over the stored credential of an earlier Database, which had the UID `former_uid`. If this Database already has
-    /// a credential (`own`), it keeps that one. Fails if the earlier Database still exists.
-    async fn take_over(&self, former_uid: &str, own: Option<Stored>) -> Result<Option<Stored>, Stop> {
-        let former = self.backend.credentials.read(former_uid).await?;
-        if let Some(name) = self.backend.credentials.database_with(former_uid, former.as_ref()).await? {
-            let text = format!(
-                "the role {:?} belongs to the PostgreSQLDatabase {name}, which still exists, so it is not taken over",
-                self.database.login_role
-            );
-            return Err(Stop::Failed(DatabaseReason::Conflict, text));
-        }
-        // Take over the role only if the former Database had the same name, as after a restore from backup. An administrator
-        // can override this check with the `former-uid` annotation.
-        if let Some((name, _)) = former.as_ref().and_then(Stored::owner)
-            && name != self.database.metadata.name
-            && self.database.former_uid.as_deref() != Some(former_uid)
-        {
-            let text = format!(
-                "the role {:?} was created for the PostgreSQLDatabase {name}, so it is not handed back to this one. If its data \
-                 is for this one, annotate this PostgreSQLDatabase with {}={former_uid}",
-                self.database.login_role,
-                names::FORMER_UID_ANNOTATION
-            );
-            return Err(Stop::Failed(DatabaseReason::Conflict, text));
-        }
-        match (own, former) {
-            (None, Some(former)) => {
-                Ok(Some(self.backend.credentials.create(&self.owner(), &former.credential).await?))
-            }
-            (own, _) => Ok(own),
         }
     }
 

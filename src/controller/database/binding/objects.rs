@@ -175,6 +175,8 @@ pub struct Database {
     pub unrecorded: Requests,
     /// The value of the `former-uid` annotation: the UID that this Database had before it was restored from a backup.
     pub former_uid: Option<String>,
+    /// The value of the `credential-uid` annotation. After a restore from backup, it is the UID that this Database had then.
+    pub credential_uid: Option<String>,
     /// Whether the `abandon` annotation is set, which lets a deletion finish without dropping the database.
     pub is_abandoned: bool,
     /// Whether the `hand-back` annotation is set, which gives a retained database to a recreated Tenant of the same name.

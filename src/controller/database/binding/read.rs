@@ -118,6 +118,7 @@ impl Database {
             requests: status.requests(object),
             unrecorded: Requests::default(),
             former_uid: annotation(object, names::FORMER_UID_ANNOTATION),
+            credential_uid: annotation(object, names::CREDENTIAL_UID_ANNOTATION),
             is_abandoned: annotation(object, names::ABANDON_ANNOTATION).is_some(),
             wants_hand_back: annotation(object, names::HAND_BACK_ANNOTATION).is_some(),
             confirmed_database: annotation(object, names::CONFIRMED_DATABASE_ANNOTATION),

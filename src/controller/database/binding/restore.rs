@@ -42,6 +42,16 @@ impl Graph {
             && self.databases_by(Link::Tenant(tenant.metadata.key().1)).any(|kept| kept.is_kept_for(tenant))
     }
 
+    /// Whether the status of `tenant` was restored from a backup of its predecessor: it names a Database that is kept for a
+    /// former Tenant of the same name.
+    ///
+    /// The Database's spec and status must agree on that former Tenant. Otherwise someone may have changed `spec.tenantRef` of
+    /// a Database that does belong to `tenant`.
+    pub(super) fn has_restored_status(&self, tenant: &Tenant) -> bool {
+        let recorded = tenant.recorded_database().and_then(|name| self.database(name));
+        recorded.is_some_and(|kept| kept.is_kept_for(tenant) && kept.recorded_tenant() == kept.tenant_ref)
+    }
+
     /// Finds a Lease that still refers to the UID that `database` had before a restore from backup. The caller must delete
     /// that Lease: a restored Lease has no owner reference, so Kubernetes never garbage collects it.
     pub(super) fn restored_claim(&self, database: &Database) -> Option<&Lease> {

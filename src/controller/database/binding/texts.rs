@@ -91,6 +91,9 @@ pub(super) fn left_by_former_tenant(name: &str) -> String {
     )
 }
 
+pub(super) const STATUS_WAS_RESTORED: &str = "The status came from a former PostgreSQLTenant of this name, and was discarded. \
+    This message then shows the next step.";
+
 pub(super) fn superseded(unused: &str) -> String {
     format!(
         "The PostgreSQLDatabase of a former PostgreSQLTenant of this name exists, so the unprovisioned {} is being deleted. This \

@@ -8,11 +8,13 @@ use serde_json::{Map, Value, json};
 
 use super::content::Piece;
 use super::guard::check_policy;
+use super::orphan::Unowned;
 use super::secret::{SecretStep, TYPE, is_owned};
 use super::write::{read_secret, to_error};
 use super::{Delivery, DeliveryError};
 use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
+use crate::cluster::stored_secret::StoredSecret;
 use crate::controller::database::credentials::{Entry, StoreError};
 use crate::rules::facts::{ExternalSecretFacts, Lookup};
 
@@ -50,9 +52,26 @@ impl ExternalSecret<'_> {
     /// Creates or updates the ExternalSecret to point at `entry` in OpenBao. Succeeds only once the Secret contains that
     /// password.
     pub async fn deliver(&self, client: &Client, entry: &Entry) -> Result<(), DeliveryError> {
-        let data = self.delivery.data()?;
         let secret = read_secret(client, self.delivery).await?;
         let found = self.read(client).await?;
+        let unowned = match &found {
+            Some(found) => Unowned::of_external_secret(found),
+            None => secret.as_ref().and_then(Unowned::of_secret),
+        };
+        let orphaned_by = self.delivery.orphaned_by(client, unowned).await?;
+        let delivery = &self.delivery.succeeding(orphaned_by.as_deref());
+        ExternalSecret { name: self.name, delivery }.sync(client, entry, secret, found).await
+    }
+
+    /// Does the work of [`Self::deliver`]. `secret` and `found` are the Secret and the ExternalSecret as they are stored.
+    async fn sync(
+        &self,
+        client: &Client,
+        entry: &Entry,
+        secret: Option<StoredSecret>,
+        found: Option<Value>,
+    ) -> Result<(), DeliveryError> {
+        let data = self.delivery.data()?;
         if found.as_ref().is_some_and(|found| !self.is_ours(found)) {
             return Err(DeliveryError::NameTaken(format!(
                 "{self} was not made for this PostgreSQLTenant, so it stays as it is; if it is not needed: {}",

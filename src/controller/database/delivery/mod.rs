@@ -7,6 +7,7 @@
 mod content;
 mod external;
 mod guard;
+mod orphan;
 mod secret;
 mod withdraw;
 mod write;

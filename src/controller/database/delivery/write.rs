@@ -3,6 +3,7 @@
 use kube::Client;
 
 use super::content::Data;
+use super::orphan::Unowned;
 use super::secret::{Delivery, SecretStep, TYPE};
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;
@@ -37,6 +38,8 @@ pub(crate) async fn sync(client: &Client, delivery: &Delivery<'_>) -> Result<boo
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
     let data = delivery.data()?;
     let found = read_secret(client, delivery).await?;
+    let orphaned_by = delivery.orphaned_by(client, found.as_ref().and_then(Unowned::of_secret)).await?;
+    let delivery = &delivery.succeeding(orphaned_by.as_deref());
     let written = match (delivery.step(found.as_ref(), &data), &found) {
         (SecretStep::Keep, _) => return Ok(false),
         (SecretStep::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),

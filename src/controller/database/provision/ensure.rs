@@ -127,6 +127,22 @@ impl Wanted<'_> {
         }
     }
 
+    /// Like [`Self::next`], for a Database that is being handed back. Its data existed, even if a restore from backup has lost
+    /// the evidence. So a missing role or database is reported as lost, and is never created.
+    #[cfg(feature = "controller")]
+    pub(crate) fn next_for_hand_back(
+        &self,
+        stored: &StoredState<'_>,
+        found: &Found,
+    ) -> Result<Action, Blocker> {
+        // Take the role over even if its database is gone, so that the role can be dropped with this Database.
+        if self.next(stored, found) == Ok(Action::TakeOver) {
+            return Ok(Action::TakeOver);
+        }
+        let unknown = ServerIdentity::default();
+        self.next(&StoredState { evidence: stored.evidence.or(Some(&unknown)), ..*stored }, found)
+    }
+
     fn foreign_role(&self, role: &FoundRole, evidence: Option<&ServerIdentity>) -> Blocker {
         let name = self.role;
         if evidence.is_some_and(|evidence| evidence.role_oid == role.oid) {
@@ -192,7 +208,7 @@ fn lost(what: &str, name: &str) -> Blocker {
     Blocker::Lost(format!(
         "the {what} {name:?} that was made for this PostgreSQLDatabase is not there any more: it was dropped, or the server was \
          restored from an older backup. Covenant never puts an empty database in its place. An administrator of the server \
-         restores it under the same name and owner; if the data is not needed, set spec.reclaimPolicy of the PostgreSQLDatabase to Delete, delete the PostgreSQLTenant, \
-         and create it again"
+         restores it under the same name and owner, from a backup or a dump. To start empty instead, set spec.reclaimPolicy of \
+         the PostgreSQLDatabase to Delete, delete the PostgreSQLTenant, and create it again"
     ))
 }

@@ -253,3 +253,20 @@ fn import_reports_all_errors_at_once() {
     assert!(is_still_imported(&evidence(), &whole()));
     assert!(!is_still_imported(&ServerIdentity { database_oid: 23, ..evidence() }, &whole()));
 }
+
+#[test]
+#[cfg(feature = "controller")]
+fn a_hand_back_creates_nothing() {
+    let wanted = Wanted { former_uid: Some("6"), ..wanted() };
+    for has_credential in [false, true] {
+        let stored = StoredState { has_credential, ..StoredState::default() };
+        for found in [Found::default(), Found { database: None, ..whole() }, Found { role: None, ..whole() }]
+        {
+            assert!(matches!(wanted.next_for_hand_back(&stored, &found), Err(Blocker::Lost(_))), "{found:?}");
+        }
+        let former_role = Found { role: role("covenant:6"), ..Found::default() };
+        assert_eq!(wanted.next_for_hand_back(&stored, &former_role), Ok(Action::TakeOver));
+    }
+    let stored = StoredState { has_credential: true, ..StoredState::default() };
+    assert_eq!(wanted.next_for_hand_back(&stored, &whole()), Ok(Action::LogIn));
+}

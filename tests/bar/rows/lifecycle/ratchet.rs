@@ -22,9 +22,11 @@ use crate::support::claims;
 use crate::webhook::Webhook;
 
 /// The rules that `ratchet.tsv` does not cover. Each entry explains why, or names another test that covers the rule.
-const ELSEWHERE: [(RuleId, &str); 20] = [
+const ELSEWHERE: [(RuleId, &str); 22] = [
     (RuleId::ContractNonPortableKey, ADVICE),
     (RuleId::InstanceInsecureTransport, ADVICE),
+    (RuleId::TenantHook, ADVICE),
+    (RuleId::DatabaseHook, ADVICE),
     (RuleId::TenantTarget, TRANSITION),
     (RuleId::TenantInstalledExtensions, TRANSITION),
     (RuleId::DatabaseInstanceImmutable, TRANSITION),

@@ -173,7 +173,7 @@ fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> S
 }
 
 /// Completes the link between Tenant and Database by writing the Tenant's `status.databaseRef`.
-pub(super) fn complete(planner: &Planner<'_>, database: &Database) -> Step {
+fn complete(planner: &Planner<'_>, database: &Database) -> Step {
     let ready = Ready::no(TenantReason::BindingComplete, texts::binding_complete(&database.metadata.name));
     let message = ready.message.clone();
     let step =

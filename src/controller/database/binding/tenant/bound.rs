@@ -2,12 +2,12 @@
 //! Tenant, and delivers the Secret.
 //!
 //! The controller does not correct a wrong `status.databaseRef`; the Tenant must be deleted instead. The exception is a
-//! Database that got a new UID in a restore from backup. An administrator can give it back with the `hand-back` annotation.
+//! status from a backup, which the module `restored` discards.
 
 use std::ops::ControlFlow::Break;
 
-use super::bind::{bound_fields, complete, trusted_instance};
-use super::{Planner, differences, rotation};
+use super::bind::{bound_fields, trusted_instance};
+use super::{Planner, differences, restored, rotation};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::is_rotation_pending;
@@ -22,17 +22,15 @@ pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
     let on_record = planner.carrying.iter().find(|database| planner.tenant.records(database));
     match (on_record, planner.carrying.as_slice()) {
         (Some(database), [_]) => plan_mutual_binding(planner, database),
-        // An administrator is giving this Tenant its Database back, after a restore from backup changed the Database's UID.
-        // Write the new UID to `status.databaseRef`.
+        // The hand-back was quicker than this Tenant's reconcile, so the status still has the Database's former UID.
         (None, [database]) if database.is_being_handed_back() && database.metadata.name == recorded => {
-            Break(complete(planner, database))
+            Break(restored::plan(planner))
         }
         // Another Database names this Tenant in `spec.tenantRef`, so report Conflict instead of DatabaseLost.
         (None, [_, ..]) => Break(planner.contradiction(planner.phase_when_bound())),
         // No Database has the UID in `status.databaseRef`. UIDs are never reused, so the loss is permanent.
         (None, []) if planner.recorded().is_none() => {
-            let message = planner.hand_back_advice(recorded).unwrap_or_else(|| texts::lost(recorded));
-            Break(planner.stay(TenantPhase::Lost, TenantReason::DatabaseLost, message))
+            Break(planner.stay(TenantPhase::Lost, TenantReason::DatabaseLost, texts::lost(recorded)))
         }
         _ => Break(planner.contradiction(Some(TenantPhase::Bound))),
     }

@@ -4,11 +4,13 @@
 //! - `unbound`: no Database *carries* the Tenant, that is, has its UID in `spec.tenantRef`.
 //! - `bind`: a Database carries the Tenant, but the Tenant's `status.databaseRef` is still empty.
 //! - `bound`: the Tenant's `status.databaseRef` is set.
+//! - `restored`: the Tenant was restored from a backup with its predecessor's status.
 //! - `superseded`: the Tenant was restored from a backup before its Database, and got a new Database in the meantime.
 
 mod bind;
 mod bound;
 mod release;
+mod restored;
 mod rotation;
 mod superseded;
 mod unbound;
@@ -62,6 +64,7 @@ fn decide(planner: &Planner<'_>) -> Decided {
     }
     match (tenant.recorded_database(), planner.carrying.as_slice()) {
         (_, [one]) if planner.graph.is_superseded(one, tenant) => Break(superseded::plan(planner, one)),
+        (_, []) if planner.graph.has_restored_status(tenant) => Break(restored::plan(planner)),
         (Some(recorded), _) => bound::plan(planner, recorded),
         (None, []) => unbound::plan(planner),
         (None, [one]) => bind::plan(planner, one),

@@ -162,6 +162,7 @@ pub(super) fn made() -> Database {
         requests: Requests::default(),
         unrecorded: Requests::default(),
         former_uid: None,
+        credential_uid: None,
         is_abandoned: false,
         wants_hand_back: false,
         confirmed_database: None,

@@ -12,7 +12,8 @@ use crate::controller::database::binding::{Operation, Resource, Status, StepName
 /// Returns the UID of the Tenant's Database if that Database is an unused duplicate. A duplicate has not been provisioned,
 /// and exists next to a Database that was retained from a former Tenant of the same name.
 ///
-/// A controller may undo a completed binding only for such a duplicate.
+/// A controller may undo a completed binding only for such a duplicate. It may also discard a status that names the Database
+/// of a former Tenant.
 fn duplicate<'a>(server: &'a Server, tenant_uid: &str) -> Option<&'a str> {
     let tenant = server.tenants.values().find(|tenant| tenant.metadata.uid == tenant_uid)?;
     let own = server.databases.values().find(|database| database.is_made_for(tenant_uid))?;
@@ -29,8 +30,11 @@ impl Simulation {
                     let key = format!("{}/{}", object.namespace, object.name);
                     let stored = &before.tenants[&key].status.database_ref;
                     if stored.as_ref().is_some_and(|record| !record.uid.is_empty()) {
-                        let is_undone =
-                            status.database_ref.is_none() && duplicate(before, &object.uid).is_some();
+                        let tenant = &before.tenants[&key];
+                        let recorded = tenant.recorded_database().and_then(|name| before.databases.get(name));
+                        let is_inherited = recorded.is_some_and(|database| database.is_kept_for(tenant));
+                        let is_undone = status.database_ref.is_none()
+                            && (is_inherited || duplicate(before, &object.uid).is_some());
                         assert!(*stored == status.database_ref || is_undone, "the record has changed");
                     } else if let Some(record) = &status.database_ref {
                         self.check_completion(before, &key, record);

@@ -49,6 +49,14 @@ pub(super) fn other() -> Database {
     available().carrying("t2").on_record("t2")
 }
 
+/// Like [`other`], for a Tenant in another namespace.
+fn of_another_team() -> Database {
+    let mut database = other();
+    database.tenant_ref.as_mut().unwrap().namespace = "other".to_owned();
+    database.status.tenant_ref.as_mut().unwrap().namespace = "other".to_owned();
+    database
+}
+
 pub(super) fn bound() -> TenantWorld {
     claimed(with(tenant().bound_to("tenant-t1", "d1"), made().on_record("t1")))
 }
@@ -334,8 +342,13 @@ scenarios! {
     claim_refused: after(StepName::TakeClaim, refused(), with(tenant().binding(), made()))
         => "ReportStatus Binding/AdmissionDenied";
 
-    forged_record: wanting_legacy(tenant_for_legacy().bound_to("legacy", "d9"), other())
+    forged_record: wanting_legacy(tenant_for_legacy().bound_to("legacy", "d9"), of_another_team())
         => "ReportStatus Bound/Conflict";
+    status_of_the_former_tenant_is_discarded: wanting_legacy(tenant_for_legacy().bound_to("legacy", "d9"), other())
+        => "BackToPending Pending/Conflict";
+    changed_uid_in_tenant_ref_is_no_restore: wanting_legacy(
+        tenant_for_legacy().bound_to("legacy", "d9"), available().carrying("t2").on_record("t1")
+    ) => "ReportStatus Bound/Conflict";
     available_status_needs_a_verification: TenantWorld {
         observation: crate::controller::database::binding::Observation::NotYet, ..wanting_legacy(tenant_for_legacy(), available())
     } => "ReportStatus Pending/NotAvailable";

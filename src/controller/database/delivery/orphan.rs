@@ -1,0 +1,81 @@
+//! Recognizes an *orphan*: a Secret or ExternalSecret that Covenant delivered for this database to a Tenant that no longer
+//! exists. A restore from backup leaves orphans, because it drops owner references and gives each Tenant a new UID.
+
+use kube::Client;
+use serde_json::Value;
+
+use super::secret::TYPE;
+use super::{Delivery, DeliveryError};
+use crate::api::{Kind, names, raw};
+use crate::cluster::objects;
+use crate::cluster::stored_secret::StoredSecret;
+use crate::controller::database::credentials::metadata::Metadata;
+use crate::controller::database::rotation::twin_name;
+
+/// What a Secret or ExternalSecret that has Covenant's labels and no owner says about its origin.
+#[derive(Debug)]
+pub(super) struct Unowned {
+    tenant_uid: String,
+    host: String,
+    username: String,
+}
+
+impl Unowned {
+    pub(super) fn of_secret(secret: &StoredSecret) -> Option<Self> {
+        let metadata: Metadata<'_> = secret.metadata()?;
+        let is_labelled = metadata.labels.get(names::MANAGED_BY_LABEL)? == names::MANAGED_BY;
+        if secret.type_ != TYPE || !is_labelled || !metadata.owner_references.is_empty() {
+            return None;
+        }
+        let text = |key| Some(std::str::from_utf8(secret.value(key)?).ok()?.to_owned());
+        let tenant_uid = metadata.labels.get(names::TENANT_UID_LABEL)?.clone();
+        Some(Self { tenant_uid, host: text("host")?, username: text("username")? })
+    }
+
+    pub(super) fn of_external_secret(object: &Value) -> Option<Self> {
+        let label = |name| raw::text(object.pointer("/metadata/labels"), name);
+        let template = object.pointer("/spec/target/template");
+        let is_labelled = label(names::MANAGED_BY_LABEL)? == names::MANAGED_BY;
+        let has_owner = raw::items(object.get("metadata"), "ownerReferences").next().is_some();
+        if raw::text(template, "type")? != TYPE || !is_labelled || has_owner {
+            return None;
+        }
+        let text = |key| Some(raw::text(raw::object(template, "data"), key)?.to_owned());
+        let tenant_uid = label(names::TENANT_UID_LABEL)?.to_owned();
+        Some(Self { tenant_uid, host: text("host")?, username: text("username")? })
+    }
+
+    /// Whether the object holds a login of the role `owner` or of its twin, on the server `host`. Labels alone are no proof:
+    /// they would let a Tenant overwrite the restored Secret of another Tenant.
+    pub(super) fn is_login_of(&self, host: &str, owner: &str) -> bool {
+        self.host == host && (self.username == owner || self.username == twin_name(owner))
+    }
+}
+
+impl Delivery<'_> {
+    /// If `found` is an orphan of this Tenant's database, returns the UID of the Tenant that it was delivered to.
+    pub(super) async fn orphaned_by(
+        &self,
+        client: &Client,
+        found: Option<Unowned>,
+    ) -> Result<Option<String>, DeliveryError> {
+        let Some(found) = found else { return Ok(None) };
+        if self.is_recipient(Some(&found.tenant_uid))
+            || !found.is_login_of(&self.endpoint.host, self.login_role)
+        {
+            return Ok(None);
+        }
+        let path = objects::collection(Kind::PostgreSQLTenant, Some(self.namespace));
+        let tenants = objects::list(client, &path, &[]).await.map_err(|failure| {
+            DeliveryError::Unavailable(format!("the PostgreSQLTenants cannot be listed: {failure}"))
+        })?;
+        let is_alive =
+            tenants.iter().any(|tenant| raw::text(tenant.get("metadata"), "uid") == Some(&found.tenant_uid));
+        Ok((!is_alive).then_some(found.tenant_uid))
+    }
+
+    /// This delivery, but entitled to the objects of the Tenant that [`Self::orphaned_by`] has returned.
+    pub(super) fn succeeding<'a>(&'a self, orphaned_by: Option<&'a str>) -> Delivery<'a> {
+        Delivery { former_tenant_uid: orphaned_by.or(self.former_tenant_uid), ..self.clone() }
+    }
+}
