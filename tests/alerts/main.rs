@@ -8,14 +8,15 @@ mod registered_metrics;
 #[path = "../support/alerts/mod.rs"]
 mod rules;
 
+mod reasons;
+
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use covenant::api::conditions::{DatabaseReason, InstanceReason, RotationReason};
+use covenant::api::conditions::{DatabaseReason, InstanceReason, RotationReason, TenantReason};
 use serde_json::Value;
 
 use registered_metrics::Metric;
-use rules::cases::CASES;
 use rules::{alerts, folder, read, rules_file, text};
 
 #[test]
@@ -28,7 +29,7 @@ fn alerts_fire_only_when_they_should() {
 #[test]
 fn cases_cover_exactly_the_shipped_alerts() {
     let shipped: BTreeSet<String> = alerts().iter().map(|alert| text(alert, "alert").to_owned()).collect();
-    let cases: BTreeSet<String> = CASES.iter().map(|case| case.alert.to_owned()).collect();
+    let cases: BTreeSet<String> = rules::cases::all().map(|case| case.alert.to_owned()).collect();
     assert_eq!(cases, shipped);
 }
 
@@ -79,6 +80,7 @@ fn assert_queries_exist<'a>(queries: impl IntoIterator<Item = &'a str>) {
             for value in found[2].split('|') {
                 let is_known = InstanceReason::from_word(value).is_some()
                     || DatabaseReason::from_word(value).is_some()
+                    || TenantReason::from_word(value).is_some()
                     || RotationReason::from_word(value).is_some()
                     || source.contains(&format!("\"{value}\""));
                 assert!(is_known && is_label(label), "{query}: nothing sets {label}=\"{value}\"");
@@ -100,6 +102,19 @@ fn dashboard_queries_existing_metrics() {
     let queries: Vec<_> = targets.flatten().map(|target| text(target, "expr")).collect();
     assert!(!queries.is_empty());
     assert_queries_exist(queries);
+}
+
+#[test]
+fn every_panel_has_a_description_and_tiles_show_the_present() {
+    let dashboard: Value = serde_json::from_str(&read(&folder().join("dashboard.json"))).unwrap();
+    for panel in dashboard["panels"].as_array().unwrap().iter().filter(|panel| panel["type"] != "row") {
+        assert!(text(panel, "description").ends_with('.'), "{}", panel["title"]);
+        // With a range query, a tile keeps its last number after the process has stopped.
+        if panel["type"] != "timeseries" {
+            let targets = panel["targets"].as_array().unwrap();
+            assert!(targets.iter().all(|target| target["instant"] == true), "{}", panel["title"]);
+        }
+    }
 }
 
 /// Returns the text of the runbook section whose heading has this GitHub anchor.

@@ -239,6 +239,14 @@ impl<'a> Reconcile<'a> {
         match action {
             BackendCall::Inspect(instance) => {
                 let inspection = self.announce(&instance.metadata, backend.inspect(&instance).await);
+                // After a failed inspection the last known expiry stays, so that an expired CA keeps its alert.
+                if let Ok(server) = &inspection.result {
+                    shared
+                        .controller
+                        .metrics
+                        .objects
+                        .set_ca_expiry(&instance.metadata.name, server.ca_expiry);
+                }
                 shared.update(|store| store.record_inspection(&instance, inspection, Instant::now()));
             }
             BackendCall::Provision(job) => {

@@ -1,4 +1,4 @@
-//! Gauges that count Instances, Databases and Tenants by their stored status.
+//! Gauges that count Instances, Databases and Tenants by their stored status, and the expiry of the servers' CAs.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -14,10 +14,13 @@ use crate::api::conditions::{
     DatabaseCondition, DatabaseReason, InstanceReason, READY, RotationReason, TenantReason,
 };
 use crate::api::phases::{DatabasePhase, TenantPhase};
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::{Kind, raw};
 use crate::controller::ObjectName;
 use crate::format::rfc3339;
 use crate::process::metrics::{Labels, add};
+use crate::status::stored;
 
 /// The metric labels of one object. Only known phases and reasons become labels, because users can write arbitrary text to a
 /// status and could otherwise create unlimited series.
@@ -28,6 +31,7 @@ struct Counted {
     /// Why the password rotation is incomplete, and since when (in Unix seconds). Both come from the RotationComplete
     /// condition. `None` if that condition is True or absent.
     rotation: Option<(RotationReason, i64)>,
+    awaits_revocation: bool,
 }
 
 impl Counted {
@@ -50,7 +54,27 @@ impl Counted {
             Kind::PostgreSQLDatabase => DatabaseReason::from_word(reason).map(DatabaseReason::as_str),
             _ => InstanceReason::from_word(reason).map(InstanceReason::as_str),
         });
-        Self { phase: phase.unwrap_or("Pending"), not_ready, rotation }
+        Self {
+            phase: phase.unwrap_or("Pending"),
+            not_ready,
+            rotation,
+            awaits_revocation: awaits_revocation(kind, object),
+        }
+    }
+}
+
+/// Whether the status records a revocation that is not complete. An object that never had a password has nothing to revoke.
+fn awaits_revocation(kind: Kind, object: &Value) -> bool {
+    // Most objects have no request, so do not parse their status.
+    if object.pointer("/status/pendingRequests/revoke").is_none() {
+        return false;
+    }
+    if kind == Kind::PostgreSQLTenant {
+        let status: PostgreSQLTenantStatus = stored(object);
+        status.binding.is_some() && status.pending_requests.wants_revocation(&status.answered())
+    } else {
+        let status: PostgreSQLDatabaseStatus = stored(object);
+        status.identity.is_some() && status.pending_requests.wants_revocation(&status.answered())
     }
 }
 
@@ -61,7 +85,11 @@ pub(crate) struct ObjectGauges {
     databases: Family<Labels<1>, Gauge>,
     not_ready: Family<Labels<2>, Gauge>,
     rotations: Family<Labels<1>, Gauge>,
+    revocations: Family<Labels<1>, Gauge>,
+    ca_expiry: Gauge,
     counted: Arc<Mutex<HashMap<(Kind, ObjectName), Counted>>>,
+    /// When the CA of each Instance expires, by the Instance's name.
+    ca_expiries: Arc<Mutex<HashMap<String, Timestamp>>>,
 }
 
 impl ObjectGauges {
@@ -79,7 +107,18 @@ impl ObjectGauges {
                 "covenant_oldest_rotation_start_timestamp_seconds",
                 "When the oldest incomplete rotation began, by the reason that it waits for",
             ),
+            revocations: add(
+                registry,
+                "covenant_pending_revocations",
+                "Tenants and Databases whose password is still to be revoked, by kind",
+            ),
+            ca_expiry: add(
+                registry,
+                "covenant_instance_ca_expiry_timestamp_seconds",
+                "When the first CA of a PostgreSQL server expires, in seconds since the epoch; 0 if none is known",
+            ),
             counted: Arc::default(),
+            ca_expiries: Arc::default(),
         }
     }
 
@@ -99,6 +138,19 @@ impl ObjectGauges {
         if let Some(before) = before {
             self.add(kind, before, -1);
         }
+        if kind == Kind::PostgreSQLInstance {
+            self.set_ca_expiry(&name.name, None);
+        }
+    }
+
+    /// Records when the CA of an Instance's server expires. `None` means that no CA of the Instance verifies the server.
+    pub(crate) fn set_ca_expiry(&self, instance: &str, expiry: Option<Timestamp>) {
+        let mut expiries = self.ca_expiries.lock();
+        match expiry {
+            Some(expiry) => expiries.insert(instance.to_owned(), expiry),
+            None => expiries.remove(instance),
+        };
+        self.ca_expiry.set(expiries.values().min().map_or(0, |first| first.as_second()));
     }
 
     fn add(&self, kind: Kind, counted: Counted, amount: i64) {
@@ -113,6 +165,9 @@ impl ObjectGauges {
         if let Some(reason) = counted.not_ready {
             self.not_ready.get_or_create(&[("kind", kind.as_str()), ("reason", reason)]).inc_by(amount);
         }
+        if counted.awaits_revocation {
+            self.revocations.get_or_create(&[("kind", kind.as_str())]).inc_by(amount);
+        }
         if let Some((reason, _)) = counted.rotation {
             let (all, labels) = (self.counted.lock(), [("reason", reason.as_str())]);
             let waiting =
@@ -122,5 +177,36 @@ impl ObjectGauges {
                 None => _ = self.rotations.remove(&labels),
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn ca_expiry_is_the_earliest_of_the_existing_instances() {
+        let gauges = ObjectGauges::register(&mut Registry::default());
+        gauges.set_ca_expiry("early", Timestamp::from_second(100).ok());
+        gauges.set_ca_expiry("late", Timestamp::from_second(900).ok());
+        assert_eq!(gauges.ca_expiry.get(), 100);
+        gauges.forget(Kind::PostgreSQLInstance, &ObjectName::new("", "early"));
+        assert_eq!(gauges.ca_expiry.get(), 900);
+        gauges.set_ca_expiry("late", None);
+        assert_eq!(gauges.ca_expiry.get(), 0);
+    }
+
+    #[test]
+    fn revocation_is_pending_until_the_status_reports_it() {
+        let tenant = |revoked: &str| {
+            let login = json!({"revoked": revoked});
+            json!({"status": {"binding": {"name": "a"}, "login": login, "pendingRequests": {"revoke": "leak"}}})
+        };
+        assert!(awaits_revocation(Kind::PostgreSQLTenant, &tenant("earlier")));
+        assert!(!awaits_revocation(Kind::PostgreSQLTenant, &tenant("leak")));
+        let without_password = json!({"status": {"pendingRequests": {"revoke": "leak"}}});
+        assert!(!awaits_revocation(Kind::PostgreSQLTenant, &without_password));
     }
 }

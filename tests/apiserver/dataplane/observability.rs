@@ -106,6 +106,24 @@ fn a_rotation_that_waits_has_a_gauge_until_it_is_complete() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn ca_expiry_and_pending_revocation_have_gauges() {
+    let measured = Measured::new("on-call");
+    let world = &measured.world;
+    world.tenant("shop", &new_database());
+    let expiry = measured.value("covenant_instance_ca_expiry_timestamp_seconds");
+    assert!(i64::from(expiry) > covenant::process::clock::now().as_second(), "{expiry}");
+
+    let pending = r#"covenant_pending_revocations{kind="PostgreSQLTenant"}"#;
+    world.server.stop().unwrap();
+    let revoke = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/revoke": "leak"}}});
+    world.lab.patch(TENANT, "shop", &revoke).unwrap();
+    measured.until_counted(pending);
+    world.server.restart().unwrap();
+    eventually("the revocation is complete", || (measured.value(pending) == 0).then_some(()));
+}
+
+#[test]
 fn a_failed_reconcile_is_counted_and_retried() {
     let measured = Measured::new("failures");
     let lab = &measured.world.lab;

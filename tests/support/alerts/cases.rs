@@ -50,12 +50,22 @@ pub const QUIET: &[(&str, &str)] = &[
     ("covenant_oldest_rotation_start_timestamp_seconds{pod='c1',reason='PodsOutdated'}", "0x200"),
     // A PostgreSQL server that is unreachable for a few minutes while it restarts.
     ("covenant_not_ready{pod='c1',kind='PostgreSQLInstance',reason='ServerUnreachable'}", "0x27 1x3 0x170"),
+    ("covenant_instance_ca_expiry_timestamp_seconds{pod='c1'}", "7776000x200"),
+    ("covenant_instance_ca_expiry_timestamp_seconds{pod='c2'}", "0x200"),
+    // A revocation and a new database that each take a few minutes.
+    ("covenant_pending_revocations{pod='c1',kind='PostgreSQLTenant'}", "0x27 1x3 0x170"),
+    ("covenant_not_ready{pod='c1',kind='PostgreSQLDatabase',reason='Provisioning'}", "0x115 1x10 0x75"),
     ("covenant_contracts{pod='c1',ready='True'}", "40x200"),
     // A contract that was applied ten minutes before its Secret.
     ("covenant_contracts{pod='c1',ready='False'}", "0x110 1x10 0x80"),
 ];
 
-pub const CASES: &[Case] = &[
+/// The scenarios of all alerts.
+pub fn all() -> impl Iterator<Item = &'static Case> {
+    CASES.iter().chain(super::database_cases::CASES)
+}
+
+const CASES: &[Case] = &[
     Case {
         alert: "CovenantWebhookAbsent",
         series: &[("covenant_leader{pod='c'}", "1x60")],
@@ -200,86 +210,6 @@ pub const CASES: &[Case] = &[
         at: "45m",
         not_yet: "20m",
         labels: &[("class", "server"), ("kind", "SecretContract")],
-    },
-    Case {
-        alert: "CovenantInstanceDown",
-        series: &[(
-            "covenant_not_ready{pod='c',kind='PostgreSQLInstance',reason='ServerUnreachable'}",
-            "0x10 1x60",
-        )],
-        at: "20m",
-        not_yet: "14m",
-        labels: &[],
-    },
-    Case {
-        alert: "CovenantDatabaseLost",
-        series: &[(
-            "covenant_not_ready{pod='c',kind='PostgreSQLDatabase',reason='DatabaseLost'}",
-            "0x10 1x60",
-        )],
-        at: "13m",
-        not_yet: "11m",
-        labels: &[],
-    },
-    Case {
-        alert: "CovenantCredentialUnusable",
-        series: &[(
-            "covenant_not_ready{pod='c',kind='PostgreSQLDatabase',reason='CredentialRefused'}",
-            "0x10 1x60",
-        )],
-        at: "20m",
-        not_yet: "14m",
-        labels: &[("kind", "PostgreSQLDatabase"), ("reason", "CredentialRefused")],
-    },
-    Case {
-        alert: "CovenantCredentialUnusable",
-        series: &[(
-            "covenant_not_ready{pod='c',kind='PostgreSQLDatabase',reason='CredentialLost'}",
-            "0x10 1x60",
-        )],
-        at: "20m",
-        not_yet: "14m",
-        labels: &[("kind", "PostgreSQLDatabase"), ("reason", "CredentialLost")],
-    },
-    Case {
-        alert: "CovenantCredentialUnusable",
-        series: &[(
-            "covenant_not_ready{pod='c',kind='PostgreSQLInstance',reason='CredentialRefused'}",
-            "0x10 1x60",
-        )],
-        at: "20m",
-        not_yet: "14m",
-        labels: &[("kind", "PostgreSQLInstance"), ("reason", "CredentialRefused")],
-    },
-    Case {
-        alert: "CovenantCredentialUnusable",
-        series: &[(
-            "covenant_not_ready{pod='c',kind='PostgreSQLInstance',reason='CredentialNotFound'}",
-            "0x10 1x60",
-        )],
-        at: "20m",
-        not_yet: "14m",
-        labels: &[("kind", "PostgreSQLInstance"), ("reason", "CredentialNotFound")],
-    },
-    Case {
-        alert: "CovenantRotationStuck",
-        series: &[(
-            "covenant_oldest_rotation_start_timestamp_seconds{pod='c',reason='RotationBlocked'}",
-            "0x90",
-        )],
-        at: "75m",
-        not_yet: "65m",
-        labels: &[("reason", "RotationBlocked")],
-    },
-    Case {
-        alert: "CovenantRotationStuck",
-        series: &[(
-            "covenant_oldest_rotation_start_timestamp_seconds{pod='c',reason='PodsOutdated'}",
-            "-604200x60",
-        )],
-        at: "25m",
-        not_yet: "15m",
-        labels: &[("reason", "PodsOutdated")],
     },
     Case {
         alert: "CovenantContractNotReady",

@@ -1,6 +1,7 @@
 //! Tests the shipped alert rules with `promtool test rules`.
 
 pub mod cases;
+mod database_cases;
 mod promtool;
 
 use std::path::{Path, PathBuf};
@@ -8,7 +9,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use cases::{CASES, Case, QUIET};
+use cases::{Case, QUIET};
 
 pub fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/monitoring")
@@ -66,7 +67,7 @@ pub fn judge(folder: &Path, at_rest: &[(String, String)]) -> Result<usize, Strin
         at_rest.iter().map(|(series, values)| (series.as_str(), values.as_str())).collect();
     for alert in &alerts {
         let name = text(alert, "alert");
-        let cases: Vec<&Case> = CASES.iter().filter(|case| case.alert == name).collect();
+        let cases: Vec<&Case> = cases::all().filter(|case| case.alert == name).collect();
         if cases.is_empty() {
             return Err(format!("{name} has no case: how is it known that it fires?"));
         }
