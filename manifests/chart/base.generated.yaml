@@ -147,6 +147,7 @@ crds/postgresqldatabases.yaml: |
     annotations:
       argocd.argoproj.io/sync-options: Prune=false,Delete=false
       kustomize.toolkit.fluxcd.io/prune: disabled
+      kustomize.toolkit.fluxcd.io/substitute: disabled
     name: postgresqldatabases.database.ayatori.ddupan.top
   spec:
     group: database.ayatori.ddupan.top
@@ -864,6 +865,7 @@ crds/postgresqlinstances.yaml: |
     annotations:
       argocd.argoproj.io/sync-options: Prune=false,Delete=false
       kustomize.toolkit.fluxcd.io/prune: disabled
+      kustomize.toolkit.fluxcd.io/substitute: disabled
     name: postgresqlinstances.database.ayatori.ddupan.top
   spec:
     group: database.ayatori.ddupan.top
@@ -1208,6 +1210,7 @@ crds/postgresqltenants.yaml: |
     annotations:
       argocd.argoproj.io/sync-options: Prune=false,Delete=false
       kustomize.toolkit.fluxcd.io/prune: disabled
+      kustomize.toolkit.fluxcd.io/substitute: disabled
     labels:
       servicebinding.io/provisioned-service: "true"
     name: postgresqltenants.database.ayatori.ddupan.top
@@ -1850,6 +1853,7 @@ crds/secretcontracts.yaml: |
     annotations:
       argocd.argoproj.io/sync-options: Prune=false,Delete=false
       kustomize.toolkit.fluxcd.io/prune: disabled
+      kustomize.toolkit.fluxcd.io/substitute: disabled
     name: secretcontracts.secrets.codepop.tech
   spec:
     group: secrets.codepop.tech
@@ -2849,6 +2853,49 @@ monitoring/prometheus-rule.yaml: |
               description: No database is created, changed or dropped on it, and applications may not reach theirs.
               runbook: docs/alerts.md#covenantinstancedown
 
+          - alert: CovenantConnectionNotSecure
+            expr: max by (kind) (covenant_not_ready{reason="ConnectionNotSecure"}) > 0
+            for: 5m
+            labels:
+              severity: critical
+            annotations:
+              summary: The certificate of a PostgreSQL server cannot be verified, or the connection is not secure.
+              description: If the certificate or its CA has expired, applications cannot open new connections.
+              runbook: docs/alerts.md#covenantconnectionnotsecure
+
+          # 0 stands for no known CA.
+          - alert: CovenantInstanceCAExpiring
+            expr: min(covenant_instance_ca_expiry_timestamp_seconds > 0) - time() < 14 * 86400
+            for: 1h
+            labels:
+              severity: warning
+            annotations:
+              summary: The CA of a PostgreSQL server expires within two weeks.
+              description: When it expires, no application can connect; the Ready condition of the Instance has the date.
+              runbook: docs/alerts.md#covenantinstancecaexpiring-covenantinstancecaexpiressoon
+
+          - alert: CovenantInstanceCAExpiresSoon
+            expr: min(covenant_instance_ca_expiry_timestamp_seconds > 0) - time() < 2 * 86400
+            for: 5m
+            labels:
+              severity: critical
+            annotations:
+              summary: The CA of a PostgreSQL server expires within two days, or has expired.
+              description: When it expires, no application can connect.
+              runbook: docs/alerts.md#covenantinstancecaexpiring-covenantinstancecaexpiressoon
+
+          - alert: CovenantInstanceUnusable
+            expr: >-
+              max by (kind, reason)
+              (covenant_not_ready{reason=~"InstanceIdentityChanged|ServerReadOnly|RightsMissing|VersionNotSupported"}) > 0
+            for: 5m
+            labels:
+              severity: warning
+            annotations:
+              summary: A PostgreSQL server answers, but Covenant cannot manage it.
+              description: No database is created, changed or dropped on it, and no password is rotated or revoked.
+              runbook: docs/alerts.md#covenantinstanceunusable
+
           - alert: CovenantDatabaseLost
             expr: max(covenant_not_ready{kind="PostgreSQLDatabase",reason="DatabaseLost"}) > 0
             for: 1m
@@ -2870,6 +2917,55 @@ monitoring/prometheus-rule.yaml: |
               summary: A PostgreSQL server refuses a stored credential, or the credential is missing.
               description: Covenant never resets a password by itself; the Ready condition of the object says what to do.
               runbook: docs/alerts.md#covenantcredentialunusable
+
+          - alert: CovenantProvisioningFailing
+            expr: >-
+              max by (kind, reason)
+              (covenant_not_ready{reason=~"ProvisioningFailed|CredentialStoreFailed|DeliveryFailed"}) > 0
+            for: 15m
+            labels:
+              severity: warning
+            annotations:
+              summary: A database cannot be created, or its password cannot be stored or delivered.
+              description: The controller keeps trying; the Ready condition of the object says what is in the way.
+              runbook: docs/alerts.md#covenantprovisioningfailing
+
+          - alert: CovenantDeletionBlocked
+            expr: >-
+              max by (kind, reason)
+              (covenant_not_ready{reason=~"DropBlocked|DropBlockedBySessions|ConflictOnDelete|DeletionBlocked"}) > 0
+            for: 30m
+            labels:
+              severity: warning
+            annotations:
+              summary: The deletion of a PostgreSQLDatabase or PostgreSQLInstance does not finish.
+              description: The data is still on the server; the Ready condition of the object says what to do.
+              runbook: docs/alerts.md#covenantdeletionblocked
+
+          - alert: CovenantDatabaseNotReady
+            expr: >-
+              max by (kind, reason) (
+              covenant_not_ready{reason=~"InvalidSpec|Conflict|ImportRefused|InstanceNotFound|InstanceDeleting|DatabaseDeleting"}
+              or covenant_not_ready{reason=~"NotAvailable|SecretNameTaken|ExtensionNotAvailable|AdmissionDenied|AdmissionUnavailable"}
+              or covenant_not_ready{reason=~"ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing"}
+              ) > 0
+            for: 1h
+            labels:
+              severity: warning
+            annotations:
+              summary: For an hour, a Tenant, Database or Instance has not been Ready.
+              description: Its spec asks for something that it cannot get, or a step does not finish; covenant status -A names it.
+              runbook: docs/alerts.md#covenantdatabasenotready
+
+          - alert: CovenantRevocationPending
+            expr: max(covenant_pending_revocations) > 0
+            for: 10m
+            labels:
+              severity: critical
+            annotations:
+              summary: The revocation of a password has not been completed.
+              description: The leaked password may still work; covenant status -A shows what the revocation waits for.
+              runbook: docs/alerts.md#covenantrevocationpending
 
           - alert: CovenantRotationStuck
             expr: >-
@@ -4058,7 +4154,7 @@ rbac/kustomization.yaml: |
     # Leave this one out to bind the role per namespace: controller-secrets.yaml says how.
     - controller-secrets-binding.yaml
     - controller-delivery.yaml
-    # The same for this one: controller-delivery.yaml says how.
+    # Leave this one out too, because its role also reads Secrets: controller-delivery.yaml says how.
     - controller-delivery-binding.yaml
     - contract-roles.yaml
     - tenant-roles.yaml

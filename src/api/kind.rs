@@ -9,7 +9,9 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 use kube::CustomResourceExt;
 
 use super::crd::normalise;
-use super::names::{DATABASE_GROUP, NO_PRUNE_ANNOTATIONS, SECRETS_GROUP, VERSION};
+use super::names::{
+    DATABASE_GROUP, NO_PRUNE_ANNOTATIONS, NO_SUBSTITUTION_ANNOTATION, SECRETS_GROUP, VERSION,
+};
 use super::{PostgreSQLDatabase, PostgreSQLInstance, PostgreSQLTenant, SecretContract};
 
 /// One of Covenant's four custom resource kinds.
@@ -131,9 +133,11 @@ impl Kind {
             let label = ("servicebinding.io/provisioned-service".to_owned(), "true".to_owned());
             crd.metadata.labels = Some([label].into());
         }
-        // Deleting a CRD deletes all its objects, so GitOps tools must not prune it.
+        // Deleting a CRD deletes all its objects, so GitOps tools must not prune it. The descriptions of fields mention
+        // placeholders such as `${uri}`, which Flux must leave alone.
+        let annotations = NO_PRUNE_ANNOTATIONS.into_iter().chain([NO_SUBSTITUTION_ANNOTATION]);
         crd.metadata.annotations =
-            Some(NO_PRUNE_ANNOTATIONS.map(|(key, value)| (key.to_owned(), value.to_owned())).into());
+            Some(annotations.map(|(key, value)| (key.to_owned(), value.to_owned())).collect());
         normalise(&mut crd);
         crd
     }

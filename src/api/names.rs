@@ -97,6 +97,9 @@ pub(crate) const NO_PRUNE_ANNOTATIONS: [(&str, &str); 2] = [
     ("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
     ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
 ];
+/// The annotation that keeps Flux from taking `${…}` in an object for one of its own variables.
+pub(crate) const NO_SUBSTITUTION_ANNOTATION: (&str, &str) =
+    ("kustomize.toolkit.fluxcd.io/substitute", "disabled");
 /// Covenant sets it on the Database, Secret and ExternalSecret that it creates for a Tenant. The value is the Tenant's UID.
 pub const TENANT_UID_LABEL: &str = "database.ayatori.ddupan.top/tenant-uid";
 /// Covenant sets it on a Tenant's Secret and on stored credentials. The value is the UID of the `PostgreSQLDatabase`.

@@ -9,6 +9,7 @@
 mod certificates;
 #[cfg(feature = "demo")]
 mod chart;
+mod flux;
 mod image;
 mod kustomize;
 mod library;
