@@ -10,7 +10,7 @@ resources:
   # Leave this one out to bind the role per namespace: controller-secrets.yaml says how.
   - controller-secrets-binding.yaml
   - controller-delivery.yaml
-  # The same for this one: controller-delivery.yaml says how.
+  # Leave this one out too, because its role also reads Secrets: controller-delivery.yaml says how.
   - controller-delivery-binding.yaml
   - contract-roles.yaml
   - tenant-roles.yaml

@@ -4,6 +4,7 @@ mod cluster;
 mod field_ownership;
 mod flux;
 mod helm;
+mod limited_reading;
 mod replace;
 
 use serde_json::{Value, json};

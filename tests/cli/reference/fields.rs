@@ -39,7 +39,7 @@ fn collect(schema: &Value, path: &str, rows: &mut Vec<[String; 3]>) {
         rows.push([
             code(&path),
             format!("{}{required}", type_name(field)),
-            format!("{description}{}", limits(field)),
+            format!("{description}{}", limits(field, description)),
         ]);
         // Do not list the fields of a condition, because they are the standard Kubernetes ones.
         if name != "conditions" {
@@ -56,7 +56,8 @@ fn type_name(schema: &Value) -> String {
     }
 }
 
-fn limits(schema: &Value) -> String {
+/// States the allowed values, the default and the upper bound of a field, unless its `description` already does.
+fn limits(schema: &Value, description: &str) -> String {
     let plain =
         |value: &Value| value.as_str().map_or_else(|| value.to_string().replace(".0", ""), str::to_owned);
     let values = schema["enum"].as_array().map(|values| {
@@ -64,10 +65,12 @@ fn limits(schema: &Value) -> String {
             values.iter().filter(|value| !value.is_null()).map(|value| code(plain(value))).collect();
         format!(" One of {}.", values.join(", "))
     });
-    let default = schema.get("default").map(|value| format!(" Default: {}.", code(plain(value))));
+    let default = schema.get("default").filter(|_| !description.contains("Default: "));
+    let default = default.map(|value| format!(" Default: {}.", code(plain(value))));
     let bounds = [("maximum", ""), ("maxItems", " items"), ("maxProperties", " entries")];
-    let most = bounds
-        .into_iter()
-        .find_map(|(name, unit)| Some(format!(" At most {}{unit}.", plain(schema.get(name)?))));
+    let most = bounds.into_iter().find_map(|(name, unit)| Some((plain(schema.get(name)?), unit)));
+    let is_stated = |number: &str| description.split([' ', ',', '.', ';', ':']).any(|word| word == number);
+    let most = most.filter(|(number, _)| !is_stated(number));
+    let most = most.map(|(number, unit)| format!(" At most {number}{unit}."));
     [values, default, most].into_iter().flatten().collect()
 }

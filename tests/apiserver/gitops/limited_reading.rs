@@ -1,0 +1,76 @@
+//! Follows "Limit which Secrets the controller reads" in `docs/install.md`, with Helm and with kustomize.
+
+use std::process::Command;
+
+use covenant::controlplane::Output;
+
+use super::{Cluster, SYSTEM, contract, namespace, tenant};
+use crate::support::installation::shipped;
+use crate::support::{Finished as _, eventually, wait_for_definitions};
+
+/// The shell commands of the manual's section.
+struct Manual {
+    unbind: String,
+    bind: String,
+    check: String,
+}
+
+impl Manual {
+    fn read() -> Self {
+        let page = include_str!("../../../docs/install.md");
+        let (_, section) = page.split_once("### Limit which Secrets the controller reads").unwrap();
+        let mut blocks = section.split("```sh").skip(1).map(|block| block.split_once("```").unwrap().0);
+        let mut next = || blocks.next().unwrap().to_owned();
+        Self { unbind: next(), bind: next(), check: next() }
+    }
+}
+
+fn shell(cluster: &Cluster, script: &str) -> Output {
+    let kubectl = cluster.plane.kubectl_binary();
+    let mut shell = Command::new("sh");
+    shell.args(["-ec", &format!("kubectl() {{ '{}' \"$@\"; }}\n{script}", kubectl.display())]);
+    cluster.run(shell, "")
+}
+
+fn wait_for_answer(cluster: &Cluster, manual: &Manual, answer: &str) {
+    let is_answered = || (shell(cluster, &manual.check).stdout.trim() == answer).then_some(());
+    eventually(&format!("kubectl auth can-i says {answer}"), is_answered);
+}
+
+/// Follows the manual from step 2, and checks that a Tenant and a contract work in the namespace `team`.
+fn assert_limited_to(cluster: &Cluster, manual: &Manual, team: &str) {
+    // No webhook runs in this test.
+    cluster.kubectl("delete validatingwebhookconfiguration covenant");
+    cluster.kubectl_with("apply", &[namespace(team)]);
+    shell(cluster, &manual.bind.replace("TEAM", team)).success();
+    cluster.start_controller(&[format!("--watch-namespace={team}")]);
+    wait_for_answer(cluster, manual, "no");
+
+    let secret = format!("main-{team}-postgresql");
+    cluster.kubectl_with("apply", &cluster.instance());
+    cluster.kubectl_with("apply", &[tenant(team, team, "main"), contract(team, &secret)]);
+    cluster.kubectl(&format!("wait --for=condition=Ready --timeout=2m -n {team} pgt/{team} sctr/web"));
+    assert!(cluster.logs_in(&cluster.get(&format!("secret/{secret} -n {team}"))));
+    cluster.stop_controller();
+}
+
+#[test]
+#[ignore = "slow"]
+fn controller_reads_only_the_chosen_namespaces() {
+    let cluster = Cluster::start();
+    let manual = Manual::read();
+
+    let chart = shipped("chart");
+    cluster.helm(&["install", "covenant", &chart, "-n", SYSTEM, "--create-namespace"]).success();
+    wait_for_definitions(&cluster.plane);
+    wait_for_answer(&cluster, &manual, "yes");
+    cluster.helm(&["upgrade", "covenant", &chart, "-n", SYSTEM, "--set=rbac.clusterWide=false"]).success();
+    assert_limited_to(&cluster, &manual, "shop");
+
+    cluster.kubectl("delete rolebinding covenant-controller-delivery -n covenant-credentials");
+    let overlay = shipped("overlays/self-managed");
+    cluster.kubectl(&format!("apply --server-side --force-conflicts -k {overlay}"));
+    wait_for_answer(&cluster, &manual, "yes");
+    shell(&cluster, &manual.unbind).success();
+    assert_limited_to(&cluster, &manual, "billing");
+}
