@@ -28,6 +28,8 @@ pub enum Effect {
     Broken,
     /// The build succeeds, but skips a step such as a remote base or a plugin.
     NotFollowed,
+    /// A Helm chart of the repository is not rendered, or only in part.
+    NotRendered,
     /// A file or folder outside any build is skipped.
     Skipped,
 }
@@ -37,8 +39,10 @@ impl Effect {
     ///
     /// Unsupported kustomize features are always just skipped. With `is_strict`, every other problem is `Unreadable`.
     pub fn of(problem: &Problem, root: Option<&Root>, is_strict: bool) -> Self {
-        use ProblemKind::{Chart, Plugin, Remote, Replacements, Syntax};
+        use ProblemKind::{Chart, ChartInput, Plugin, Remote, Render, Replacements, Syntax};
         match (problem.kind, root) {
+            (ChartInput | Render, _) if is_strict => Self::Unreadable,
+            (kind, _) if kind.is_of_chart() => Self::NotRendered,
             (Remote | Chart | Plugin | Replacements, Some(_)) => Self::NotFollowed,
             (Remote | Chart | Plugin | Replacements, None) => Self::Skipped,
             _ if is_strict => Self::Unreadable,
@@ -100,6 +104,9 @@ impl Gaps {
                         ScanReason::NotFollowed,
                         format!("some files or build steps are skipped in {roots}{lowered}"),
                     )
+                }
+                Effect::NotRendered => {
+                    (ScanReason::ChartNotRendered, format!("Helm charts are not fully rendered in {roots}"))
                 }
                 Effect::Skipped => {
                     (ScanReason::FileSkipped, "some files or paths outside the roots are skipped".to_owned())

@@ -2,7 +2,7 @@
 //!
 //! Each command has its own module. `args` defines the commands, and `flags` the flags that they share. `layout` formats
 //! text, `stdout` prints it, and `exit` holds the exit codes. `check` and `scan` share `paths`, `config`, `input`,
-//! `repository`, `gaps`, `secret` and `report`.
+//! `repository`, `helm`, `gaps`, `secret` and `report`.
 
 pub mod args;
 pub mod check;
@@ -14,6 +14,7 @@ pub mod exit;
 pub mod explain;
 mod flags;
 mod gaps;
+mod helm;
 pub mod input;
 mod json;
 pub mod kinds;

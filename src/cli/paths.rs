@@ -3,12 +3,15 @@
 //! A repository consists of *roots*: sets of objects that are applied together, such as a kustomize overlay.
 
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 
 use super::config::Config;
 use super::exit::Failure;
+use super::helm::Helm;
 use super::input::{source, yaml};
-use super::repository::{self, Exclude, Files, Location, Repository, WorkTree};
+use super::repository::{self, Exclude, Files, Location, Renderer, Repository, WorkTree, git};
 use crate::go::quote::quote_bounded;
+use crate::rules::scan::makers::api_versions;
 use crate::rules::scan::roots::Holdings;
 use crate::rules::text::first_of;
 
@@ -31,11 +34,12 @@ pub struct Folder {
     pub location: Location,
     excludes: Vec<Exclude>,
     work_tree: WorkTree,
+    renderer: Option<Rc<Renderer>>,
 }
 
 impl Named {
     /// Classifies a path. A folder gets the patterns of `--exclude` and of the configuration file.
-    pub fn new(path: &Path, exclude: &[String], config: &Config) -> Result<Self, Failure> {
+    pub fn new(path: &Path, exclude: &[String], config: &Config, renderer: Option<&Rc<Renderer>>) -> Result<Self, Failure> {
         // Treat a folder that cannot be opened as a file. Reading it then reports the error.
         let is_folder = path.as_os_str() != "-" && path.read_dir().is_ok();
         let Some(location) = is_folder.then(|| Location::of(path).ok()).flatten() else {
@@ -54,8 +58,14 @@ impl Named {
             location.exclude(pattern, base).map_err(failure)
         });
         let excludes = excludes.collect::<Result<_, _>>()?;
+        // Helm must not see the files that Git ignores, and only Git can tell which those are.
+        if renderer.is_some() && location.is_git && git::paths(&location.top, &["ls-files", "-z", "Chart.yaml"]).is_none() {
+            let what = format!("--helm: git cannot list the files in {}", location.top.display());
+            return Err(Failure::new(what, "install git, or see what git status says there"));
+        }
+        let renderer = renderer.cloned();
         let work_tree = WorkTree::new(&location);
-        Ok(Self::Folder(Box::new(Folder { path: path.to_owned(), location, excludes, work_tree })))
+        Ok(Self::Folder(Box::new(Folder { path: path.to_owned(), location, excludes, work_tree, renderer })))
     }
 
     /// Returns the folder, or `None` for a file.
@@ -100,7 +110,7 @@ impl Folder {
 
     /// Like [`read`](Self::read), but reads from `files`, such as the files of a Git revision.
     pub fn read_from(&self, files: &dyn Files) -> Repository {
-        repository::read(files, &self.location, &self.excludes)
+        repository::read_with(files, &self.location, &self.excludes, self.renderer.clone())
     }
 
     /// Whether the folder contains no YAML document. Callers report that as an error, so that a wrong path does not pass.
@@ -119,6 +129,14 @@ impl Folder {
     pub fn id_of(&self, root: &repository::Root) -> String {
         format!("{}\0{}", self.location.top.display(), root.id)
     }
+}
+
+/// Finds Helm, if the user wants charts rendered and one of `paths` is a folder. `namespace` is the command's default.
+pub fn renderer(is_wanted: bool, paths: &[PathBuf], namespace: &str) -> Result<Option<Rc<Renderer>>, Failure> {
+    if !is_wanted || !paths.iter().any(|path| path.is_dir()) {
+        return Ok(None);
+    }
+    Ok(Some(Rc::new(Renderer { helm: Helm::find()?, namespace: namespace.to_owned(), api_versions: api_versions() })))
 }
 
 /// Fails if two of `roots` define the same object, as the `dev` and `prod` overlays of an application do. `flag` is the

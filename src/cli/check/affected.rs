@@ -1,5 +1,7 @@
 //! `check --affected`: finds out how applying the input would change the SecretContracts and Secrets already in the cluster.
 
+use std::path::Path;
+
 use serde_json::Value;
 
 use super::facts::{Fact, key, referred};
@@ -9,6 +11,7 @@ use super::report::{CheckReason, Entry, Finding};
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cli::exit::Failure;
+use crate::cli::input::builds;
 use crate::cli::input::object::{Object, Place};
 use crate::cli::input::yaml::Lines;
 use crate::cli::json::text_at;
@@ -71,7 +74,9 @@ fn trigger<'a>(inventory: &'a Inventory, stored: &Value, namespace: &str) -> Opt
 pub fn changed_values(server: &Server, inventory: &Inventory) -> Vec<Entry> {
     let note = |(namespace, Fact { object, .. }): (&str, &Fact)| {
         let is_plain = object.kind() == "Secret" && secret::encrypted_keys(object).is_none();
-        let new = is_plain.then(|| secret::parse(object).ok())??;
+        // A chart's values may be random, and offline its `lookup` does not find the Secret that it would keep.
+        let is_rendered = builds::is_in_chart(Path::new(&*object.place.file));
+        let new = (is_plain && !is_rendered).then(|| secret::parse(object).ok())??;
         let title = format!("Secret {} in namespace {namespace}", quote_bounded(&new.name));
         let (message, remedy) = match server.secret(namespace, &new.name) {
             Lookup::Absent => return None,

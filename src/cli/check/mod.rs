@@ -31,7 +31,7 @@ use jiff::Timestamp;
 use super::config::Config;
 use super::exit::{Code, Failure, tell};
 use super::flags::{ClusterFlags, input_paths, namespace};
-use super::paths::Named;
+use super::paths::{Named, renderer};
 use super::report::exit_code;
 use super::server::Server;
 use super::stdout::print;
@@ -60,6 +60,11 @@ pub struct Flags {
     /// Files or folders to skip, as a .gitignore pattern. They are still read if a kustomization includes them. Repeatable.
     #[arg(long, value_name = "PATTERN")]
     pub exclude: Vec<String>,
+
+    /// Render the Helm charts in a folder, offline, with the helm on the PATH (3.16 or newer). Without it, their templates
+    /// are skipped.
+    #[arg(long)]
+    pub helm: bool,
 
     /// Output format. The default is text, or github in a GitHub Actions workflow.
     #[arg(short, long, value_name = "FORMAT")]
@@ -122,7 +127,8 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     let namespace = namespace.or(server.as_ref().map(Server::namespace)).unwrap_or("default").to_owned();
     // Lift the webhook's limit on the number of findings, so that the user can fix them all at once.
     let installation = Installation { findings: usize::MAX, ..flags.rules.installation() };
-    let named = |path: &PathBuf| Named::new(path, &flags.exclude, &config);
+    let renderer = renderer(flags.helm || config.helm, &paths, &namespace)?;
+    let named = |path: &PathBuf| Named::new(path, &flags.exclude, &config, renderer.as_ref());
     let mut environments = Environments::new(installation, &namespace);
     if let Some(old) = &flags.old {
         environments.read_previous(&named(old)?)?;

@@ -23,12 +23,13 @@ const NAMES: [&str; 2] = [".covenant.yaml", ".covenant.yml"];
 
 /// The sections of `.covenant.yaml`, one for each command, with the keys that each allows.
 const KEYS: [(&str, &[&str]); 2] = [
-    ("scan", &["exclude", "made-elsewhere", "ignore", "namespace", "complete", "strict"]),
-    ("check", &["exclude", "namespace", "strict"]),
+    ("scan", &["exclude", "made-elsewhere", "ignore", "namespace", "complete", "strict", "helm"]),
+    ("check", &["exclude", "namespace", "strict", "helm"]),
 ];
 
 /// The settings in `.covenant.yaml` for one command. Without that file, `Config::default()` applies.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "most are flags of the command line")]
 pub struct Config {
     /// The absolute path of the folder that contains `.covenant.yaml`.
     pub folder: PathBuf,
@@ -47,6 +48,8 @@ pub struct Config {
     pub complete: bool,
     /// Same as `--strict`.
     pub strict: bool,
+    /// Same as `--helm`.
+    pub helm: bool,
 }
 
 /// One item of a list in `.covenant.yaml`.
@@ -150,6 +153,7 @@ impl ConfigReader<'_> {
             config.exclude = self.list(&[section, "exclude"], |text| Ok(text.to_owned()));
             config.namespace = self.text(&[section, "namespace"], namespace).map(|listed| listed.value);
             config.strict = self.switch(&[section, "strict"]);
+            config.helm = self.switch(&[section, "helm"]);
             if section == "scan" {
                 config.made_elsewhere = self.list(&[section, "made-elsewhere"], str::parse);
                 config.ignore = self.ignore_list(&[section, "ignore"]);

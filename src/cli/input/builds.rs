@@ -15,6 +15,11 @@ pub fn chart_of(file: &Path) -> Option<String> {
     Some(argument(file.ancestors().find(is_of_chart)?.parent()?))
 }
 
+/// Whether `file` is a chart's template or archive.
+pub fn is_in_chart(file: &Path) -> bool {
+    chart_of(file).is_some() || file.extension().is_some_and(|extension| extension == "tgz")
+}
+
 /// If `file` is a Helm template, returns a note that tells the user to render the chart first.
 pub fn template_note(file: &Path) -> Option<Message> {
     let chart = chart_of(file)?;

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use super::chart::state::Charts;
 use super::paths::Paths;
 use super::problem::{Problem, ProblemKind};
 use super::resource::Resource;
@@ -73,6 +74,7 @@ impl Parsed {
 
 pub struct Loader<'a> {
     pub paths: Paths<'a>,
+    pub charts: Charts,
     parsed: HashMap<String, HashMap<Dialect, Rc<Parsed>>>,
     /// The total size of the files that are kept in memory, in bytes.
     loaded_bytes: usize,
@@ -80,7 +82,7 @@ pub struct Loader<'a> {
 
 impl<'a> Loader<'a> {
     pub fn new(paths: Paths<'a>) -> Self {
-        Self { paths, parsed: HashMap::new(), loaded_bytes: 0 }
+        Self { paths, charts: Charts::default(), parsed: HashMap::new(), loaded_bytes: 0 }
     }
 
     fn problem(&self, kind: ProblemKind, file: &str, line: u32, message: Message) -> Problem {

@@ -61,6 +61,16 @@ impl Location {
         }
     }
 
+    /// The folder outside which a chart may read nothing. Without Git, that is the working directory if it contains the
+    /// scanned folder, and otherwise the scanned folder.
+    pub(super) fn boundary(&self) -> &str {
+        if self.is_git {
+            return "";
+        }
+        let working_directory = self.working_directory.as_ref().and_then(|it| it.strip_prefix(&self.top).ok()?.to_str());
+        working_directory.filter(|it| !it.is_empty() && below(&self.folder, it).is_some()).unwrap_or(&self.folder)
+    }
+
     /// The folder that the paths of Flux and Argo CD are relative to.
     pub(super) fn source_root(&self) -> &str {
         if self.is_git { "" } else { &self.folder }

@@ -1,8 +1,8 @@
 //! Reads a folder as kustomize, Flux and Argo CD would: finds its roots and builds each one. The rules about Secrets are
 //! elsewhere.
 //!
-//! A *root* is a set of objects that are applied together, such as the output of one overlay. Nothing is downloaded and no
-//! build tool is run. A build step that needs either is skipped, and reported as a [`Problem`] of the root.
+//! A *root* is a set of objects that are applied together, such as the output of one overlay. Nothing is downloaded, and no
+//! build tool but Helm is run. A build step that needs more is skipped, and reported as a [`Problem`] of the root.
 //!
 //! | Module | Job |
 //! |---|---|
@@ -10,13 +10,14 @@
 //! | `git`, `checkout` | asks Git what it ignores, and what a sparse checkout leaves out |
 //! | `segments`, `paths`, `glob` | resolves `..` and links without leaving the repository; walks folders; `--exclude` |
 //! | `loader`, `resource` | parses each file once; tracks an object's names during a build |
-//! | `kustomize` | builds one kustomization |
+//! | `kustomize`, `chart` | builds one kustomization; builds the releases of Helm charts |
 //! | `flux`, `variables`, `argo`, `deployment` | finds the folder that a Kustomization or an Application deploys, and its settings |
 //! | `survey`, `plain`, `graph`, `unlisted` | finds and classifies the kustomizations and files that nothing includes |
 //! | `root`, `roots`, `naming` | selects the roots and names them |
 
 mod argo;
 mod checkout;
+mod chart;
 mod deployment;
 mod files;
 mod flux;
@@ -38,7 +39,10 @@ mod survey;
 mod unlisted;
 mod variables;
 
+use std::rc::Rc;
+
 pub(crate) use checkout::Checkout;
+pub(crate) use chart::state::Renderer;
 pub use files::{FileKind, Files, WorkTree};
 pub use glob::Exclude;
 pub use location::Location;
@@ -48,5 +52,15 @@ pub use root::{Repository, Root};
 /// Finds and builds the roots of the folder at `location`: the sets of objects that are applied together. Paths in the
 /// result are formatted for output, with [`Location::display`].
 pub fn read(files: &dyn Files, location: &Location, excludes: &[Exclude]) -> Repository {
-    roots::find(files, location, excludes)
+    read_with(files, location, excludes, None)
+}
+
+/// Like [`read`], but renders Helm charts if there is a `renderer`.
+pub(crate) fn read_with(
+    files: &dyn Files,
+    location: &Location,
+    excludes: &[Exclude],
+    renderer: Option<Rc<Renderer>>,
+) -> Repository {
+    roots::find(files, location, excludes, renderer)
 }

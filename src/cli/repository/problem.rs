@@ -37,12 +37,27 @@ pub enum ProblemKind {
     Template,
     /// A file cannot be read or parsed.
     Syntax,
+    /// The templates of a chart in the repository are skipped: `--helm` is not given, or nothing deploys the chart and it
+    /// fails to render.
+    NotRendered,
+    /// A chart is rendered without a dependency that is not in the repository.
+    Dependency,
+    /// A deployed release needs values or named templates that Covenant cannot get.
+    ChartInput,
+    /// A deployed release fails to render.
+    Render,
 }
 
 impl ProblemKind {
     /// Whether the step is valid, but Covenant cannot run it. The build may then lack objects that the real tools produce.
     pub(super) fn is_unsupported(self) -> bool {
         matches!(self, Self::Remote | Self::Chart | Self::Plugin | Self::Replacements | Self::Encrypted)
+            || self.is_of_chart()
+    }
+
+    /// Whether a chart of the repository is not fully rendered.
+    pub(crate) const fn is_of_chart(self) -> bool {
+        matches!(self, Self::NotRendered | Self::Dependency | Self::ChartInput | Self::Render)
     }
 
     /// Whether a kustomization with this problem counts as broken.

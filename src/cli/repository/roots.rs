@@ -10,7 +10,9 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::PathBuf;
+use std::rc::Rc;
 
+use super::chart::state::Renderer;
 use super::deployment::{Deployment, Output};
 use super::files::Files;
 use super::glob::Exclude;
@@ -79,9 +81,11 @@ struct Finder<'a> {
     repository: Repository,
 }
 
-pub fn find(files: &dyn Files, location: &Location, excludes: &[Exclude]) -> Repository {
+pub fn find(files: &dyn Files, location: &Location, excludes: &[Exclude], renderer: Option<Rc<Renderer>>) -> Repository {
+    let mut loader = Loader::new(Paths::new(files, location));
+    loader.charts.renderer = renderer;
     let mut finder = Finder {
-        builder: Builder::new(Loader::new(Paths::new(files, location))),
+        builder: Builder::new(loader),
         location,
         excludes,
         units: Vec::new(),

@@ -9,8 +9,8 @@ use super::glob::Exclude;
 use super::graph::sources_first;
 use super::kustomize::{Builder, Kustomization};
 use super::paths::Found;
-use super::plain;
-use super::segments::{ancestors, below};
+use super::{chart, plain};
+use super::segments::{ancestors, below, file_name};
 use crate::cli::input::source::has_manifest_ending;
 
 pub struct Survey {
@@ -19,6 +19,8 @@ pub struct Survey {
     pub tops: Vec<Rc<Kustomization>>,
     /// The YAML and JSON files that no kustomization lists.
     pub loose: Vec<Found>,
+    /// The folders of the Helm charts that can be installed by themselves.
+    pub charts: Vec<String>,
     pub unused_excludes: Vec<String>,
 }
 
@@ -39,7 +41,7 @@ pub fn survey(builder: &mut Builder<'_>, excludes: &[Exclude]) -> Survey {
     let files: Vec<_> = files.filter(|file| plain::chart_of(&mut builder.loader, file).is_none()).collect();
     if let Err(problem) = builder.loader.check_total_size(&files) {
         builder.loader.paths.problems.insert(problem);
-        return Survey { tops: Vec::new(), loose: Vec::new(), unused_excludes: Vec::new() };
+        return Survey { tops: Vec::new(), loose: Vec::new(), charts: Vec::new(), unused_excludes: Vec::new() };
     }
 
     let mut kustomizations = BTreeMap::new();
@@ -51,8 +53,11 @@ pub fn survey(builder: &mut Builder<'_>, excludes: &[Exclude]) -> Survey {
         }
     }
     let (tops, named) = tops(builder, kustomizations.into_values().collect());
+    builder.prefetch_charts();
+    let charts = found.iter().filter(|found| file_name(&found.file) == "Chart.yaml");
+    let charts = chart::top_level(&mut builder.loader, charts.map(|found| found.folder.clone()).collect());
     found.retain(|found| !named.contains(&found.file) && has_manifest_ending(found.file.as_ref()));
-    Survey { tops, loose: found, unused_excludes: unused.into_iter().map(str::to_owned).collect() }
+    Survey { tops, loose: found, charts, unused_excludes: unused.into_iter().map(str::to_owned).collect() }
 }
 
 /// Returns the kustomizations in `all` that no other one includes, and the set of files that any kustomization refers to.

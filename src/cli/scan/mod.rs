@@ -31,7 +31,7 @@ use super::config::Config;
 use super::exit::{Code, Failure, tell};
 use super::flags::{ClusterFlags, input_paths, namespace};
 use super::layout::Style;
-use super::paths::Named;
+use super::paths::{Named, renderer};
 use super::report as shared;
 use super::server::Server;
 use super::stdout::{print, print_json};
@@ -56,6 +56,11 @@ pub struct Flags {
     /// them. Repeatable.
     #[arg(long, value_name = "PATTERN")]
     pub exclude: Vec<String>,
+
+    /// Render the Helm charts in a folder, offline, with the helm on the PATH (3.16 or newer). Without it, their templates
+    /// are skipped.
+    #[arg(long)]
+    pub helm: bool,
 
     /// Report only what is new since this Git revision, such as a Secret whose ExternalSecret was removed.
     #[arg(long, value_name = "REV", conflicts_with_all = ["server", "contracts"])]
@@ -153,8 +158,9 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         now: Some(clock::now()),
         substitutes_variables: false,
     };
+    let renderer = renderer(flags.helm || config.helm, &paths, namespace)?;
     let paths =
-        paths.iter().map(|path| Named::new(path, &flags.exclude, &config)).collect::<Result<Vec<_>, _>>()?;
+        paths.iter().map(|path| Named::new(path, &flags.exclude, &config, renderer.as_ref())).collect::<Result<Vec<_>, _>>()?;
     let scan = read(flags, &paths, &settings, namespace, server.as_ref())?;
     if flags.contracts {
         return contracts::print(scan, chosen.is_none().then_some(namespace));

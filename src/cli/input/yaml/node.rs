@@ -65,7 +65,17 @@ impl Node {
         Self { line, block_line, origin, ..Self::default() }
     }
 
-    pub(super) fn on_line(self, line: u32) -> Self {
+    /// Creates a null node at the start of a file.
+    pub(crate) fn in_file(file: impl Into<Arc<str>>) -> Self {
+        Self::written(Some(Arc::new(Origin { file: file.into(), document: 1 })), 1, 0)
+    }
+
+    /// Returns a copy with the file and line of `position`. Nested nodes keep their own.
+    pub(crate) fn moved_to(&self, position: &Self) -> Self {
+        Self { line: position.line, block_line: 0, origin: position.origin.clone(), ..self.clone() }
+    }
+
+    pub(crate) fn on_line(self, line: u32) -> Self {
         Self { line, ..self }
     }
 

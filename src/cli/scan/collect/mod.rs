@@ -159,6 +159,7 @@ impl Scan {
             // git-crypt does not count, because the build still works for anyone who has the key.
             let is_newly_broken = root.is_some_and(|root| !root.builds && built.contains(&root.id))
                 && problem.kind != ProblemKind::Encrypted
+                && (!problem.kind.is_of_chart() || problem.kind == ProblemKind::Render)
                 && (*effect != Effect::NotFollowed || problem.kind == ProblemKind::Patch);
             let name = root.map(|root| root.name.as_str());
             if is_newly_broken {
@@ -166,7 +167,7 @@ impl Scan {
             } else {
                 // If the overlay changed, report its skipped build steps, even those that the `--base` revision also skips.
                 // The user needs to know that the change was only partly checked.
-                let hides_change = *effect == Effect::NotFollowed
+                let hides_change = matches!(effect, Effect::NotFollowed | Effect::NotRendered)
                     && root.is_some_and(|root| digests.get(&root.id) != Some(&root.digest));
                 if known.contains(&key(problem)) && !hides_change { &mut old } else { &mut new }
                     .insert(*effect, problem, name);

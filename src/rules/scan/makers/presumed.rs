@@ -26,8 +26,25 @@ const OTHER_KINDS: [&str; 5] = ["*Monitor", "*Route", "*Rule", "*Policy", "Probe
 pub(in crate::rules::scan) struct Presumptions {
     objects: Vec<ObjectRef>,
     by_secret: HashMap<SecretName, usize>,
+    /// A chart usually names its Secrets after itself.
+    charts: Vec<AbsentChart>,
     /// The namespace and name of each Role that allows creating Secrets.
     creating_roles: BTreeSet<SecretName>,
+}
+
+/// A dependency of a release that is not in the repository.
+#[derive(Debug)]
+struct AbsentChart {
+    release: ObjectRef,
+    name: String,
+    /// The Secrets that the release's values name. The chart reads those.
+    used: BTreeSet<String>,
+}
+
+impl AbsentChart {
+    fn may_make(&self, secret: &SecretName) -> bool {
+        secret.namespace == self.release.namespace && secret.name.contains(&self.name) && !self.used.contains(&secret.name)
+    }
 }
 
 impl Presumptions {
@@ -48,6 +65,7 @@ impl Presumptions {
                 names.filter_map(Value::as_str).collect()
             }
             ("rbac.authorization.k8s.io", "Role") => return,
+            ("", "HelmValues") => return self.add_charts(object, reference, used),
             (group, kind)
                 if group.contains('.') && !has_row(group, kind) && !is_skipped_kind(group, kind) =>
             {
@@ -68,8 +86,18 @@ impl Presumptions {
         }
     }
 
+    fn add_charts(&mut self, values: &Value, release: &ObjectRef, used: &BTreeSet<&str>) {
+        for name in items_at(values, "/absentCharts").filter_map(Value::as_str).filter(|name| !name.is_empty()) {
+            let used = used.iter().map(|name| (*name).to_owned()).collect();
+            self.charts.push(AbsentChart { release: release.clone(), name: name.to_lowercase(), used });
+        }
+    }
+
     pub(in crate::rules::scan) fn of_secret(&self, secret: &SecretName) -> Option<&ObjectRef> {
-        self.objects.get(*self.by_secret.get(secret)?)
+        match self.by_secret.get(secret) {
+            Some(index) => self.objects.get(*index),
+            None => self.charts.iter().find(|chart| chart.may_make(secret)).map(|chart| &chart.release),
+        }
     }
 
     /// Whether `self` has a Role that `other` lacks. Only Roles that allow creating Secrets in `namespace` count.

@@ -50,6 +50,43 @@ const TABLE: &[(&str, &str, Read, &[&str])] = &[
     ("objectbucket.io", "ObjectBucketClaim", |_, name| vec![byproduct(name)], &[]),
 ];
 
+/// The API versions of the custom resources in the table. A chart often makes a Secret only if the cluster has one of them.
+#[rustfmt::skip]
+const VERSIONS: &[(&str, &[&str])] = &[
+    ("bitnami.com", &["v1alpha1"]),
+    ("external-secrets.io", &["v1", "v1beta1"]),
+    ("kubernetes-client.io", &["v1"]),
+    ("cert-manager.io", &["v1"]),
+    (names::DATABASE_GROUP, &["v1alpha1"]),
+    ("networking.k8s.io", &["v1"]),
+    ("gateway.networking.k8s.io", &["v1"]),
+    ("postgresql.cnpg.io", &["v1"]),
+    ("postgres-operator.crunchydata.com", &["v1beta1"]),
+    ("acid.zalan.do", &["v1"]),
+    ("onepassword.com", &["v1"]),
+    ("secrets.hashicorp.com", &["v1beta1"]),
+    ("ricoberger.de", &["v1alpha1"]),
+    ("secrets-store.csi.x-k8s.io", &["v1"]),
+    ("isindir.github.com", &["v1alpha3"]),
+    ("access.strimzi.io", &["v1alpha1"]),
+    ("kafka.strimzi.io", &["v1", "v1beta2"]),
+    ("talos.dev", &["v1alpha1"]),
+    ("objectbucket.io", &["v1alpha1"]),
+];
+
+/// Lists the APIs of the kinds in the table, both as `GROUP/VERSION` and as `GROUP/VERSION/KIND`.
+pub(crate) fn api_versions() -> Vec<String> {
+    let mut all = Vec::new();
+    for (group, versions) in VERSIONS {
+        for version in *versions {
+            all.push(format!("{group}/{version}"));
+            let kinds = TABLE.iter().filter(|row| row.0 == *group);
+            all.extend(kinds.map(|(_, kind, ..)| format!("{group}/{version}/{kind}")));
+        }
+    }
+    all
+}
+
 /// Whether this kind is in the table of kinds that create Secrets.
 pub(crate) fn has_row(group: &str, kind: &str) -> bool {
     TABLE.iter().any(|row| row.1 == kind && row.0 == group)
@@ -295,4 +332,16 @@ fn kafka(_: &Value, name: &str) -> Vec<Maker> {
 
 fn is_true(object: &Value, pointer: &str) -> bool {
     object.pointer(pointer) == Some(&Value::Bool(true))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_group_has_its_versions() {
+        for (group, ..) in TABLE.iter().filter(|row| !row.0.is_empty()) {
+            assert!(VERSIONS.iter().any(|row| row.0 == *group), "{group}");
+        }
+    }
 }

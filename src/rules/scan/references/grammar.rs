@@ -161,6 +161,7 @@ pub(super) const HELM_VALUES: &[HelmValues] = &[
         namespace: "/spec/destination/namespace",
     },
     HelmValues { kind: "HelmChartInflationGenerator", fields: &["valuesinline"], namespace: "/namespace" },
+    HelmValues { kind: "HelmValues", fields: &["values"], namespace: "/metadata/namespace" },
 ];
 
 /// The normalized names of a field and of its parent.

@@ -1,0 +1,55 @@
+//! One call of `helm template`.
+
+use std::ffi::OsString;
+
+use super::workspace::{StoredChart, Workspace, digest};
+use crate::format::dns_subdomain;
+
+const MAX_RELEASE_NAME: usize = 53;
+
+/// Everything that the output of a render depends on.
+pub struct Job {
+    pub chart: StoredChart,
+    pub release: String,
+    pub namespace: String,
+    /// The values that override the chart's own, as JSON. Helm never gets the name of a values file, which could be a URL
+    /// or start a plugin.
+    pub values: String,
+    /// What `.Capabilities.APIVersions` has in addition to Kubernetes' own.
+    pub api_versions: Vec<String>,
+    pub kube_version: Option<String>,
+}
+
+impl Job {
+    pub(super) fn digest(&self) -> [u8; 32] {
+        let flags = self.flags();
+        let parts = [&self.chart.0, &self.release, &self.values].into_iter().chain(&flags);
+        digest(parts.map(String::as_bytes))
+    }
+
+    /// Text from the repository appears only after `=` or after `--`, so Helm cannot take it for a flag.
+    pub(super) fn arguments(&self, workspace: &Workspace) -> Vec<OsString> {
+        let mut arguments = vec![OsString::from("template")];
+        arguments.extend(self.flags().into_iter().map(OsString::from));
+        arguments.extend(["--".into(), self.release.clone().into(), workspace.path_of(&self.chart).into()]);
+        arguments
+    }
+
+    fn flags(&self) -> Vec<String> {
+        let mut flags = vec![
+            // Validation would fetch every URL in a `$ref` of the chart's schema.
+            "--skip-schema-validation".to_owned(),
+            "--skip-tests".to_owned(),
+            "--values=-".to_owned(),
+            format!("--namespace={}", self.namespace),
+        ];
+        flags.extend(self.api_versions.iter().map(|version| format!("--api-versions={version}")));
+        flags.extend(self.kube_version.iter().map(|version| format!("--kube-version={version}")));
+        flags
+    }
+}
+
+/// Whether Helm accepts `name` for a release.
+pub fn is_release_name(name: &str) -> bool {
+    name.len() <= MAX_RELEASE_NAME && dns_subdomain(name).is_empty()
+}

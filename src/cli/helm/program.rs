@@ -1,0 +1,66 @@
+//! Finds the `helm` program, checks its version, and starts it apart from the user's settings.
+
+use std::env;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+
+use tokio::process::Command;
+
+use super::process;
+use super::workspace::Workspace;
+use crate::cli::exit::Failure;
+
+/// The first version with `--skip-schema-validation`. Without that flag, Helm fetches the URLs in a chart's schema.
+const MIN_VERSION: (u32, u32) = (3, 16);
+const INSTALL: &str = "install Helm 3.16 or newer, or leave out --helm and \"helm: true\" in .covenant.yaml";
+
+pub struct Program(PathBuf);
+
+impl Program {
+    pub fn find() -> Result<Self, Failure> {
+        let path = env::var_os("PATH").unwrap_or_default();
+        // A relative entry such as `.` could name a program in the scanned repository.
+        let folders = env::split_paths(&path).filter(|folder| folder.is_absolute());
+        match folders.map(|folder| folder.join("helm")).find(|file| is_executable(file)) {
+            Some(file) => Ok(Self(file)),
+            None => Err(Failure::new("--helm: helm is not on the PATH", INSTALL)),
+        }
+    }
+
+    /// Prepares a call that sees no kubeconfig, credentials, plugins or `HELM_*` variables of the user.
+    pub fn command(&self, workspace: &Workspace) -> Command {
+        let home = workspace.home();
+        let mut command = Command::new(&self.0);
+        command.env_clear().env("HOME", &home).env("HELM_PLUGINS", &home).env("TMPDIR", &home).current_dir(&home);
+        command
+    }
+
+    pub async fn check_version(&self, workspace: &Workspace) -> Result<(), Failure> {
+        let mut command = self.command(workspace);
+        command.args(["version", "--short"]);
+        let output = process::run(command, &[], workspace).await.ok();
+        let version = output.and_then(|output| parse_version(&String::from_utf8_lossy(&output.stdout)));
+        let program = self.0.display();
+        match version {
+            Some(version) if version >= MIN_VERSION => Ok(()),
+            Some((major, minor)) => {
+                Err(Failure::new(format!("--helm: {program} is version {major}.{minor}, which is too old"), INSTALL))
+            }
+            None => Err(Failure::new(
+                format!("--helm: {program} does not tell its version when it runs with an empty environment"),
+                "put Helm 3.16 or newer itself first on the PATH, not a wrapper or a version manager's shim",
+            )),
+        }
+    }
+}
+
+fn is_executable(file: &Path) -> bool {
+    file.metadata().is_ok_and(|found| found.is_file() && found.permissions().mode() & 0o111 != 0)
+}
+
+/// Reads the major and minor version from a text such as `v3.19.0+g5a0d4fe`. Helm 2 prefixes it with `Client: `.
+fn parse_version(text: &str) -> Option<(u32, u32)> {
+    let version = text.trim_start_matches("Client: ").trim_start_matches('v');
+    let mut numbers = version.split(|letter: char| !letter.is_ascii_digit());
+    Some((numbers.next()?.parse().ok()?, numbers.next()?.parse().ok()?))
+}

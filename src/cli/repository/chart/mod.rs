@@ -1,0 +1,32 @@
+//! Turns the Helm charts of a repository into objects.
+//!
+//! With `--helm`, each release is rendered by [`helm`](crate::cli::helm). Without it, only what needs no rendering is read:
+//! the values, and the templates that are plain YAML.
+//!
+//! | Module | Job |
+//! |---|---|
+//! | `release`, `undeployed` | describes a release; makes up the releases of a chart that nothing deploys |
+//! | `guard` | decides which files Helm may see |
+//! | `model`, `load`, `state` | lists a chart's files and dependencies, once for each chart |
+//! | `values`, `set` | merges values as Helm does |
+//! | `render`, `output`, `lines` | renders releases; parses the output; finds the line that each field comes from |
+//! | `unrendered` | reads a release, or a dependency that is not in the repository, without Helm |
+
+mod guard;
+mod lines;
+mod load;
+mod model;
+mod output;
+mod release;
+mod render;
+mod set;
+pub mod state;
+mod undeployed;
+mod unrendered;
+mod values;
+
+pub use load::is_chart;
+pub use release::{DEFAULT_NAME, Release, Values};
+pub use render::{build, prefetch};
+pub use undeployed::{is_part, may_deploy, top_level, undeployed};
+pub use values::merged_values;

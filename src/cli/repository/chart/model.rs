@@ -1,0 +1,115 @@
+//! A chart as it lies in the repository: its files, its default values and its dependencies.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::problem::Problem;
+
+#[derive(Default)]
+pub struct Chart {
+    pub folder: String,
+    /// The content of `Chart.yaml`.
+    pub metadata: Node,
+    /// The content of `values.yaml`, merged over the defaults of the dependencies.
+    pub defaults: Node,
+    /// Maps each path in the chart to the file in the repository. The files of dependencies are not listed.
+    pub files: BTreeMap<String, String>,
+    /// The dependencies that the chart declares, and whatever else is in its `charts` folder.
+    pub dependencies: Vec<Dependency>,
+    /// The number of files, with those of the dependencies.
+    pub size: usize,
+    /// Why Helm cannot load the chart.
+    pub problem: Option<Problem>,
+}
+
+#[derive(Clone)]
+pub struct Dependency {
+    /// The name of the chart.
+    pub name: String,
+    /// The item of `dependencies`. Null for a subchart that is not declared.
+    pub entry: Node,
+    pub source: Source,
+}
+
+#[derive(Clone)]
+pub enum Source {
+    Folder(Rc<Chart>),
+    /// Holds the path of the archive.
+    Archive(String),
+    /// The dependency is not in the repository.
+    Absent,
+}
+
+impl Chart {
+    pub fn name(&self) -> &str {
+        self.metadata.text_at(&["name"])
+    }
+
+    /// The files that make objects, without the chart's tests.
+    pub fn templates(&self) -> impl Iterator<Item = &str> {
+        let files = self.files.iter().filter(|(path, _)| {
+            path.starts_with("templates/") && !path.starts_with("templates/tests/") && !path.ends_with("NOTES.txt")
+        });
+        files.filter(|(path, _)| !is_helper(path)).map(|(_, file)| file.as_str())
+    }
+
+    /// The files that define named templates.
+    pub fn helpers(&self) -> impl Iterator<Item = &str> {
+        let files = self.files.iter().filter(|(path, _)| path.starts_with("templates/") && is_helper(path));
+        files.map(|(_, file)| file.as_str())
+    }
+
+    /// This chart, and the dependencies that are folders, at any depth.
+    pub fn with_subcharts(&self) -> Vec<&Self> {
+        let mut charts = vec![self];
+        for dependency in &self.dependencies {
+            if let Source::Folder(chart) = &dependency.source {
+                charts.extend(chart.with_subcharts());
+            }
+        }
+        charts
+    }
+
+    /// Finds the file that Helm calls `path`, such as `web/charts/cache/templates/pod.yaml`. For a template in an archive,
+    /// that is the archive.
+    pub fn file_of(&self, path: &str) -> Option<&str> {
+        let (_, inside) = path.split_once('/')?;
+        let Some(nested) = inside.strip_prefix("charts/") else {
+            return self.files.get(inside).map(String::as_str);
+        };
+        let (key, _) = nested.split_once('/')?;
+        let by_key = self.dependencies.iter().find(|it| it.key() == key);
+        match &by_key.or_else(|| self.dependencies.iter().find(|it| it.name == key))?.source {
+            Source::Folder(chart) => chart.file_of(nested),
+            Source::Archive(file) => Some(file),
+            Source::Absent => None,
+        }
+    }
+}
+
+impl Dependency {
+    /// The key under which the parent chart holds this chart's values: its alias, or else its name.
+    pub fn key(&self) -> &str {
+        match self.entry.text_at(&["alias"]) {
+            "" => &self.name,
+            alias => alias,
+        }
+    }
+
+    /// Evaluates `condition` and `tags`. `values` are those of the parent chart, and `tags` is the release's `tags` value.
+    pub fn is_enabled(&self, values: &Node, tags: &Node) -> bool {
+        let flag = |node: Option<&Node>| node?.to_value().as_bool();
+        let mut paths = self.entry.text_at(&["condition"]).split(',');
+        if let Some(condition) = paths.find_map(|path| flag(values.field(&Vec::from_iter(path.trim().split('.'))))) {
+            return condition;
+        }
+        let own = self.entry.items_at(&["tags"]).iter().filter_map(Node::text);
+        let flags: Vec<bool> = own.filter_map(|tag| flag(tags.get(tag))).collect();
+        flags.is_empty() || flags.contains(&true)
+    }
+}
+
+fn is_helper(path: &str) -> bool {
+    path.rsplit('/').next().is_some_and(|name| name.starts_with('_'))
+}

@@ -1,0 +1,113 @@
+//! Parses what Helm printed into objects whose fields point at the chart's files.
+
+use std::collections::BTreeMap;
+
+use super::lines::{Lines, Template};
+use super::model::Chart;
+use super::release::Release;
+use crate::api::Message;
+use crate::cli::input::object::{self, Part};
+use crate::cli::input::yaml::{self, Node, Tree};
+use crate::cli::repository::loader::Loader;
+use crate::cli::repository::problem::{Problem, ProblemKind};
+use crate::cli::repository::resource::Resource;
+use crate::cli::repository::segments::join;
+
+/// What Helm prints before each document, followed by the template's path.
+const HEADER: &str = "---\n# Source: ";
+const NO_MANIFEST: Message = Message::new("the template's output is not a valid manifest", "check it with helm lint");
+const UNKNOWN_NAME: &str = "unknown-release-name";
+const UNKNOWN_NAMESPACE: &str = "unknown-release-namespace";
+
+/// The name and namespace that Helm gets. A text with a placeholder, such as `{{cluster}}-web`, is valid for neither. Helm
+/// gets a stand-in for it, and the text is put back afterwards.
+pub struct StandIns {
+    name: String,
+    namespace: Option<String>,
+}
+
+impl StandIns {
+    pub fn new(release: &Release) -> Self {
+        Self { name: release.name.clone(), namespace: release.namespace.as_ref().and_then(Node::scalar) }
+    }
+
+    pub fn name(&self) -> &str {
+        if has_placeholder(&self.name) { UNKNOWN_NAME } else { &self.name }
+    }
+
+    pub fn namespace(&self) -> Option<&str> {
+        self.namespace.as_deref().map(|it| if has_placeholder(it) { UNKNOWN_NAMESPACE } else { it })
+    }
+
+    /// Returns `None` if `node` has no stand-in.
+    fn restore(&self, node: &Node) -> Option<Node> {
+        let Some(text) = node.text() else { return node.with_children(|child| self.restore(child)) };
+        if !text.contains(UNKNOWN_NAME) {
+            return None;
+        }
+        let text = text.replace(UNKNOWN_NAMESPACE, self.namespace.as_deref().unwrap_or_default());
+        Some(node.with_text(&text.replace(UNKNOWN_NAME, &self.name)))
+    }
+}
+
+fn has_placeholder(text: &str) -> bool {
+    text.contains("{{") || text.contains("${")
+}
+
+/// Parses the output of `helm template`. `values` includes the chart's defaults.
+pub fn objects(
+    loader: &mut Loader<'_>,
+    text: &str,
+    chart: &Chart,
+    values: &Node,
+    stand_ins: &StandIns,
+) -> Result<Vec<Resource>, Problem> {
+    let metadata = join(&chart.folder, "Chart.yaml");
+    loader.keep(&metadata, text.len()).map_err(|it| Problem { kind: ProblemKind::ChartInput, ..it })?;
+    let mut documents: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for part in split(text) {
+        let (path, document) = part.split_once('\n').unwrap_or((part, ""));
+        // A template can print a header of its own, so only the paths of real files are believed.
+        documents.entry(chart.file_of(path).unwrap_or(&metadata)).or_default().push(document);
+    }
+    let read = |file| Template::new(loader.paths.location.display(file), loader.text(file).unwrap_or_default());
+    let helpers: Vec<_> = chart.with_subcharts().into_iter().flat_map(Chart::helpers).map(read).collect();
+    let lines = Lines::new(&helpers, values);
+    let mut objects = Vec::new();
+    for (file, documents) in documents {
+        let template = read(file);
+        let lines = lines.with_template(&template);
+        for node in parse(&documents, &template.start)? {
+            let node = lines.locate_object(&stand_ins.restore(&node).unwrap_or(node));
+            objects.push(Resource::generated(node));
+        }
+    }
+    Ok(objects)
+}
+
+/// Splits the output at each header. Every part starts with a template's path.
+fn split(text: &str) -> Vec<&str> {
+    let is_line_start = |at: &usize| text.get(..*at).is_some_and(|before| before.is_empty() || before.ends_with('\n'));
+    let starts: Vec<usize> = text.match_indices(HEADER).map(|(at, _)| at).filter(is_line_start).collect();
+    let ends = starts.iter().copied().skip(1).chain([text.len()]);
+    starts.iter().zip(ends).filter_map(|(start, end)| text.get(start + HEADER.len()..end)).collect()
+}
+
+fn parse(documents: &[&str], template: &Node) -> Result<Vec<Node>, Problem> {
+    let invalid = || Problem::at(ProblemKind::Render, template, NO_MANIFEST);
+    let mut nodes = Vec::new();
+    for (_, tree) in documents.iter().flat_map(|document| yaml::trees(document, None)) {
+        // Helm accepts a repeated key, and the last one wins.
+        let tree = Tree { node: tree.map_err(|_| invalid())?.node, repeated: Vec::new() };
+        let mut is_valid = true;
+        object::split(tree, &mut |part| match part {
+            Part::Object(tree) => nodes.push(tree.node),
+            Part::Other => {}
+            Part::Broken(..) => is_valid = false,
+        });
+        if !is_valid {
+            return Err(invalid());
+        }
+    }
+    Ok(nodes)
+}

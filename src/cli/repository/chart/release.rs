@@ -1,0 +1,61 @@
+//! Describes a release: a chart of the repository, with the name, namespace and values that it is installed with.
+
+use serde_json::{Value, json};
+
+use crate::cli::input::yaml::Node;
+
+/// The name that `helm template` gives a release that has none.
+pub const DEFAULT_NAME: &str = "release-name";
+
+#[derive(Clone, Default)]
+pub struct Release {
+    /// The folder that has the `Chart.yaml`.
+    pub chart: String,
+    /// The line that names the chart.
+    pub at: Node,
+    pub name: String,
+    /// `None` if nothing states it.
+    pub namespace: Option<Node>,
+    /// A later entry overrides an earlier one, and all override the chart's own `values.yaml`.
+    pub values: Vec<Values>,
+    pub api_versions: Vec<String>,
+    pub kube_version: Option<String>,
+    /// Set only if nothing deploys the chart: `defaults`, or the path of a values file in the chart.
+    pub variant: Option<String>,
+}
+
+/// One source of a release's values.
+#[derive(Clone)]
+pub enum Values {
+    /// A file. `path` is as the user wrote it, relative to `folder`.
+    File { folder: String, path: Node, is_optional: bool },
+    /// A map, or a string that holds YAML.
+    Inline(Node),
+    /// As `--set`, or as `--set-string`.
+    Set { name: String, value: Node, is_string: bool },
+    /// As `--set-file`.
+    SetFile { name: String, folder: String, path: Node },
+    /// Values that are not in the repository, such as those in a Secret. Holds the line that names them.
+    Unknown(Node),
+}
+
+impl Release {
+    /// Serializes the settings as a cache key. Building the same chart with the same key gives the same objects.
+    pub fn settings(&self) -> String {
+        let values: Vec<Value> = self.values.iter().map(Values::settings).collect();
+        let namespace = self.namespace.as_ref().map(Node::to_value);
+        json!([self.name, namespace, values, self.api_versions, self.kube_version, self.variant]).to_string()
+    }
+}
+
+impl Values {
+    fn settings(&self) -> Value {
+        match self {
+            Self::File { folder, path, is_optional } => json!(["file", folder, path.to_value(), is_optional]),
+            Self::Inline(values) => json!(["inline", values.to_value()]),
+            Self::Set { name, value, is_string } => json!(["set", name, value.to_value(), is_string]),
+            Self::SetFile { name, folder, path } => json!(["set-file", name, folder, path.to_value()]),
+            Self::Unknown(_) => Value::Null,
+        }
+    }
+}

@@ -1,0 +1,26 @@
+//! How charts are read, and which ones have been read.
+
+use std::collections::{BTreeSet, HashMap};
+use std::rc::Rc;
+
+use super::model::Chart;
+use crate::cli::helm::{Cause, Helm, StoredChart};
+
+/// What `--helm` renders charts with.
+pub struct Renderer {
+    pub helm: Helm,
+    /// The namespace of a release for which nothing states one.
+    pub namespace: String,
+    /// The APIs that every cluster is assumed to have. Offline, Helm knows no custom resources.
+    pub api_versions: Vec<String>,
+}
+
+#[derive(Default)]
+pub struct Charts {
+    /// `None` without `--helm`.
+    pub renderer: Option<Rc<Renderer>>,
+    /// The folders of the charts that Argo CD, Flux or kustomize name.
+    pub used: BTreeSet<String>,
+    pub(super) loaded: HashMap<String, Rc<Chart>>,
+    pub(super) stored: HashMap<String, Result<StoredChart, Cause>>,
+}

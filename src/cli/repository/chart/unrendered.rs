@@ -1,0 +1,83 @@
+//! Reads what can be known of a release without Helm.
+//!
+//! Values that no template has consumed become an object of kind `HelmValues`, which is never applied. The names of their
+//! fields often tell what they refer to.
+
+use serde_json::json;
+
+use super::model::{Chart, Dependency, Source};
+use super::release::Release;
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::kustomize::Build;
+use crate::cli::repository::loader::Loader;
+use crate::cli::repository::problem::{ProblemKind, message};
+use crate::cli::repository::resource::Resource;
+use crate::go::quote::quote_bounded;
+
+/// An enabled dependency that is not in the repository.
+pub struct Absent<'a> {
+    dependency: &'a Dependency,
+    /// The keys that lead to its values.
+    path: Vec<&'a str>,
+}
+
+/// Finds the enabled dependencies that are not in the repository, at any depth. `values` includes the chart's defaults.
+pub fn absent_dependencies<'a>(chart: &'a Chart, values: &Node) -> Vec<Absent<'a>> {
+    let tags = values.get("tags").cloned().unwrap_or_default();
+    let mut absent = Vec::new();
+    let mut pending = vec![(chart, Vec::new())];
+    while let Some((chart, path)) = pending.pop() {
+        let own = values.field(&path).cloned().unwrap_or_default();
+        for dependency in chart.dependencies.iter().filter(|it| it.is_enabled(&own, &tags)) {
+            let path = [path.as_slice(), &[dependency.key()]].concat();
+            match &dependency.source {
+                Source::Folder(subchart) => pending.push((subchart, path)),
+                Source::Archive(_) => {}
+                Source::Absent => absent.push(Absent { dependency, path }),
+            }
+        }
+    }
+    absent
+}
+
+/// Adds the values of the absent dependencies to a rendered release, and a note for each.
+pub fn add_absent(build: &mut Build, release: &Release, values: &Node, absent: &[Absent<'_>]) {
+    let mut unconsumed = values.with_entries([]);
+    for Absent { dependency, path } in absent {
+        let name = quote_bounded(&dependency.name);
+        let summary = format!("the dependency {name} is not in the repository, so only its values are read");
+        build.report(ProblemKind::Dependency, &dependency.entry, message(summary, "run helm dependency build first"));
+        if let Some(own) = values.field(path) {
+            unconsumed = unconsumed.with_field(path, own.clone());
+        }
+    }
+    if !absent.is_empty() {
+        build.resources.push(values_object(release, unconsumed, absent));
+    }
+}
+
+/// Adds all values of a release, and the objects of those templates that are plain YAML.
+pub fn add_all(loader: &mut Loader<'_>, build: &mut Build, release: &Release, chart: &Chart, values: &Node) {
+    for file in chart.templates() {
+        if loader.text(file).is_ok_and(|text| !text.contains("{{")) {
+            let (objects, problems) = loader.parse(file).objects();
+            build.resources.extend(objects);
+            if problems.is_empty() {
+                build.mark_read(loader.paths.location.display(file));
+            }
+        }
+    }
+    build.resources.push(values_object(release, values.clone(), &absent_dependencies(chart, values)));
+}
+
+fn values_object(release: &Release, values: Node, absent: &[Absent<'_>]) -> Resource {
+    let names = absent.iter().flat_map(|it| [it.dependency.name.as_str(), it.dependency.key()]);
+    let object = json!({
+        "apiVersion": "builtin",
+        "kind": "HelmValues",
+        "metadata": {"name": release.name},
+        "releaseName": release.name,
+        "absentCharts": Vec::from_iter(names),
+    });
+    Resource::generated(release.at.with_value(object).with("values", values))
+}

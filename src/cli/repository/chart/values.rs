@@ -1,0 +1,127 @@
+//! Reads and merges the values of a release. Every value keeps its file and line.
+
+use super::release::Values;
+use super::{guard, set};
+use crate::api::Message;
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::files::FileKind;
+use crate::cli::repository::kustomize::Build;
+use crate::cli::repository::loader::{Loader, Parsed};
+use crate::cli::repository::paths::Unresolved;
+use crate::cli::repository::problem::{PATH_MISSING, Problem, ProblemKind};
+
+const NOT_IN_REPOSITORY: Message = Message::new("these values are not in the repository, so they are left out", "");
+const ENCRYPTED: Message = Message::new("these values are encrypted, so they are left out", "");
+const NO_MAP: Message = Message::new("the values of a chart must be a map", "");
+const NO_NAME: Message =
+    Message::new("the name of this value is not valid", "write it as for helm --set, such as env[0].name");
+
+/// The values that a release overrides.
+pub struct Overrides {
+    pub values: Node,
+    /// The files that were read.
+    pub files: Vec<String>,
+    /// Of kind `Render` if the deploying tool would fail too, and of kind `ChartInput` if only Covenant lacks the values.
+    pub problems: Vec<Problem>,
+}
+
+/// Merges the values of a chart that is not in the repository. Values that cannot be read are a skipped step of `build`.
+pub fn merged_values(loader: &mut Loader<'_>, sources: &[Values], build: &mut Build) -> Node {
+    let Overrides { values, problems, files } = overrides(loader, sources);
+    build.problems.extend(problems.into_iter().map(|problem| Problem { kind: ProblemKind::Chart, ..problem }));
+    for file in files {
+        build.mark_read(loader.paths.location.display(&file));
+    }
+    values
+}
+
+pub fn overrides(loader: &mut Loader<'_>, sources: &[Values]) -> Overrides {
+    let values = Node::default().with_entries([]);
+    let mut overrides = Overrides { values, files: Vec::new(), problems: Vec::new() };
+    for source in sources {
+        if let Err(problem) = overrides.add(loader, source) {
+            overrides.problems.push(problem);
+        }
+    }
+    overrides
+}
+
+impl Overrides {
+    fn add(&mut self, loader: &mut Loader<'_>, source: &Values) -> Result<(), Problem> {
+        match source {
+            Values::File { folder, path, is_optional } => match find(loader, folder, path) {
+                Ok(file) => {
+                    self.add_documents(&loader.parse(&file))?;
+                    self.files.push(file);
+                    Ok(())
+                }
+                Err(problem) if *is_optional && problem.message == PATH_MISSING => Ok(()),
+                Err(problem) => Err(problem),
+            },
+            Values::Inline(text) if text.text().is_some() => self.add_documents(&Parsed::inline(text)),
+            Values::Inline(values) => self.add_map(values),
+            Values::Set { name, value, is_string } => self.set(name, set::typed(value, *is_string)),
+            Values::SetFile { name, folder, path } => {
+                let file = find(loader, folder, path)?;
+                let text = loader.text(&file).map_err(unreadable)?;
+                self.files.push(file);
+                self.set(name, path.with_text(&text))
+            }
+            Values::Unknown(at) => Err(Problem::at(ProblemKind::ChartInput, at, NOT_IN_REPOSITORY)),
+        }
+    }
+
+    fn add_documents(&mut self, parsed: &Parsed) -> Result<(), Problem> {
+        if let Some(problem) = parsed.problems.first() {
+            return Err(unreadable(problem.clone()));
+        }
+        parsed.documents.iter().try_for_each(|tree| self.add_map(&tree.node))
+    }
+
+    fn add_map(&mut self, values: &Node) -> Result<(), Problem> {
+        if values.field(&["sops", "mac"]).is_some() {
+            return Err(Problem::at(ProblemKind::ChartInput, values, ENCRYPTED));
+        }
+        if values.is_map() {
+            self.values = merge(&self.values, values);
+        } else if !values.is_null() {
+            return Err(Problem::at(ProblemKind::Render, values, NO_MAP));
+        }
+        Ok(())
+    }
+
+    fn set(&mut self, name: &str, value: Node) -> Result<(), Problem> {
+        let problem = Problem::at(ProblemKind::Render, &value, NO_NAME);
+        self.values = set::apply(&self.values, name, value).ok_or(problem)?;
+        Ok(())
+    }
+}
+
+fn find(loader: &mut Loader<'_>, folder: &str, path: &Node) -> Result<String, Problem> {
+    let written = path.text().unwrap_or_default();
+    // Helm would download a URL, or start a plugin for a scheme such as `secrets://`. A placeholder hides the real name.
+    let is_local = !["://", "{{", "$", "*"].iter().any(|mark| written.contains(mark));
+    match guard::resolve(&mut loader.paths, folder, written) {
+        Ok((file, FileKind::File)) => Ok(file),
+        Ok(_) | Err(Unresolved::Missing) if is_local => Err(Problem::at(ProblemKind::Render, path, PATH_MISSING)),
+        _ => Err(Problem::at(ProblemKind::ChartInput, path, NOT_IN_REPOSITORY)),
+    }
+}
+
+fn unreadable(problem: Problem) -> Problem {
+    let is_invalid = matches!(problem.kind, ProblemKind::Syntax | ProblemKind::Patch);
+    Problem { kind: if is_invalid { ProblemKind::Render } else { ProblemKind::ChartInput }, ..problem }
+}
+
+/// Merges maps key by key. Anything else in `over` replaces what `under` has. A null stays, because it tells Helm to drop
+/// the chart's default.
+pub fn merge(under: &Node, over: &Node) -> Node {
+    if !under.is_map() || !over.is_map() {
+        return over.clone();
+    }
+    let merged = over.entries().iter().map(|(key, value)| {
+        let value = under.get(key).map_or_else(|| value.clone(), |old| merge(old, value));
+        (key.clone(), value)
+    });
+    over.with_entries(under.entries().iter().cloned().chain(merged))
+}
