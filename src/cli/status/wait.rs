@@ -47,13 +47,13 @@ pub(super) fn wait(
             Err(failure) => Some(format!("whether a rotation is pending is not known: {failure}")),
         };
         let Some(awaited) = awaited(server, &subjects, password)? else { return Ok((subjects, true)) };
+        if awaited != announced && !limit.is_zero() {
+            tell(format!("waiting: {awaited}"));
+            announced.clone_from(&awaited);
+        }
         if begun.elapsed() >= limit {
             tell(format!("timed out: {awaited}"));
             return Ok((subjects, false));
-        }
-        if awaited != announced {
-            tell(format!("waiting: {awaited}"));
-            announced = awaited;
         }
         std::thread::sleep(PAUSE);
         match read() {

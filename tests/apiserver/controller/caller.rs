@@ -106,7 +106,36 @@ fn status_and_check_agree_with_the_controller() {
     for run in [before, unseen, output, all, preview, ready] {
         assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"));
     }
+    list_is_brief_for_ready_objects_and_wait_names_its_cause(namespace);
     assert_eq!(controller.stop(), Some(0));
+}
+
+/// Needs a running controller, and the Secret `web` in `namespace`.
+fn list_is_brief_for_ready_objects_and_wait_names_its_cause(namespace: &str) {
+    for (name, secret, status, reason) in [
+        ("absent", "absent", "False", "SecretNotFound"),
+        ("fine-1", "web", "True", "ContractSatisfied"),
+        ("fine-2", "web", "True", "ContractSatisfied"),
+    ] {
+        let mut contract = contract(namespace);
+        contract["metadata"]["name"] = json!(name);
+        contract["spec"] = json!({"secretRef": {"name": secret}});
+        apply(&contract.to_string());
+        until(&["secretcontracts", name, "--namespace", namespace], "Ready", status, reason);
+    }
+    let list = covenant(plane().kubeconfig(), &["status", "-n", namespace, "contracts"], "").out;
+    let start = format!(
+        "SecretContract {namespace}/fine-1 is Ready\nSecretContract {namespace}/fine-2 is Ready\n\n\
+         SecretContract {namespace}/absent is not Ready: SecretNotFound\n"
+    );
+    assert!(list.starts_with(&start), "{list}");
+    assert!(list.ends_with("\n4 objects: 3 Ready, 1 not Ready, 0 Unknown\n"), "{list}");
+
+    let waited =
+        covenant(plane().kubeconfig(), &["status", "-n", namespace, "contract/absent", "--wait=2s"], "");
+    let waiting =
+        format!("covenant: waiting: SecretContract {namespace}/absent is not Ready (SecretNotFound)\n");
+    assert_eq!((waited.code, waited.err.matches(&waiting).count()), (1, 1), "{}", waited.err);
 }
 
 #[test]
