@@ -39,7 +39,12 @@ pub struct Folder {
 
 impl Named {
     /// Classifies a path. A folder gets the patterns of `--exclude` and of the configuration file.
-    pub fn new(path: &Path, exclude: &[String], config: &Config, renderer: Option<&Rc<Renderer>>) -> Result<Self, Failure> {
+    pub fn new(
+        path: &Path,
+        exclude: &[String],
+        config: &Config,
+        renderer: Option<&Rc<Renderer>>,
+    ) -> Result<Self, Failure> {
         // Treat a folder that cannot be opened as a file. Reading it then reports the error.
         let is_folder = path.as_os_str() != "-" && path.read_dir().is_ok();
         let Some(location) = is_folder.then(|| Location::of(path).ok()).flatten() else {
@@ -59,7 +64,10 @@ impl Named {
         });
         let excludes = excludes.collect::<Result<_, _>>()?;
         // Helm must not see the files that Git ignores, and only Git can tell which those are.
-        if renderer.is_some() && location.is_git && git::paths(&location.top, &["ls-files", "-z", "Chart.yaml"]).is_none() {
+        if renderer.is_some()
+            && location.is_git
+            && git::paths(&location.top, &["ls-files", "-z", "Chart.yaml"]).is_none()
+        {
             let what = format!("--helm: git cannot list the files in {}", location.top.display());
             return Err(Failure::new(what, "install git, or see what git status says there"));
         }
@@ -132,11 +140,19 @@ impl Folder {
 }
 
 /// Finds Helm, if the user wants charts rendered and one of `paths` is a folder. `namespace` is the command's default.
-pub fn renderer(is_wanted: bool, paths: &[PathBuf], namespace: &str) -> Result<Option<Rc<Renderer>>, Failure> {
+pub fn renderer(
+    is_wanted: bool,
+    paths: &[PathBuf],
+    namespace: &str,
+) -> Result<Option<Rc<Renderer>>, Failure> {
     if !is_wanted || !paths.iter().any(|path| path.is_dir()) {
         return Ok(None);
     }
-    Ok(Some(Rc::new(Renderer { helm: Helm::find()?, namespace: namespace.to_owned(), api_versions: api_versions() })))
+    Ok(Some(Rc::new(Renderer {
+        helm: Helm::find()?,
+        namespace: namespace.to_owned(),
+        api_versions: api_versions(),
+    })))
 }
 
 /// Fails if two of `roots` define the same object, as the `dev` and `prod` overlays of an application do. `flag` is the

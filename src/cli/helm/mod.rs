@@ -66,7 +66,8 @@ impl Helm {
             Failure::new(what, "set TMPDIR to a folder that you can write to")
         };
         let workspace = Workspace::create().map_err(failure)?;
-        let runtime = runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::internal)?;
+        let runtime =
+            runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::internal)?;
         runtime.block_on(program.check_version(&workspace))?;
         Ok(Self {
             program,

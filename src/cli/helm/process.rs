@@ -62,7 +62,9 @@ fn limit_resources(pid: Pid) -> io::Result<()> {
     const MAX_CPU_SECONDS: u64 = 20;
     const MAX_MEMORY_BYTES: u64 = 1 << 30;
 
-    for (resource, limit) in [(Resource::Cpu, MAX_CPU_SECONDS), (Resource::Data, MAX_MEMORY_BYTES), (Resource::Core, 0)] {
+    for (resource, limit) in
+        [(Resource::Cpu, MAX_CPU_SECONDS), (Resource::Data, MAX_MEMORY_BYTES), (Resource::Core, 0)]
+    {
         let limit = Some(getrlimit(resource).current.map_or(limit, |own| own.min(limit)));
         match prlimit(Some(pid), resource, Rlimit { current: limit, maximum: limit }) {
             Ok(_) | Err(Errno::SRCH) => {}

@@ -31,7 +31,12 @@ impl Program {
     pub fn command(&self, workspace: &Workspace) -> Command {
         let home = workspace.home();
         let mut command = Command::new(&self.0);
-        command.env_clear().env("HOME", &home).env("HELM_PLUGINS", &home).env("TMPDIR", &home).current_dir(&home);
+        command
+            .env_clear()
+            .env("HOME", &home)
+            .env("HELM_PLUGINS", &home)
+            .env("TMPDIR", &home)
+            .current_dir(&home);
         command
     }
 
@@ -43,9 +48,10 @@ impl Program {
         let program = self.0.display();
         match version {
             Some(version) if version >= MIN_VERSION => Ok(()),
-            Some((major, minor)) => {
-                Err(Failure::new(format!("--helm: {program} is version {major}.{minor}, which is too old"), INSTALL))
-            }
+            Some((major, minor)) => Err(Failure::new(
+                format!("--helm: {program} is version {major}.{minor}, which is too old"),
+                INSTALL,
+            )),
             None => Err(Failure::new(
                 format!("--helm: {program} does not tell its version when it runs with an empty environment"),
                 "put Helm 3.16 or newer itself first on the PATH, not a wrapper or a version manager's shim",

@@ -43,7 +43,8 @@ impl Progress {
         let mut is_shown = false;
         while tokio::time::timeout(REFRESH, &mut work).await.is_err() {
             if self.started.elapsed() >= QUIET_START {
-                let counter = format!("{ERASE_LINE}rendering charts: {} of {}", self.done.get(), self.total.get());
+                let counter =
+                    format!("{ERASE_LINE}rendering charts: {} of {}", self.done.get(), self.total.get());
                 is_shown |= io::stderr().write_all(counter.as_bytes()).is_ok();
             }
         }

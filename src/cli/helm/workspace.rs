@@ -98,7 +98,8 @@ impl Workspace {
     pub fn spawn(&self, mut command: Command) -> io::Result<Running<'_>> {
         let mut contents = self.0.contents.lock();
         let child = command.kill_on_drop(true).spawn()?;
-        let pid = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).ok_or(io::ErrorKind::NotFound)?;
+        let pid =
+            child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).ok_or(io::ErrorKind::NotFound)?;
         contents.running.insert(pid);
         Ok(Running { child, pid, workspace: self })
     }

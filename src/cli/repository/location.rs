@@ -67,8 +67,11 @@ impl Location {
         if self.is_git {
             return "";
         }
-        let working_directory = self.working_directory.as_ref().and_then(|it| it.strip_prefix(&self.top).ok()?.to_str());
-        working_directory.filter(|it| !it.is_empty() && below(&self.folder, it).is_some()).unwrap_or(&self.folder)
+        let working_directory =
+            self.working_directory.as_ref().and_then(|it| it.strip_prefix(&self.top).ok()?.to_str());
+        working_directory
+            .filter(|it| !it.is_empty() && below(&self.folder, it).is_some())
+            .unwrap_or(&self.folder)
     }
 
     /// The folder that the paths of Flux and Argo CD are relative to.

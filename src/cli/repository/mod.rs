@@ -16,8 +16,8 @@
 //! | `root`, `roots`, `naming` | selects the roots and names them |
 
 mod argo;
-mod checkout;
 mod chart;
+mod checkout;
 mod deployment;
 mod files;
 mod flux;
@@ -41,8 +41,8 @@ mod variables;
 
 use std::rc::Rc;
 
-pub(crate) use checkout::Checkout;
 pub(crate) use chart::state::Renderer;
+pub(crate) use checkout::Checkout;
 pub use files::{FileKind, Files, WorkTree};
 pub use glob::Exclude;
 pub use location::Location;

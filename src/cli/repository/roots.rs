@@ -81,7 +81,12 @@ struct Finder<'a> {
     repository: Repository,
 }
 
-pub fn find(files: &dyn Files, location: &Location, excludes: &[Exclude], renderer: Option<Rc<Renderer>>) -> Repository {
+pub fn find(
+    files: &dyn Files,
+    location: &Location,
+    excludes: &[Exclude],
+    renderer: Option<Rc<Renderer>>,
+) -> Repository {
     let mut loader = Loader::new(Paths::new(files, location));
     loader.charts.renderer = renderer;
     let mut finder = Finder {

@@ -9,8 +9,8 @@ use super::glob::Exclude;
 use super::graph::sources_first;
 use super::kustomize::{Builder, Kustomization};
 use super::paths::Found;
-use super::{chart, plain};
 use super::segments::{ancestors, below, file_name};
+use super::{chart, plain};
 use crate::cli::input::source::has_manifest_ending;
 
 pub struct Survey {
@@ -41,7 +41,12 @@ pub fn survey(builder: &mut Builder<'_>, excludes: &[Exclude]) -> Survey {
     let files: Vec<_> = files.filter(|file| plain::chart_of(&mut builder.loader, file).is_none()).collect();
     if let Err(problem) = builder.loader.check_total_size(&files) {
         builder.loader.paths.problems.insert(problem);
-        return Survey { tops: Vec::new(), loose: Vec::new(), charts: Vec::new(), unused_excludes: Vec::new() };
+        return Survey {
+            tops: Vec::new(),
+            loose: Vec::new(),
+            charts: Vec::new(),
+            unused_excludes: Vec::new(),
+        };
     }
 
     let mut kustomizations = BTreeMap::new();

@@ -159,8 +159,10 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         substitutes_variables: false,
     };
     let renderer = renderer(flags.helm || config.helm, &paths, namespace)?;
-    let paths =
-        paths.iter().map(|path| Named::new(path, &flags.exclude, &config, renderer.as_ref())).collect::<Result<Vec<_>, _>>()?;
+    let paths = paths
+        .iter()
+        .map(|path| Named::new(path, &flags.exclude, &config, renderer.as_ref()))
+        .collect::<Result<Vec<_>, _>>()?;
     let scan = read(flags, &paths, &settings, namespace, server.as_ref())?;
     if flags.contracts {
         return contracts::print(scan, chosen.is_none().then_some(namespace));

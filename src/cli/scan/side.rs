@@ -174,7 +174,11 @@ impl<'a> SideReader<'a> {
         self.side.roots.push(Built {
             id: id.clone(),
             name: root.name.clone(),
-            builds: !root.is_broken && root.problems.iter().all(|problem| !matches!(problem.kind, ProblemKind::Patch | ProblemKind::Render)),
+            builds: !root.is_broken
+                && root
+                    .problems
+                    .iter()
+                    .all(|problem| !matches!(problem.kind, ProblemKind::Patch | ProblemKind::Render)),
             digest: root.digest(),
             problems: problems.collect(),
             is_scanned: !root.is_broken,

@@ -45,7 +45,8 @@ impl Template {
     fn field_below(&self, anchor: u32, key: &str) -> Option<Node> {
         let below = self.code().skip_while(|(_, number)| *number <= anchor);
         let mut near = below.take_while(|(line, number)| *number <= anchor + NEAR && !line.starts_with("- "));
-        let (_, number) = near.find(|(line, _)| line.strip_prefix(key).is_some_and(|rest| rest.starts_with(':')))?;
+        let (_, number) =
+            near.find(|(line, _)| line.strip_prefix(key).is_some_and(|rest| rest.starts_with(':')))?;
         Some(self.line(number))
     }
 }
@@ -132,7 +133,8 @@ impl Search<'_> {
     pub fn locate_object(&self, object: &Node) -> Node {
         let kind = object.text_at(&["kind"]);
         let is_kind = |line: &str| line.strip_prefix("kind:").is_some_and(|rest| rest.trim() == kind);
-        let line = only(self.template.code().filter(|(line, _)| is_kind(line))).map_or(1, |(_, number)| number);
+        let line =
+            only(self.template.code().filter(|(line, _)| is_kind(line))).map_or(1, |(_, number)| number);
         self.template.line(line).with_entries(self.locate(object, "", None).entries().iter().cloned())
     }
 
@@ -148,7 +150,9 @@ impl Search<'_> {
         }
         if node.is_map() {
             let entries = node.entries().iter();
-            return start.with_entries(entries.map(|(name, value)| (name.clone(), self.locate_field(key, name, value, anchor))));
+            return start.with_entries(
+                entries.map(|(name, value)| (name.clone(), self.locate_field(key, name, value, anchor))),
+            );
         }
         let line = node.text().and_then(|word| self.line_of(word, key, anchor));
         node.moved_to(line.as_ref().unwrap_or(start))
@@ -187,7 +191,9 @@ impl Search<'_> {
         let anchor = anchor?;
         let anchors = self.occurrences(anchor).chain(self.shared.keys.get(anchor));
         // A word that is everywhere is near anything, and comparing all pairs would be slow.
-        let is_near = |line: &&Node| anchors.clone().take(100).any(|it| distance(it, line).is_some_and(|it| it <= NEAR));
+        let is_near = |line: &&Node| {
+            anchors.clone().take(100).any(|it| distance(it, line).is_some_and(|it| it <= NEAR))
+        };
         if let Some(line) = only(lines.filter(is_near)) {
             return Some(line.clone());
         }

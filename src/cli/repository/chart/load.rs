@@ -20,7 +20,8 @@ use crate::cli::repository::segments::{file_name, join};
 /// The limit on the files of a chart with its dependencies. Links and `file://` can multiply them.
 const MAX_FILES: usize = 20_000;
 const MAX_NESTING: usize = 20;
-const TOO_LARGE: Message = Message::new("the chart has more than 20,000 files", "move it to a folder of its own");
+const TOO_LARGE: Message =
+    Message::new("the chart has more than 20,000 files", "move it to a folder of its own");
 const CYCLE: Message =
     Message::new("charts depend on each other in a cycle, or more than 20 deep", "remove a dependency");
 /// The files that can declare dependencies. Charts for Helm 2 use the second.
@@ -121,7 +122,9 @@ fn dependencies(loader: &mut Loader<'_>, chart: &Chart, depth: usize) -> Vec<Dep
                 Some(Ok((folder, _))) if is_chart(&mut loader.paths, &folder) => {
                     Source::Folder(nested_chart(loader, &folder, depth + 1))
                 }
-                _ => vendored.iter().find(|it| it.name == name).map_or(Source::Absent, |it| it.source.clone()),
+                _ => {
+                    vendored.iter().find(|it| it.name == name).map_or(Source::Absent, |it| it.source.clone())
+                }
             };
             dependencies.push(Dependency { name: name.to_owned(), entry: entry.clone(), source });
         }
@@ -165,7 +168,8 @@ fn without_version(stem: &str) -> &str {
     let is_version = |text: &str| {
         text.trim_start_matches('v').split_once('.').is_some_and(|(major, _)| major.parse::<u64>().is_ok())
     };
-    let mut splits = stem.match_indices('-').filter_map(|(at, _)| Some((stem.get(..at)?, stem.get(at + 1..)?)));
+    let mut splits =
+        stem.match_indices('-').filter_map(|(at, _)| Some((stem.get(..at)?, stem.get(at + 1..)?)));
     splits.find(|(_, rest)| is_version(rest)).map_or(stem, |(name, _)| name)
 }
 
@@ -196,7 +200,9 @@ impl Copy<'_, '_> {
             }
             match &dependency.source {
                 // Helm ignores the folder's name. A number cannot lead anywhere else, as a chart's name could.
-                Source::Folder(subchart) => self.add_chart(subchart, &join(&subcharts, &index.to_string()))?,
+                Source::Folder(subchart) => {
+                    self.add_chart(subchart, &join(&subcharts, &index.to_string()))?
+                }
                 Source::Archive(file) => self.add_file(join(&subcharts, file_name(file)), file)?,
                 Source::Absent => {}
             }
@@ -216,8 +222,9 @@ impl Copy<'_, '_> {
 
     /// Helm refuses a chart that lacks a declared dependency, even a disabled one.
     fn strike_absent_dependencies(&mut self, chart: &Chart, folder: &str) {
-        let is_absent =
-            |entry: &Node| chart.dependencies.iter().any(|it| matches!(it.source, Source::Absent) && it.entry == *entry);
+        let is_absent = |entry: &Node| {
+            chart.dependencies.iter().any(|it| matches!(it.source, Source::Absent) && it.entry == *entry)
+        };
         for path in DECLARATIONS {
             let declarations = document(self.loader, chart, path);
             let entries = declarations.items_at(&["dependencies"]);

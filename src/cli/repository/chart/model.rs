@@ -49,7 +49,9 @@ impl Chart {
     /// The files that make objects, without the chart's tests.
     pub fn templates(&self) -> impl Iterator<Item = &str> {
         let files = self.files.iter().filter(|(path, _)| {
-            path.starts_with("templates/") && !path.starts_with("templates/tests/") && !path.ends_with("NOTES.txt")
+            path.starts_with("templates/")
+                && !path.starts_with("templates/tests/")
+                && !path.ends_with("NOTES.txt")
         });
         files.filter(|(path, _)| !is_helper(path)).map(|(_, file)| file.as_str())
     }
@@ -101,7 +103,9 @@ impl Dependency {
     pub fn is_enabled(&self, values: &Node, tags: &Node) -> bool {
         let flag = |node: Option<&Node>| node?.to_value().as_bool();
         let mut paths = self.entry.text_at(&["condition"]).split(',');
-        if let Some(condition) = paths.find_map(|path| flag(values.field(&Vec::from_iter(path.trim().split('.'))))) {
+        if let Some(condition) =
+            paths.find_map(|path| flag(values.field(&Vec::from_iter(path.trim().split('.')))))
+        {
             return condition;
         }
         let own = self.entry.items_at(&["tags"]).iter().filter_map(Node::text);

@@ -15,7 +15,8 @@ use crate::cli::repository::segments::join;
 
 /// What Helm prints before each document, followed by the template's path.
 const HEADER: &str = "---\n# Source: ";
-const NO_MANIFEST: Message = Message::new("the template's output is not a valid manifest", "check it with helm lint");
+const NO_MANIFEST: Message =
+    Message::new("the template's output is not a valid manifest", "check it with helm lint");
 const UNKNOWN_NAME: &str = "unknown-release-name";
 const UNKNOWN_NAMESPACE: &str = "unknown-release-namespace";
 
@@ -70,7 +71,8 @@ pub fn objects(
         // A template can print a header of its own, so only the paths of real files are believed.
         documents.entry(chart.file_of(path).unwrap_or(&metadata)).or_default().push(document);
     }
-    let read = |file| Template::new(loader.paths.location.display(file), loader.text(file).unwrap_or_default());
+    let read =
+        |file| Template::new(loader.paths.location.display(file), loader.text(file).unwrap_or_default());
     let helpers: Vec<_> = chart.with_subcharts().into_iter().flat_map(Chart::helpers).map(read).collect();
     let lines = Lines::new(&helpers, values);
     let mut objects = Vec::new();
@@ -87,7 +89,8 @@ pub fn objects(
 
 /// Splits the output at each header. Every part starts with a template's path.
 fn split(text: &str) -> Vec<&str> {
-    let is_line_start = |at: &usize| text.get(..*at).is_some_and(|before| before.is_empty() || before.ends_with('\n'));
+    let is_line_start =
+        |at: &usize| text.get(..*at).is_some_and(|before| before.is_empty() || before.ends_with('\n'));
     let starts: Vec<usize> = text.match_indices(HEADER).map(|(at, _)| at).filter(is_line_start).collect();
     let ends = starts.iter().copied().skip(1).chain([text.len()]);
     starts.iter().zip(ends).filter_map(|(start, end)| text.get(start + HEADER.len()..end)).collect()

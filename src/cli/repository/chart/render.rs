@@ -48,7 +48,9 @@ pub fn build(loader: &mut Loader<'_>, releases: &[Release]) -> Vec<Build> {
                 Err(problem) => drop(build.problems.insert(problem)),
             }
         }
-        renderer.helm.render(jobs, |(prepared, build), rendered| prepared.add_rendered(loader, build, rendered));
+        renderer
+            .helm
+            .render(jobs, |(prepared, build), rendered| prepared.add_rendered(loader, build, rendered));
     } else {
         for (prepared, build) in prepared.iter().zip(&mut builds) {
             prepared.add_unrendered(loader, build);
@@ -65,7 +67,8 @@ pub fn build(loader: &mut Loader<'_>, releases: &[Release]) -> Vec<Build> {
 /// Renders releases in parallel that [`build`] will be given one at a time.
 pub fn prefetch(loader: &mut Loader<'_>, releases: &[Release]) {
     let Some(renderer) = loader.charts.renderer.clone() else { return };
-    let jobs = releases.iter().filter_map(|release| Prepared::new(loader, release).job(loader, &renderer).ok());
+    let jobs =
+        releases.iter().filter_map(|release| Prepared::new(loader, release).job(loader, &renderer).ok());
     renderer.helm.render(jobs.map(|job| ((), job)).collect(), |(), _| {});
 }
 
@@ -90,7 +93,8 @@ impl<'a> Prepared<'a> {
         if !is_release_name(self.stand_ins.name()) {
             return Err(Problem::at(ProblemKind::Render, &self.release.at, INVALID_NAME));
         }
-        let chart = stored(loader, renderer, &self.chart).map_err(|cause| self.failure(loader, cause.into()))?;
+        let chart =
+            stored(loader, renderer, &self.chart).map_err(|cause| self.failure(loader, cause.into()))?;
         Ok(Job {
             chart,
             release: self.stand_ins.name().to_owned(),
@@ -176,20 +180,32 @@ impl<'a> Prepared<'a> {
         let lacks_dependency = has_absent && matches!(cause, Cause::MissingTemplate | Cause::MissingValue);
         let folder = argument(Path::new(&loader.paths.location.display(&self.chart.folder)));
         let remedy = match cause {
-            _ if lacks_dependency => format!("a dependency is not in the repository: run helm dependency build {folder}"),
-            Cause::NotRun(_) => "check the chart's size (at most 100 MiB) and the free space in TMPDIR".to_owned(),
-            Cause::TooSlow | Cause::TooMuchMemory | Cause::TooMuchOutput => "look for an endless loop".to_owned(),
-            _ => format!("Helm's message may quote a value; to see it, run {}", self.command(loader, &folder)),
+            _ if lacks_dependency => {
+                format!("a dependency is not in the repository: run helm dependency build {folder}")
+            }
+            Cause::NotRun(_) => {
+                "check the chart's size (at most 100 MiB) and the free space in TMPDIR".to_owned()
+            }
+            Cause::TooSlow | Cause::TooMuchMemory | Cause::TooMuchOutput => {
+                "look for an endless loop".to_owned()
+            }
+            _ => {
+                format!("Helm's message may quote a value; to see it, run {}", self.command(loader, &folder))
+            }
         };
         let subject = match &self.release.variant {
             Some(_) => "the chart".to_owned(),
             None => format!("the release {}", quote_bounded(&self.release.name)),
         };
-        let lacks_input = lacks_dependency || !self.overrides.problems.is_empty() || matches!(cause, Cause::NotRun(_));
+        let lacks_input =
+            lacks_dependency || !self.overrides.problems.is_empty() || matches!(cause, Cause::NotRun(_));
         Problem {
             kind: if lacks_input { ProblemKind::ChartInput } else { ProblemKind::Render },
             place: place.unwrap_or_else(|| Place::of(&self.release.at)),
-            message: Message { summary: format!("{subject} cannot be rendered: {cause}").into(), remedy: remedy.into() },
+            message: Message {
+                summary: format!("{subject} cannot be rendered: {cause}").into(),
+                remedy: remedy.into(),
+            },
         }
     }
 

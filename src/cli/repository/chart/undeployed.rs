@@ -26,8 +26,9 @@ pub fn top_level(loader: &mut Loader<'_>, folders: BTreeSet<String>) -> Vec<Stri
 pub fn is_part(loader: &mut Loader<'_>, file: &str) -> bool {
     ancestors(file).skip(1).any(|folder| {
         let path = below(file, folder).unwrap_or_default();
-        let is_chart_file =
-            path.starts_with("templates/") || matches!(path, "Chart.yaml" | "values.yaml") || is_variant(path);
+        let is_chart_file = path.starts_with("templates/")
+            || matches!(path, "Chart.yaml" | "values.yaml")
+            || is_variant(path);
         is_chart_file && load::is_chart(&mut loader.paths, folder)
     })
 }

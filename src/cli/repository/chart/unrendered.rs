@@ -46,7 +46,11 @@ pub fn add_absent(build: &mut Build, release: &Release, values: &Node, absent: &
     for Absent { dependency, path } in absent {
         let name = quote_bounded(&dependency.name);
         let summary = format!("the dependency {name} is not in the repository, so only its values are read");
-        build.report(ProblemKind::Dependency, &dependency.entry, message(summary, "run helm dependency build first"));
+        build.report(
+            ProblemKind::Dependency,
+            &dependency.entry,
+            message(summary, "run helm dependency build first"),
+        );
         if let Some(own) = values.field(path) {
             unconsumed = unconsumed.with_field(path, own.clone());
         }

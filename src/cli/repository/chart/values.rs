@@ -10,7 +10,8 @@ use crate::cli::repository::loader::{Loader, Parsed};
 use crate::cli::repository::paths::Unresolved;
 use crate::cli::repository::problem::{PATH_MISSING, Problem, ProblemKind};
 
-const NOT_IN_REPOSITORY: Message = Message::new("these values are not in the repository, so they are left out", "");
+const NOT_IN_REPOSITORY: Message =
+    Message::new("these values are not in the repository, so they are left out", "");
 const ENCRYPTED: Message = Message::new("these values are encrypted, so they are left out", "");
 const NO_MAP: Message = Message::new("the values of a chart must be a map", "");
 const NO_NAME: Message =
@@ -28,7 +29,9 @@ pub struct Overrides {
 /// Merges the values of a chart that is not in the repository. Values that cannot be read are a skipped step of `build`.
 pub fn merged_values(loader: &mut Loader<'_>, sources: &[Values], build: &mut Build) -> Node {
     let Overrides { values, problems, files } = overrides(loader, sources);
-    build.problems.extend(problems.into_iter().map(|problem| Problem { kind: ProblemKind::Chart, ..problem }));
+    build
+        .problems
+        .extend(problems.into_iter().map(|problem| Problem { kind: ProblemKind::Chart, ..problem }));
     for file in files {
         build.mark_read(loader.paths.location.display(&file));
     }
@@ -103,7 +106,9 @@ fn find(loader: &mut Loader<'_>, folder: &str, path: &Node) -> Result<String, Pr
     let is_local = !["://", "{{", "$", "*"].iter().any(|mark| written.contains(mark));
     match guard::resolve(&mut loader.paths, folder, written) {
         Ok((file, FileKind::File)) => Ok(file),
-        Ok(_) | Err(Unresolved::Missing) if is_local => Err(Problem::at(ProblemKind::Render, path, PATH_MISSING)),
+        Ok(_) | Err(Unresolved::Missing) if is_local => {
+            Err(Problem::at(ProblemKind::Render, path, PATH_MISSING))
+        }
         _ => Err(Problem::at(ProblemKind::ChartInput, path, NOT_IN_REPOSITORY)),
     }
 }

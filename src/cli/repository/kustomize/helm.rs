@@ -70,13 +70,20 @@ impl Builder<'_> {
         chart::prefetch(&mut self.loader, &releases);
     }
 
-    fn add_chart(&mut self, build: &mut Build, kustomization: &Kustomization, entry: &Node) -> Result<(), Stop> {
+    fn add_chart(
+        &mut self,
+        build: &mut Build,
+        kustomization: &Kustomization,
+        entry: &Node,
+    ) -> Result<(), Stop> {
         let Some(release) = release(&mut self.loader.paths, kustomization, entry) else {
             return self.add_remote_chart(build, &kustomization.folder, entry);
         };
         for mut rendered in chart::build(&mut self.loader, &[release]) {
             if entry.get("skipHooks").is_some_and(Node::is_true) {
-                rendered.resources.retain(|it| it.node.field(&["metadata", "annotations", "helm.sh/hook"]).is_none());
+                rendered
+                    .resources
+                    .retain(|it| it.node.field(&["metadata", "annotations", "helm.sh/hook"]).is_none());
             }
             build.include(&rendered, entry)?;
         }
@@ -152,7 +159,8 @@ fn release(paths: &mut Paths<'_>, kustomization: &Kustomization, entry: &Node) -
     let (chart, _) = paths.resolve(folder, &path).ok().filter(|(chart, _)| chart::is_chart(paths, chart))?;
 
     let read = |path: &Node| Values::File { folder: folder.clone(), path: path.clone(), is_optional: false };
-    let own = || Values::File { folder: chart.clone(), path: entry.with_text("values.yaml"), is_optional: true };
+    let own =
+        || Values::File { folder: chart.clone(), path: entry.with_text("values.yaml"), is_optional: true };
     let file = vec![entry.get("valuesFile").map_or_else(own, read)];
     let inline = entry.get("valuesInline").cloned().map(Values::Inline).into_iter().collect();
     let additional = entry.items_at(&["additionalValuesFiles"]).iter().map(read).collect();

@@ -43,7 +43,9 @@ struct AbsentChart {
 
 impl AbsentChart {
     fn may_make(&self, secret: &SecretName) -> bool {
-        secret.namespace == self.release.namespace && secret.name.contains(&self.name) && !self.used.contains(&secret.name)
+        secret.namespace == self.release.namespace
+            && secret.name.contains(&self.name)
+            && !self.used.contains(&secret.name)
     }
 }
 
@@ -87,7 +89,9 @@ impl Presumptions {
     }
 
     fn add_charts(&mut self, values: &Value, release: &ObjectRef, used: &BTreeSet<&str>) {
-        for name in items_at(values, "/absentCharts").filter_map(Value::as_str).filter(|name| !name.is_empty()) {
+        for name in
+            items_at(values, "/absentCharts").filter_map(Value::as_str).filter(|name| !name.is_empty())
+        {
             let used = used.iter().map(|name| (*name).to_owned()).collect();
             self.charts.push(AbsentChart { release: release.clone(), name: name.to_lowercase(), used });
         }

@@ -27,7 +27,7 @@ use crate::fault::{Fault, Rig};
 use crate::support::running::Running;
 use crate::support::{admin_client, eventually};
 use controllers::Observer;
-pub use definitions::Narrowing;
+pub use definitions::{AdmissionAway, Narrowing};
 use plane::Plane;
 pub use waiting::{message, ready, uid};
 

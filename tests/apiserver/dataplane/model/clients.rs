@@ -8,8 +8,9 @@ use futures::StreamExt as _;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::api::{Api, DeleteParams, Patch, PatchParams};
 use kube::runtime::{WatchStreamExt as _, watcher};
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::runtime::Runtime;
+use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
 
 use crate::dataplane::world::World;
@@ -17,6 +18,8 @@ use crate::support::{admin_client, eventually};
 
 /// The name of a helper Secret. `catch_up` writes it and waits for the event, to make sure that the watch is up to date.
 const BOOKMARK: &str = "bookmark";
+/// The errors of two transactions that change the same role. "tuple concurrently updated" counts as an internal error.
+const COLLISIONS: [SqlState; 2] = [SqlState::INTERNAL_ERROR, SqlState::T_R_DEADLOCK_DETECTED];
 
 /// A username and password, and the name of the Tenant's Secret that contained them.
 #[derive(Clone, Debug)]
@@ -41,24 +44,59 @@ impl Login {
 struct Watched {
     /// Every login seen in a Secret, oldest first, with one entry per password.
     logins: Vec<Login>,
+    /// The logins that came back to a Secret after it had replaced them.
+    relapses: Vec<Login>,
     bookmark: Option<String>,
 }
 
+impl Watched {
+    fn see(&mut self, secret: Secret) {
+        let Some(login) = Login::of(&secret) else {
+            self.bookmark = secret.metadata.resource_version;
+            return;
+        };
+        let last = self.logins.iter().rfind(|known| known.secret == login.secret);
+        if self.logins.iter().all(|known| known.password != login.password) {
+            self.logins.push(login);
+        } else if last.is_some_and(|last| last.password != login.password) {
+            self.relapses.push(login);
+        }
+    }
+}
+
+/// A role of a team.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Role {
+    pub oid: String,
+    pub name: String,
+    /// The row version (`xmin`), which each `ALTER ROLE` changes.
+    version: String,
+    pub can_login: bool,
+    /// The SCRAM verifier of its password.
+    pub verifier: Option<String>,
+}
+
 /// A snapshot of the PostgreSQL server's roles and databases.
+#[derive(Clone, Default)]
 pub struct Catalog {
-    /// The name and row version (`xmin`) of every role that has LOGIN, except administrators.
-    roles: Vec<(String, String)>,
-    /// The OIDs of all roles and databases.
-    pub oids: Vec<String>,
+    pub roles: Vec<Role>,
+    /// The name of each database, by its OID.
+    pub databases: HashMap<String, String>,
+}
+
+impl Catalog {
+    /// The owner role with this name, and its twin.
+    pub fn roles_of(&self, owner: &str) -> Vec<Role> {
+        self.roles.iter().filter(|role| role.name.trim_start_matches('_') == owner).cloned().collect()
+    }
 }
 
 pub struct Clients {
     port: u16,
     superuser_password: String,
     superuser: Option<Client>,
-    /// Cached results of login attempts. The key is the role, its row version (`xmin`) and the password. `ALTER ROLE`
-    /// changes the row version, so the login is then tried again.
-    attempts: HashMap<(String, String, String), bool>,
+    /// The passwords that were tried with each version of a role, and whether they logged in.
+    attempts: HashMap<(String, String), HashMap<String, bool>>,
     watched: Arc<Mutex<Watched>>,
     secrets: Api<Secret>,
     pods: Api<Pod>,
@@ -74,15 +112,8 @@ impl Clients {
         let watched = Arc::<Mutex<Watched>>::default();
         let (versions, record) = (watcher(secrets.clone(), watcher::Config::default()), watched.clone());
         runtime.spawn(versions.applied_objects().for_each(move |secret| {
-            let mut record = record.lock().unwrap();
-            match secret.map(|secret| (Login::of(&secret), secret.metadata)) {
-                Ok((Some(login), _))
-                    if record.logins.iter().all(|known| known.password != login.password) =>
-                {
-                    record.logins.push(login);
-                }
-                Ok((None, metadata)) => record.bookmark = metadata.resource_version,
-                _ => {}
+            if let Ok(secret) = secret {
+                record.lock().unwrap().see(secret);
             }
             std::future::ready(())
         }));
@@ -117,9 +148,24 @@ impl Clients {
         watched.logins.iter().filter(|login| secrets.contains(&login.secret)).cloned().collect()
     }
 
+    /// Returns a login that came back to a Secret after another had replaced it.
+    pub fn relapse(&self) -> Option<Login> {
+        self.watched.lock().unwrap().relapses.first().cloned()
+    }
+
     /// Reads the Secret from the API server and returns its current login.
     pub fn login_in(&self, secret: &str) -> Option<Login> {
         Login::of(&self.runtime.block_on(self.secrets.get_opt(secret)).unwrap()?)
+    }
+
+    /// Applies a merge patch to the metadata of a Secret, if it exists.
+    pub fn patch_secret(&self, name: &str, metadata: &Value) {
+        let patch = Patch::Merge(json!({"metadata": metadata}));
+        ignore_missing(self.runtime.block_on(self.secrets.patch(name, &PatchParams::default(), &patch)));
+    }
+
+    pub fn delete_secret(&self, name: &str) {
+        ignore_missing(self.runtime.block_on(self.secrets.delete(name, &DeleteParams::default())));
     }
 
     pub fn delete_pod(&self, name: &str) {
@@ -161,24 +207,43 @@ impl Clients {
             .collect())
     }
 
+    pub fn superuser_session(&self, database: &str) -> Client {
+        self.connect("postgres", &self.superuser_password, database).expect("the database exists")
+    }
+
+    /// Runs the statements in one transaction. Retries if they collide with a change by the controller.
     #[track_caller]
     pub fn as_superuser(&self, database: &str, statements: &str) -> Vec<String> {
-        let session =
-            self.connect("postgres", &self.superuser_password, database).expect("the database exists");
-        self.query(&session, statements).expect(statements)
+        let session = self.superuser_session(database);
+        eventually(statements, || match self.query(&session, statements) {
+            Err(error) if error.code().is_some_and(|code| COLLISIONS.contains(code)) => None,
+            result => Some(result.expect(statements)),
+        })
     }
 
     pub fn catalog(&mut self) -> Catalog {
-        if self.superuser.as_ref().is_none_or(Client::is_closed) {
-            self.superuser = self.connect("postgres", &self.superuser_password, "postgres");
-        }
-        let query = "SELECT xmin::text || ' ' || rolname FROM pg_authid WHERE rolcanlogin AND NOT rolcreaterole \
-                     UNION ALL SELECT oid::text FROM pg_authid UNION ALL SELECT oid::text FROM pg_database";
-        let mut catalog = Catalog { roles: Vec::new(), oids: Vec::new() };
-        for row in self.query(self.superuser.as_ref().unwrap(), query).unwrap() {
-            match row.split_once(' ') {
-                Some((version, role)) => catalog.roles.push((role.to_owned(), version.to_owned())),
-                None => catalog.oids.push(row),
+        let query = "SELECT concat_ws(' ', oid, rolname, xmin, rolcanlogin, rolpassword) FROM pg_authid \
+                     WHERE NOT rolcreaterole AND rolname !~ '^pg_' \
+                     UNION ALL SELECT concat_ws(' ', oid, datname) FROM pg_database ORDER BY 1";
+        let rows = self.superuser.as_ref().and_then(|session| self.query(session, query).ok());
+        let rows = rows.unwrap_or_else(|| {
+            let session = self.superuser_session("postgres");
+            let rows = self.query(&session, query).unwrap();
+            self.superuser = Some(session);
+            rows
+        });
+        let mut catalog = Catalog::default();
+        for row in rows {
+            match row.split(' ').map(str::to_owned).collect::<Vec<_>>().as_slice() {
+                [oid, name] => drop(catalog.databases.insert(oid.clone(), name.clone())),
+                [oid, name, version, can_login, verifier @ ..] => catalog.roles.push(Role {
+                    oid: oid.clone(),
+                    name: name.clone(),
+                    version: version.clone(),
+                    can_login: can_login == "t",
+                    verifier: verifier.first().cloned(),
+                }),
+                _ => unreachable!("{row}"),
             }
         }
         catalog
@@ -187,14 +252,28 @@ impl Clients {
     /// Returns the roles that accept this password. It connects to the database `postgres`, so that a valid password is
     /// detected even if the team's database was dropped.
     pub fn roles_with(&mut self, password: &str, catalog: &Catalog) -> Vec<String> {
-        let mut roles = Vec::new();
-        for (role, version) in &catalog.roles {
-            let attempt = (role.clone(), version.clone(), password.to_owned());
-            let known = self.attempts.get(&attempt).copied();
-            let logs_in = known.unwrap_or_else(|| self.connect(role, password, "postgres").is_some());
-            self.attempts.insert(attempt, logs_in);
-            roles.extend(logs_in.then(|| role.clone()));
+        let open = catalog.roles.iter().filter(|role| role.can_login && role.verifier.is_some());
+        open.filter(|role| self.logs_in(role, password)).map(|role| role.name.clone()).collect()
+    }
+
+    /// Logins take most of the test's time, so this tries one only if earlier attempts leave the result open.
+    fn logs_in(&mut self, role: &Role, password: &str) -> bool {
+        let version = (role.oid.clone(), role.version.clone());
+        let tried = self.attempts.entry(version.clone()).or_default();
+        if let Some(logs_in) = tried.get(password) {
+            return *logs_in;
         }
-        roles
+        // A role has only one password.
+        let logs_in = !tried.values().any(|logs_in| *logs_in)
+            && self.connect(&role.name, password, "postgres").is_some();
+        self.attempts.entry(version).or_default().insert(password.to_owned(), logs_in);
+        logs_in
+    }
+}
+
+fn ignore_missing<T>(result: Result<T, kube::Error>) {
+    match result {
+        Err(kube::Error::Api(status)) if status.code == 404 => {}
+        result => drop(result.unwrap()),
     }
 }

@@ -1,17 +1,27 @@
-//! Injects two kinds of fault into the controller's API requests: an outage of the credential store, and a controller crash.
+//! Injects faults into the controller's API requests: an outage of the credential store, refusals by admission policies, and
+//! crashes. Also collects the Events that the controller sends.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use serde_json::Value;
 
 use crate::dataplane::accidents::CREDENTIALS;
 use crate::dataplane::world::World;
 use crate::fault::{Fault, Write};
 
 #[derive(Default)]
-struct Plan {
+pub struct Plan {
     /// How many more writes the credential store accepts before it starts failing. `None` means that no outage is planned.
-    store_writes: Option<u32>,
+    pub store_writes: Option<u32>,
     /// The planned crash: the number of writes until it happens, and whether the last write still reaches the API server.
-    crash: Option<(u32, bool)>,
+    pub crash: Option<(u32, bool)>,
+    pub refuses_deletions: bool,
+    /// The names of the Secrets that may not be written.
+    pub refused_secrets: Vec<String>,
+    /// The Events that have not been checked yet.
+    pub events: Vec<Value>,
+    /// The number of writes so far.
+    pub writes: usize,
 }
 
 impl Plan {
@@ -26,6 +36,17 @@ impl Plan {
         }
     }
 
+    fn refuses(&self, write: &Write) -> bool {
+        match write.resource().as_slice() {
+            ["postgresqldatabases", _] => self.refuses_deletions && write.method == "DELETE",
+            ["secrets", name] => self.refused_secrets.iter().any(|refused| refused == name),
+            ["secrets"] => {
+                self.refused_secrets.iter().any(|refused| write.body["metadata"]["name"] == *refused)
+            }
+            _ => false,
+        }
+    }
+
     fn crashes(&mut self, write: &Write, is_applied: bool) -> bool {
         let counts =
             |(_, applied): &&mut (u32, bool)| *applied == is_applied && !write.target.contains("/events");
@@ -33,38 +54,44 @@ impl Plan {
         *left -= 1;
         self.crash.take_if(|(left, _)| *left == 0).is_some()
     }
+
+    fn record(&mut self, write: &Write) {
+        self.writes += 1;
+        if write.resource() == ["events"] {
+            self.events.push(write.body.clone());
+        }
+    }
 }
 
-pub struct Faults(Arc<Mutex<Plan>>);
+pub struct Faults {
+    plan: Arc<Mutex<Plan>>,
+    /// Kills the controller.
+    pub kill: Arc<dyn Fn() + Send + Sync>,
+}
 
 impl Faults {
     pub fn install(world: &Arc<World>) -> Self {
         let (plan, rig) = (Arc::<Mutex<Plan>>::default(), &world.lab.rig);
-        let in_store = || {
+        let rule = |matches: fn(&mut Plan, &Write) -> bool| {
             let plan = plan.clone();
-            move |request: &Write| plan.lock().unwrap().fails_in_store(request)
+            move |request: &Write| matches(&mut plan.lock().unwrap(), request)
         };
-        rig.on(usize::MAX, Fault::Answer(503), in_store());
-        rig.on_reads(usize::MAX, Fault::Answer(503), in_store());
+        // Only the first rule sees every write.
+        let refusal = rule(|plan, write| {
+            plan.record(write);
+            plan.refuses(write)
+        });
+        rig.on(usize::MAX, Fault::Say(403, "an admission policy denied the request".to_owned()), refusal);
+        rig.on(usize::MAX, Fault::Answer(503), rule(Plan::fails_in_store));
+        rig.on_reads(usize::MAX, Fault::Answer(503), rule(Plan::fails_in_store));
         let world = Arc::downgrade(world);
         let kill = Arc::new(move || drop(world.upgrade().inspect(|world| world.kill())));
-        for (fault, is_applied) in [(Fault::KillBefore(kill.clone()), false), (Fault::KillAfter(kill), true)]
-        {
-            let plan = plan.clone();
-            rig.on(usize::MAX, fault, move |write| plan.lock().unwrap().crashes(write, is_applied));
-        }
-        Self(plan)
+        rig.on(usize::MAX, Fault::KillBefore(kill.clone()), rule(|plan, write| plan.crashes(write, false)));
+        rig.on(usize::MAX, Fault::KillAfter(kill.clone()), rule(|plan, write| plan.crashes(write, true)));
+        Self { plan, kill }
     }
 
-    pub fn fail_store(&self, after_writes: u32) {
-        self.0.lock().unwrap().store_writes = Some(after_writes);
-    }
-
-    pub fn heal_store(&self) {
-        self.0.lock().unwrap().store_writes = None;
-    }
-
-    pub fn crash(&self, at_write: u32, is_applied: bool) {
-        self.0.lock().unwrap().crash = Some((at_write, is_applied));
+    pub fn plan(&self) -> MutexGuard<'_, Plan> {
+        self.plan.lock().unwrap()
     }
 }

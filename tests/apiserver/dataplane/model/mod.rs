@@ -5,16 +5,20 @@
 //!
 //! - `steps` defines the actions and outages, and `draw` generates a sequence of them from a seed.
 //! - `state` predicts their result according to the manual.
-//! - `run` executes them, and `faults` injects the failures.
+//! - `run` executes them, with `actions`, `obstacles` and `restores`. `faults` makes the controller's requests fail.
 //! - `record` tracks *obligations*: effects that a step has requested and that Covenant has yet to produce.
 //! - `promises` checks what must always hold, and `waiting` checks what must eventually happen.
 //! - `clients` observes the Secrets and the server for those checks.
 
+mod actions;
 mod clients;
+mod coverage;
 mod draw;
 mod faults;
+mod obstacles;
 mod promises;
 mod record;
+mod restores;
 mod run;
 mod state;
 mod steps;
@@ -28,33 +32,27 @@ use crate::binding::lab::{DATABASE, TENANT};
 use run::Run;
 use steps::Step;
 
-/// The default seeds. With the current weights in `draw`, most reproduce a bug that Covenant had at commit 54e7fb5:
-///
-/// - 1: a `rotate` or `revoke` annotation is removed before it is carried out.
-/// - 2: a Tenant reuses an annotation value of a former Tenant.
-/// - 5: a deleted Tenant's Database is made available again while its second login role is unused.
-/// - 6: a password is revoked while the credential store is down.
-/// - 13: a grant blocks a drop.
-///
-/// Seed 3 covers a restore of the cluster.
-const SEEDS: &str = "1-3,5,6,13";
-const STEPS: usize = 30;
+/// The default seeds. Together they have every kind of step, which `coverage` checks, and many different pairs of a request
+/// and an obstacle. A change of the weights in `draw` changes the steps of every seed.
+const SEEDS: &str =
+    "7269,9061,9383,9981,10365,10492,11602,12187,17413,17532,20290,22820,23303,23935,26507,28289";
+const STEPS: usize = 40;
 
-/// Parses the seeds in `COVENANT_TEST_SEEDS`, such as `7` or `7,100-139`. Defaults to `SEEDS`.
-fn seeds() -> Vec<u64> {
-    let asked = std::env::var("COVENANT_TEST_SEEDS").unwrap_or_else(|_| SEEDS.to_owned());
+/// Parses a list of seeds, such as `7` or `7,100-139`.
+fn parse_seeds(list: &str) -> Vec<u64> {
     let range = |part: &str| {
         let (first, last) = part.split_once('-').unwrap_or((part, part));
         let [first, last] = [first, last].map(|seed| seed.trim().parse().expect("COVENANT_TEST_SEEDS"));
         first..=last
     };
-    asked.split(',').flat_map(range).collect()
+    list.split(',').flat_map(range).collect()
 }
 
 /// Runs the steps against a new PostgreSQL server. On failure, returns the failed assertion, the steps so far, and the
 /// annotations and status of every Tenant and Database.
 fn run(steps: &[Step], major: u32) -> Result<(), String> {
-    let mut run = Run::start(major);
+    let world = run::world(major);
+    let mut run = Run::start(&world);
     let Err(panic) = catch_unwind(AssertUnwindSafe(|| steps.iter().for_each(|step| run.take(*step)))) else {
         return Ok(());
     };
@@ -64,6 +62,14 @@ fn run(steps: &[Step], major: u32) -> Result<(), String> {
         let metadata = &object["metadata"];
         lines.push(format!("{} {} {}", metadata["name"], metadata["annotations"], object["status"]));
     }
+    lines.push(format!(
+        "roles, with LOGIN and password: {:?}",
+        run.last_catalog
+            .roles
+            .iter()
+            .map(|role| (&role.name, role.can_login, role.verifier.is_some()))
+            .collect::<Vec<_>>()
+    ));
     Err(lines.join("\n"))
 }
 
@@ -88,8 +94,9 @@ fn passes(seed: u64, major: u32) -> bool {
 #[test]
 #[ignore = "slow"]
 fn the_promises_hold_for_random_sequences() {
+    let seeds = parse_seeds(&std::env::var("COVENANT_TEST_SEEDS").unwrap_or_else(|_| SEEDS.to_owned()));
     // Assign the PostgreSQL versions to the seeds round-robin. Run two seeds at a time, because a run mostly waits.
-    let runs = std::sync::Mutex::new(seeds().into_iter().zip(majors().into_iter().cycle()));
+    let runs = std::sync::Mutex::new(seeds.into_iter().zip(majors().into_iter().cycle()));
     let failures = || -> Vec<u64> {
         let runs = std::iter::from_fn(|| runs.lock().unwrap().next());
         runs.filter(|(seed, major)| !passes(*seed, *major)).map(|(seed, _)| seed).collect()

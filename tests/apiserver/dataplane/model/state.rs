@@ -3,17 +3,23 @@
 
 use std::ops::{Index, IndexMut};
 
-use super::steps::{Action, Annotation, Name, Outage, Policy, Rotation, Step};
+use super::steps::{Action, Annotation, Damage, Name, Outage, Policy, Remedy, Rotation, Scope, Step};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Stage {
     #[default]
     Absent,
     Bound,
+    /// The Tenant is deleted, but a foreign finalizer keeps it.
+    Releasing,
     Released,
+    /// The Database is Released, and its recreated Tenant waits for the hand-back.
+    Awaited,
     Available,
     /// The database is due to be dropped, but an outage or a grant to its role may be blocking the drop.
     Dropping,
+    /// The Database is being deleted, and what it has on the server is to stay.
+    Leaving,
 }
 
 /// The current and earlier values of one `rotate` or `revoke` annotation.
@@ -24,8 +30,10 @@ pub struct Values {
     /// Annotation values that the test must not use for a new request. The controller might ignore them as already
     /// completed.
     pub recent: Vec<u32>,
-    /// Whether the controller has seen the current value but may not have completed the request yet.
-    pub may_be_waiting: bool,
+    /// Whether the last request may be incomplete.
+    pub is_open: bool,
+    /// Whether the controller has recorded that request, so that it must survive the removal of the annotation.
+    pub is_recorded: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -35,16 +43,27 @@ pub struct Database {
     /// Whether the real database may not have reached the predicted `stage` yet, because an outage is blocking the
     /// controller.
     pub is_delayed: bool,
+    pub is_provisioned: bool,
+    pub policy: Policy,
+    /// Whether the Tenant was deleted while the controller is down. The reclaim policy can then still be changed.
+    pub is_release_unseen: bool,
+    pub is_abandoned: bool,
     pub rotation: Rotation,
     had_max_overlap: bool,
+    /// Whether the controller knows a `maxOverlap` for the current overlap, if there is one.
+    has_deadline: bool,
+    /// Whether the Secret probably has the twin. This guides the choice of steps, and no check relies on it.
+    pub uses_twin: bool,
     annotations: [Values; 4],
-    pub pods: usize,
-    /// Whether this database's role has privileges in the other test database. PostgreSQL refuses to drop the role while it
-    /// has them.
+    pub applications: usize,
+    /// Whether this database's role has privileges in another database. PostgreSQL refuses to drop the role while it has
+    /// them.
     pub has_grant: bool,
-    /// Whether a restore from a backup has lost the controller's stored copy of the password. The next `rotate` or `revoke`
-    /// request clears this flag.
-    pub lacks_credential: bool,
+    pub damage: Option<Damage>,
+    /// Whether Covenant must notice the damage soon. It tests a login only once an hour, or after a restart.
+    pub is_noticed: bool,
+    /// Whether the Database was restored from a backup, and damage has kept Covenant from verifying it since.
+    pub is_unverified: bool,
 }
 
 impl Database {
@@ -52,57 +71,111 @@ impl Database {
         &self.annotations[annotation as usize]
     }
 
+    /// Whether a request to replace the password at once may be incomplete.
+    pub fn awaits_reset(&self) -> bool {
+        Annotation::ALL.into_iter().any(|each| each != Annotation::TenantRotate && self.values(each).is_open)
+    }
+
     /// Whether a rotation may disable the old login while it is still in use. Setting `maxOverlap` allows that, and removing
     /// `spec.rotation` afterwards does not undo it.
     pub fn may_cut_overlap(&self) -> bool {
-        self.rotation == Rotation::WithMaxOverlap || (self.rotation == Rotation::Off && self.had_max_overlap)
+        self.rotation.has_max_overlap() || (self.rotation == Rotation::Off && self.had_max_overlap)
     }
 
-    /// Whether a running Pod may keep a rotation from completing, because it could still be using the old login.
+    /// Whether an application may keep a rotation from completing, because it could still be using the old login.
     pub fn may_hold_overlap(&self) -> bool {
-        self.pods > 0 && self.rotation != Rotation::WithMaxOverlap
+        self.applications > 0 && self.rotation != Rotation::WithoutOverlap
+    }
+
+    /// Whether `maxOverlap` must close the old login although the Tenant or the stored credential is gone.
+    pub fn must_end_overlap(&self) -> bool {
+        match (self.stage, self.damage) {
+            (Stage::Bound, Some(Damage::CredentialLost)) => {
+                !self.is_unverified && (self.has_deadline || self.rotation == Rotation::WithoutOverlap)
+            }
+            (Stage::Releasing | Stage::Released | Stage::Awaited, None) => self.has_deadline,
+            _ => false,
+        }
     }
 
     fn set_rotation(&mut self, rotation: Rotation) {
-        self.rotation = rotation;
-        self.had_max_overlap |= rotation == Rotation::WithMaxOverlap;
+        (self.rotation, self.has_deadline) = (rotation, false);
+        self.had_max_overlap |= rotation.has_max_overlap();
     }
 
     fn enter(&mut self, stage: Stage) {
         (self.stage, self.is_delayed) = (stage, true);
     }
 
+    fn delete(&mut self) {
+        let drops = self.policy == Policy::Delete && !self.is_abandoned;
+        self.enter(if drops { Stage::Dropping } else { Stage::Leaving });
+    }
+
+    fn release(&mut self, outage: Option<Outage>) {
+        if self.policy == Policy::Delete || self.damage == Some(Damage::ObjectDeleted) {
+            return self.delete();
+        }
+        self.enter(Stage::Released);
+        self.is_delayed = !matches!(outage, None | Some(Outage::Store { .. } | Outage::Server));
+    }
+
     fn apply(&mut self, action: Action, outage: Option<Outage>) {
-        let is_watched = outage != Some(Outage::Controller);
         match action {
             Action::Create(rotation) => {
-                *self = Self { pods: self.pods, ..Self::default() };
+                *self = Self { applications: self.applications, ..Self::default() };
                 self.set_rotation(rotation);
                 self.enter(Stage::Bound);
             }
             Action::SetRotation(rotation) => self.set_rotation(rotation),
+            Action::SetPolicy(policy) => {
+                self.policy = policy;
+                if self.is_release_unseen {
+                    self.release(outage);
+                }
+            }
             Action::Request(annotation, value) => {
                 let values = &mut self.annotations[annotation as usize];
                 values.previous = values.current.replace(value);
                 values.recent.push(value);
-                values.may_be_waiting = is_watched;
-                self.lacks_credential = false;
+                values.is_open = true;
+                values.is_recorded = match outage {
+                    Some(Outage::Controller) => false,
+                    // The reconcile of the Database may be waiting for the server.
+                    Some(Outage::SlowServer { .. } | Outage::RolesLocked) if !annotation.is_on_tenant() => {
+                        false
+                    }
+                    _ => !matches!(self.stage, Stage::Releasing | Stage::Dropping),
+                };
+                self.has_deadline &= annotation != Annotation::TenantRotate;
             }
             Action::TakeBack { annotation, to, .. } => {
                 let values = &mut self.annotations[annotation as usize];
                 values.current = to;
                 values.recent.extend(to);
-                values.may_be_waiting = false;
+                values.is_recorded = false;
             }
-            Action::StartPod { .. } => self.pods += 1,
-            Action::StopPod => self.pods -= 1,
+            Action::Start(_) => self.applications += 1,
+            Action::Stop => self.applications -= 1,
             Action::ReceiveGrant => self.has_grant = true,
             Action::DropOwned => self.has_grant = false,
-            Action::DeleteTenant(Policy::Retain) => {
-                (self.stage, self.is_delayed) = (Stage::Released, !is_watched);
+            Action::DeleteSecret => {}
+            Action::Suffer(damage) => {
+                self.damage = Some(damage);
+                self.is_noticed = !matches!(damage, Damage::PasswordChanged | Damage::LoginDisabled);
             }
-            Action::DeleteTenant(Policy::Delete) | Action::DeleteDatabase => self.enter(Stage::Dropping),
-            Action::Reopen => self.enter(Stage::Available),
+            Action::Repair => self.damage = None,
+            Action::DeleteTenant { policy, is_held } => {
+                self.policy = policy;
+                self.damage.take_if(|damage| damage.blocks_delivery());
+                self.is_release_unseen = !is_held && outage == Some(Outage::Controller);
+                if is_held { self.stage = Stage::Releasing } else { self.release(outage) }
+            }
+            Action::RemoveFinalizer => self.release(outage),
+            Action::Reopen => {
+                self.uses_twin = false;
+                self.enter(Stage::Available);
+            }
             Action::Bind(rotation) => {
                 for annotation in Annotation::ALL.into_iter().filter(|annotation| annotation.is_on_tenant()) {
                     self.annotations[annotation as usize] = Values::default();
@@ -110,25 +183,55 @@ impl Database {
                 self.set_rotation(rotation);
                 self.enter(Stage::Bound);
             }
+            Action::Recreate => self.stage = Stage::Awaited,
             Action::HandBack => self.enter(Stage::Bound),
+            Action::DeleteDatabase(policy) => {
+                self.policy = policy;
+                self.delete();
+            }
+            Action::Abandon => {
+                self.is_abandoned = true;
+                if self.stage == Stage::Dropping {
+                    self.delete();
+                }
+            }
         }
     }
 
     /// Advances the model to the state in which the controller has finished all work that is not blocked.
     fn settle(&mut self) {
-        self.is_delayed = false;
-        if self.stage == Stage::Dropping && !self.has_grant {
-            self.stage = Stage::Absent;
+        (self.is_delayed, self.is_release_unseen, self.is_provisioned) = (false, false, true);
+        match self.stage {
+            Stage::Releasing => return,
+            Stage::Dropping if self.damage == Some(Damage::OwnerChanged) => return,
+            Stage::Dropping if self.has_grant => self.damage = None,
+            Stage::Dropping | Stage::Leaving => (self.stage, self.damage) = (Stage::Absent, None),
+            _ => {}
         }
+        let is_reset = self.awaits_reset();
+        self.damage.take_if(|damage| is_reset && damage.remedy() == Remedy::NewPassword);
+        if self.damage.is_some() {
+            return;
+        }
+        self.is_unverified = false;
+        let is_bound = self.stage == Stage::Bound;
+        if is_bound {
+            self.has_deadline = self.rotation.has_max_overlap();
+            self.uses_twin ^= self.values(Annotation::TenantRotate).is_recorded;
+        }
+        self.uses_twin &= !is_reset && self.rotation != Rotation::Off;
         for annotation in Annotation::ALL {
             let is_answered = match annotation {
-                Annotation::TenantRotate if self.rotation == Rotation::Off || self.may_hold_overlap() => {
-                    false
+                Annotation::TenantRotate => {
+                    is_bound && self.rotation != Rotation::Off && !self.may_hold_overlap()
                 }
-                _ => self.stage == Stage::Bound || !annotation.is_on_tenant(),
+                Annotation::TenantRevoke => is_bound,
+                Annotation::DatabaseRotate | Annotation::DatabaseRevoke => true,
             };
             let values = &mut self.annotations[annotation as usize];
-            values.may_be_waiting &= !is_answered;
+            // The `revoke` of a deleted Tenant is carried out, although no status answers it.
+            values.is_open &= !is_answered && annotation == Annotation::TenantRotate;
+            values.is_recorded &= values.is_open && self.rotation != Rotation::Off && is_bound;
             if let Some(current) = values.current.filter(|_| is_answered) {
                 values.recent = vec![current];
             }
@@ -140,26 +243,80 @@ impl Database {
 pub struct State {
     databases: [Database; 2],
     pub outage: Option<Outage>,
+    /// Whether the backup of the last restore is complete and still up to date.
+    pub has_backup: bool,
 }
 
 impl State {
+    /// Whether the controller cannot change anything on the server, and has been unable to since the outage began.
+    pub fn is_frozen(&self) -> bool {
+        matches!(self.outage, Some(Outage::Controller | Outage::Server | Outage::SlowServer { at_change: 0 }))
+    }
+
+    /// Whether the controller has all that it needs to close a login: the right server, and an answer from it.
+    pub fn can_close_logins(&self) -> bool {
+        match self.outage {
+            None
+            | Some(
+                Outage::Store { .. }
+                | Outage::Privilege
+                | Outage::Webhook
+                | Outage::DeletionsRefused
+                | Outage::InstanceDeleted,
+            ) => true,
+            Some(
+                Outage::Server
+                | Outage::SlowServer { .. }
+                | Outage::RolesLocked
+                | Outage::Controller
+                | Outage::InstanceReplaced,
+            ) => false,
+        }
+    }
+
+    /// Whether a `rotate` on the Database must wait, because the new password could not be set, stored or delivered.
+    pub fn postpones_rotation(&self, name: Name) -> bool {
+        self.is_frozen()
+            || matches!(self.outage, Some(Outage::RolesLocked | Outage::Store { after_writes: 0 }))
+            || self[name].damage.is_some_and(Damage::blocks_delivery)
+    }
+
+    /// Applies what the step itself does. [`Self::settle`] adds what the controller then does.
     pub fn apply(&mut self, step: Step) {
+        let restarts = match step {
+            Step::Restart | Step::On(_, Action::Suffer(Damage::PasswordsRestored)) => true,
+            Step::Recover => matches!(self.outage, Some(Outage::Server | Outage::Controller)),
+            _ => false,
+        };
         match step {
-            Step::On(name, action) => self.databases[name as usize].apply(action, self.outage),
-            Step::Restore { credentials, .. } => {
-                for database in &mut self.databases {
-                    database.lacks_credential = database.stage == Stage::Bound && !credentials;
+            Step::On(name, action) => {
+                self.databases[name as usize].apply(action, self.outage);
+                self.has_backup = false;
+                // The administrator does the damage in the transaction that holds the lock, and commits it.
+                self.outage
+                    .take_if(|outage| *outage == Outage::RolesLocked && matches!(action, Action::Suffer(_)));
+            }
+            Step::Restore { scope, .. } => {
+                self.has_backup = true;
+                for database in self.databases.iter_mut().filter(|database| database.stage == Stage::Bound) {
+                    if scope == Scope::ClusterWithoutCredentials {
+                        database.damage.get_or_insert(Damage::CredentialLost);
+                    }
+                    database.is_unverified = database.damage.is_some();
+                    self.has_backup &= !database.is_unverified && !database.may_hold_overlap();
                 }
             }
-            Step::Lose(outage) => self.outage = Some(outage),
+            Step::Begin(outage) => self.outage = Some(outage),
             Step::Recover => self.outage = None,
-            Step::Restart | Step::Crash { .. } => {}
+            Step::RestoreAgain | Step::Restart | Step::Crash { .. } | Step::CrashAtCommit { .. } => {}
         }
+        for database in &mut self.databases {
+            database.is_noticed |= restarts;
+        }
+    }
+
+    pub fn settle(&mut self) {
         if self.outage.is_none() {
-            // Dropping a database also removes the grants in it, including the one to the other database's role.
-            for name in Name::ALL {
-                self[name].has_grant &= self[name.other()].stage != Stage::Dropping;
-            }
             self.databases.iter_mut().for_each(Database::settle);
         }
     }

@@ -10,18 +10,10 @@ pub enum Name {
 impl Name {
     pub const ALL: [Self; 2] = [Self::Shop, Self::Blog];
 
-    /// The name of the PostgreSQL database, which is also the name of the role that owns it.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Shop => "shop",
             Self::Blog => "blog",
-        }
-    }
-
-    pub const fn other(self) -> Self {
-        match self {
-            Self::Shop => Self::Blog,
-            Self::Blog => Self::Shop,
         }
     }
 }
@@ -55,6 +47,11 @@ impl Annotation {
         }
     }
 
+    /// JSON pointer to the status field that has the annotation's value while the request is pending.
+    pub const fn pending(self) -> &'static str {
+        if self.revokes() { "/status/pendingRequests/revoke" } else { "/status/pendingRequests/rotate" }
+    }
+
     /// JSON pointer to the status field that echoes the annotation's value when the request is complete.
     pub const fn answer(self) -> &'static str {
         match self {
@@ -66,22 +63,41 @@ impl Annotation {
     }
 }
 
-/// The settings of a Tenant's `spec.rotation`. `Off` omits it, `On` sets `minOverlap: 0s`, and `WithMaxOverlap` also sets
-/// `maxOverlap: 0s`.
+/// The settings of a Tenant's `spec.rotation`. All but `Off` set `minOverlap: 0s`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Rotation {
     #[default]
     Off,
     On,
-    WithMaxOverlap,
+    /// `maxOverlap: 0s`.
+    WithoutOverlap,
+    /// A `maxOverlap` of a few seconds, so that it passes during a later step.
+    WithShortOverlap,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+impl Rotation {
+    pub const fn has_max_overlap(self) -> bool {
+        matches!(self, Self::WithoutOverlap | Self::WithShortOverlap)
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Policy {
+    #[default]
     Retain,
     Delete,
 }
 
+/// An application that keeps using the login that the Secret contained when it started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Application {
+    Pod,
+    PodWithSession,
+    /// A client outside the cluster, with a session in another database of the server.
+    Session,
+}
+
+/// An obstacle that affects both databases. It lasts until [`Step::Recover`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outage {
     /// The credential store accepts `after_writes` more writes, and then fails every request.
@@ -89,7 +105,80 @@ pub enum Outage {
         after_writes: u32,
     },
     Server,
+    /// The server keeps the controller waiting, from change number `at_change` on. With zero, it does so at once.
+    SlowServer {
+        at_change: u32,
+    },
+    /// An administrator's open transaction locks the teams' roles.
+    RolesLocked,
+    /// Covenant's admin role loses `CREATEDB`.
+    Privilege,
     Controller,
+    /// The webhook does not answer, so no spec can be created or changed.
+    Webhook,
+    /// An admission policy refuses the controller's deletions of Databases.
+    DeletionsRefused,
+    /// The Instance is deleted while it is in use. To recover, it is created again and confirmed.
+    InstanceDeleted,
+    /// The Instance is removed by force and created again. To recover, it is confirmed on each Database.
+    InstanceReplaced,
+}
+
+/// Something that happens to one bound database behind Covenant's back.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Damage {
+    /// The team changes its password on the server.
+    PasswordChanged,
+    /// The server restarts with the passwords that the roles had before their last change, as after a restore.
+    PasswordsRestored,
+    /// The controller's stored copy of the password is deleted.
+    CredentialLost,
+    /// An administrator sets `NOLOGIN` on both roles.
+    LoginDisabled,
+    OwnerChanged,
+    DatabaseDropped,
+    /// The database and its roles are dropped, as if the server were new.
+    RolesDropped,
+    /// An admission policy refuses writes to the Tenant's Secret.
+    SecretRefused,
+    /// The Tenant's Secret is deleted, but a finalizer keeps it.
+    SecretTerminating,
+    /// The Tenant's Secret loses its owner and labels, so that it is somebody else's.
+    SecretTaken,
+    /// The PostgreSQLDatabase is deleted while the Tenant uses it.
+    ObjectDeleted,
+}
+
+/// What the manual recommends after a [`Damage`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Remedy {
+    /// `revoke`, or `rotate` on the Database.
+    NewPassword,
+    Repair,
+    DeleteTenant,
+}
+
+impl Damage {
+    pub const fn remedy(self) -> Remedy {
+        match self {
+            Self::PasswordChanged | Self::PasswordsRestored | Self::CredentialLost => Remedy::NewPassword,
+            Self::LoginDisabled
+            | Self::OwnerChanged
+            | Self::DatabaseDropped
+            | Self::SecretRefused
+            | Self::SecretTerminating
+            | Self::SecretTaken => Remedy::Repair,
+            Self::RolesDropped | Self::ObjectDeleted => Remedy::DeleteTenant,
+        }
+    }
+
+    pub const fn blocks_delivery(self) -> bool {
+        matches!(self, Self::SecretRefused | Self::SecretTerminating | Self::SecretTaken)
+    }
+
+    pub const fn loses_data(self) -> bool {
+        matches!(self, Self::DatabaseDropped | Self::RolesDropped)
+    }
 }
 
 /// A test step that affects only one of the two databases.
@@ -98,6 +187,7 @@ pub enum Action {
     /// Creates a Tenant that provisions a new database.
     Create(Rotation),
     SetRotation(Rotation),
+    SetPolicy(Policy),
     Request(Annotation, u32),
     /// Removes an annotation or resets it to the value `to`, as a GitOps sync would. With `restart`, the controller is
     /// killed first.
@@ -106,36 +196,54 @@ pub enum Action {
         to: Option<u32>,
         restart: bool,
     },
-    /// Starts a Pod, which keeps using the login that the Secret contains at this moment.
-    StartPod {
-        with_session: bool,
-    },
-    /// Deletes the oldest Pod.
-    StopPod,
-    /// The owner of the other database grants this database's role read access to a table.
+    Start(Application),
+    /// Stops the oldest application.
+    Stop,
+    /// The role gets read access to a table in another database.
     ReceiveGrant,
     /// An administrator runs `DROP OWNED` to undo `ReceiveGrant`, so that the role can be dropped.
     DropOwned,
-    DeleteTenant(Policy),
+    DeleteSecret,
+    Suffer(Damage),
+    /// Undoes the damage.
+    Repair,
+    /// Sets the reclaim policy and deletes the Tenant. With `is_held`, a foreign finalizer keeps the Tenant.
+    DeleteTenant {
+        policy: Policy,
+        is_held: bool,
+    },
+    RemoveFinalizer,
     Reopen,
     /// Creates a new Tenant that references the Available Database in `spec.databaseRef`.
     Bind(Rotation),
-    /// Recreates the deleted Tenant from its manifest, and binds it to its old Database with the `hand-back` annotation.
+    /// Recreates the deleted Tenant from its manifest.
+    Recreate,
+    /// Binds the recreated Tenant to its old Database with the `hand-back` annotation.
     HandBack,
-    /// Sets `reclaimPolicy: Delete` on the Available Database, and deletes it.
-    DeleteDatabase,
+    /// Sets the reclaim policy and deletes the Database, which has no Tenant.
+    DeleteDatabase(Policy),
+    Abandon,
+}
+
+/// The objects that are lost and restored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scope {
+    Cluster,
+    ClusterWithoutCredentials,
+    Namespace,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     On(Name, Action),
-    /// Backs up, deletes and restores all objects, then rebinds the Tenants with the `hand-back` annotation. The fields
-    /// choose whether the backup includes statuses and stored credentials.
+    /// Backs up, deletes and restores objects, then rebinds the Tenants with the `hand-back` annotation.
     Restore {
-        status: bool,
-        credentials: bool,
+        scope: Scope,
+        with_status: bool,
     },
-    Lose(Outage),
+    /// Repeats the last restore, from the same backup.
+    RestoreAgain,
+    Begin(Outage),
     Recover,
     Restart,
     /// Kills the controller at write number `at_write`, counted from now, and restarts it. `is_applied` says whether that
@@ -143,5 +251,9 @@ pub enum Step {
     Crash {
         at_write: u32,
         is_applied: bool,
+    },
+    /// Kills the controller when the server has committed `skipped + 1` more transactions, and restarts it.
+    CrashAtCommit {
+        skipped: u32,
     },
 }

@@ -5,20 +5,27 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::promises::Snapshot;
-use super::record::{Data, Effect, Objects, has_answer};
+use super::record::{Data, Fate, Objects, Task, has_value};
 use super::run::Run;
 use super::state::{Database, Stage};
-use super::steps::{Annotation, Name, Outage, Rotation};
+use super::steps::{Action, Annotation, Damage, Name, Outage, Rotation, Step};
 use crate::binding::lab::ready;
 use crate::dataplane::team::rotation;
-use crate::support::PATIENCE;
 
-const POLL: Duration = Duration::from_millis(80);
-/// The controller counts as idle after this time without a request to the API server.
-const IDLE: Duration = Duration::from_millis(400);
-/// How long to wait for the controller to react to an annotation. After this time, the test assumes that the controller has
-/// seen the annotation and had nothing to write.
-const SEEN: Duration = Duration::from_secs(10);
+/// How long the controller may take for one step. Its longest pause is 45 seconds, during an overlap.
+const PATIENCE: Duration = Duration::from_secs(75);
+/// The test looks this often whether the controller has written something, and polls if so.
+const TICK: Duration = Duration::from_millis(40);
+/// The test polls after this many ticks at the latest.
+const TICKS: usize = 4;
+/// The controller counts as idle after this time without a write to the API server.
+const IDLE: Duration = Duration::from_millis(300);
+/// The same while a request is waiting. This leaves time for the controller's first retry.
+const IDLE_WITH_REQUEST: Duration = Duration::from_secs(1);
+/// The same after a request that meets a lock. The controller gives up waiting for a lock after two seconds.
+const IDLE_WITH_LOCK: Duration = Duration::from_millis(2600);
+/// The longest wait for something that need not happen, such as a write or an idle controller.
+const GRACE: Duration = Duration::from_secs(5);
 
 /// The result of one poll: `Ok` when the wait is over, or an `Err` that says what the test is still waiting for.
 pub type Progress = Result<(), String>;
@@ -27,12 +34,16 @@ pub fn require(holds: bool, what: &str) -> Progress {
     if holds { Ok(()) } else { Err(what.to_owned()) }
 }
 
-fn is_ready(object: &Value) -> bool {
+pub fn is_ready(object: &Value) -> bool {
     ready(object).is_some_and(|(status, _)| status == "True")
         && object["status"]["observedGeneration"] == object["metadata"]["generation"]
 }
 
-impl Run {
+fn has_reason(object: &Value, expected: &str) -> bool {
+    ready(object).is_some_and(|(_, reason)| reason == expected)
+}
+
+impl Run<'_> {
     /// Polls until `progress` returns `Ok`. Each poll checks the invariants, and restarts the controller if a fault has
     /// killed it.
     pub fn until(&mut self, mut progress: impl FnMut(&mut Self, &Snapshot) -> Progress) {
@@ -41,101 +52,196 @@ impl Run {
             if self.state.outage != Some(Outage::Controller) {
                 self.world.start_if_killed();
             }
+            let writes = self.faults.plan().writes;
             let snapshot = self.check();
             let Err(missing) = progress(self, &snapshot) else { return };
             assert!(begun.elapsed() < PATIENCE, "Not within {} s: {missing}", PATIENCE.as_secs());
-            std::thread::sleep(POLL);
+            for _ in 0..TICKS {
+                std::thread::sleep(TICK);
+                if self.faults.plan().writes != writes {
+                    break;
+                }
+            }
         }
     }
 
-    pub fn until_idle(&mut self) {
-        let mut last = (0, Instant::now());
-        self.until(|run, _| {
-            let rig = &run.world.lab.rig;
-            let requests = rig.writes().len() + rig.reads();
-            if requests != last.0 || !rig.is_answered() || !run.world.is_running() {
-                last = (requests, Instant::now());
-            }
-            require(last.1.elapsed() >= IDLE, "the controller is idle")
-        });
-    }
-
-    /// Waits until the controller has noticed a new annotation and gone idle. `writes` is the number of API writes that it
-    /// had made before the annotation was set.
-    pub fn until_seen(&mut self, writes: usize) {
-        let begun = Instant::now();
-        self.until(|run, _| {
-            require(run.world.lab.rig.writes().len() > writes || begun.elapsed() > SEEN, "a write")
-        });
-        self.until_idle();
-    }
-
-    /// Waits until the old passwords and sessions no longer work. A revocation must achieve this even while the credential
-    /// store is down. If the Tenant is Ready at that point, the login in its Secret must work.
-    pub fn until_revoked_without_store(&mut self, name: Name) {
-        let step = self.step;
-        self.until(|run, snapshot| {
-            if let Some(owed) = run[name].owed.iter().find(|owed| owed.step == step).cloned()
-                && let Some(missing) = run.missing(name, &owed, snapshot.catalog.as_ref())
-            {
-                return Err(format!("the revocation ends the access without the store, but {missing}"));
-            }
-            if is_ready(&snapshot.of(name).tenant) { run.use_database(name) } else { Ok(()) }
-        });
-    }
-
-    /// Waits until the cluster and PostgreSQL match the model's prediction for both databases.
-    pub fn until_settled(&mut self) {
-        let all = |run: &mut Self, snapshot: &Snapshot| {
-            Name::ALL
-                .into_iter()
-                .try_for_each(|name| run.settled(name, snapshot).map_err(|what| format!("{name:?}: {what}")))
-        };
-        self.until(all);
-        // Reverting an annotation to an older value counts as a second request, which may start right after the first one
-        // completes. Wait until the controller is idle, and check again.
-        if self.records.iter().any(|record| record.has_hidden_request) {
-            self.until_idle();
-            self.until(all);
+    /// Waits for all that the controller must do after `step`. `writes` is the number of its writes before the step.
+    pub fn wait_after(&mut self, step: Step, writes: usize) {
+        if let Step::On(name, Action::Request(annotation, value)) = step {
+            self.until_recorded(name, annotation, value, writes);
+        }
+        self.until(Self::progress);
+        let is_hindered = Name::ALL.into_iter().any(|name| !self.can_settle(name));
+        let is_passive = matches!(step, Step::Crash { .. } | Step::CrashAtCommit { .. });
+        let has_hidden_work = self.records.iter().any(|record| record.has_hidden_work);
+        if (is_hindered || has_hidden_work) && !is_passive && self.state.outage != Some(Outage::Controller) {
+            self.until_idle(self.idle_time(step));
+            self.until(Self::progress);
         }
         for name in Name::ALL {
-            let (stage, lacks_credential) = (self.state[name].stage, self.state[name].lacks_credential);
-            self[name].has_hidden_request = false;
-            self[name].may_lock_out &= stage != Stage::Bound || lacks_credential;
+            if self.can_settle(name) {
+                self.note_settled(name);
+            }
+        }
+        if let Step::On(name, Action::Request(..) | Action::TakeBack { .. }) = step
+            && self.state[name].stage == Stage::Bound
+            && !self[name].owed.is_empty()
+        {
+            self.check_exit_code(name);
         }
     }
 
-    fn settled(&mut self, name: Name, snapshot: &Snapshot) -> Progress {
+    fn idle_time(&self, step: Step) -> Duration {
+        let is_waiting = self.records.iter().flat_map(|record| &record.owed).any(|owed| !owed.has_overlap());
+        match (step, self.state.outage) {
+            (Step::On(_, Action::Request(..)), Some(Outage::RolesLocked)) => IDLE_WITH_LOCK,
+            _ if is_waiting && !self.state.is_frozen() => IDLE_WITH_REQUEST,
+            _ => IDLE,
+        }
+    }
+
+    /// Gives the controller time to do something wrong. On a busy machine this may end too early, so no check may rely on it.
+    fn until_idle(&mut self, time: Duration) {
+        let begun = Instant::now();
+        let mut last = (self.faults.plan().writes, begun);
+        self.until(|run, _| {
+            let writes = run.faults.plan().writes;
+            if writes != last.0 || !run.world.lab.rig.is_answered() || !run.world.is_running() {
+                last = (writes, Instant::now());
+            }
+            require(last.1.elapsed() >= time || begun.elapsed() > GRACE, "the controller is idle")
+        });
+    }
+
+    /// Waits until the controller has recorded a request, if a later step may remove its annotation or its object.
+    fn until_recorded(&mut self, name: Name, annotation: Annotation, value: u32, writes: usize) {
+        if self.state[name].values(annotation).is_recorded {
+            self.until(|_, snapshot| {
+                let object = snapshot.of(name).with(annotation);
+                let is_shown =
+                    [annotation.pending(), annotation.answer()].map(|field| has_value(object, field, value));
+                require(is_shown.contains(&true), "the status shows the request")
+            });
+        } else if self.state[name].stage == Stage::Releasing && annotation.is_on_tenant() {
+            let begun = Instant::now();
+            self.until(|run, _| {
+                require(run.faults.plan().writes > writes || begun.elapsed() > GRACE, "a write")
+            });
+        }
+    }
+
+    /// Whether nothing keeps the database from reaching the state that the model predicts.
+    fn can_settle(&self, name: Name) -> bool {
+        let expected = &self.state[name];
+        self.state.outage.is_none() && expected.damage.is_none() && expected.stage != Stage::Releasing
+    }
+
+    fn progress(&mut self, snapshot: &Snapshot) -> Progress {
+        Name::ALL.into_iter().try_for_each(|name| {
+            let progress = if self.can_settle(name) {
+                self.settled(name, snapshot)
+            } else if self.state.can_close_logins() {
+                self.hindered(name, snapshot)
+            } else {
+                Ok(())
+            };
+            progress.map_err(|what| format!("{name:?}: {what}"))
+        })
+    }
+
+    /// Makes the checks strict again for a database that has settled.
+    fn note_settled(&mut self, name: Name) {
+        self[name].has_hidden_work = false;
+        self[name].has_old_passwords = false;
+        let expected = &self.state[name];
+        if expected.stage == Stage::Bound {
+            let is_rotating = expected.may_hold_overlap()
+                && (expected.rotation == Rotation::Off || expected.values(Annotation::TenantRotate).is_open);
+            self.clients.catch_up();
+            self[name].lasting = self.clients.delivered(&self[name].tenants).pop().filter(|_| !is_rotating);
+            self[name].may_lock_out = false;
+        }
+    }
+
+    /// What the controller must do in spite of an obstacle, as long as the server answers: end the access that it was asked
+    /// to end, and withdraw a Ready that is no longer true.
+    fn hindered(&mut self, name: Name, snapshot: &Snapshot) -> Progress {
         let (expected, objects) = (self.state[name].clone(), snapshot.of(name));
-        if expected.lacks_credential {
+        let has_outage = self.state.outage.is_some();
+        if expected.is_unverified {
+            let is_lost = expected.damage.is_some_and(Damage::loses_data);
+            require(
+                !is_lost || has_reason(&objects.database, "DatabaseLost"),
+                "the Database says that it is lost",
+            )?;
+        }
+        for owed in self[name].owed.clone() {
+            if (owed.is_revocation() || (owed.task == Task::Drop && !has_outage))
+                && let Some(missing) = self.missing(name, &owed, snapshot.catalog.as_ref())
+            {
+                return Err(format!(
+                    "step {} ends the access in spite of the obstacle, but {missing}",
+                    owed.step
+                ));
+            }
+        }
+        if !has_outage && expected.must_end_overlap() {
+            self.only_latest_login_works(name, snapshot)?;
+        }
+        let is_known = expected.damage.is_none() || (expected.is_noticed && !has_outage);
+        if expected.stage != Stage::Bound || !is_known || !is_ready(&objects.tenant) {
             return Ok(());
         }
+        self.use_database(name).map_err(|missing| format!("Ready is withdrawn, or {missing}"))?;
+        if self[name].has_old_passwords && !expected.may_hold_overlap() {
+            self.only_latest_login_works(name, snapshot)?;
+        }
+        Ok(())
+    }
+
+    fn only_latest_login_works(&mut self, name: Name, snapshot: &Snapshot) -> Progress {
+        let mut older = self.clients.delivered(&self[name].tenants);
+        older.pop();
+        match snapshot.catalog.as_ref().and_then(|catalog| self.still_open(&older, catalog)) {
+            Some(open) => Err(format!("the old login is closed, but {open}")),
+            None => Ok(()),
+        }
+    }
+
+    /// Whether the cluster and PostgreSQL match the model's prediction.
+    fn settled(&mut self, name: Name, snapshot: &Snapshot) -> Progress {
+        let (expected, objects) = (self.state[name].clone(), snapshot.of(name));
         reached(&expected, objects)?;
         for owed in self[name].owed.clone() {
-            if owed.effect == Effect::NewPassword && is_overlap_held(&expected, &objects.tenant) {
+            if owed.has_overlap() && is_overlap_held(&expected, &objects.tenant) {
                 continue;
             }
             if let Some(missing) = self.missing(name, &owed, snapshot.catalog.as_ref()) {
                 return Err(format!("step {} is carried out, but {missing}", owed.step));
             }
-            require(owed.report.is_none(), &format!("step {} is reported as done", owed.step))?;
+            require(!owed.needs_report, &format!("step {} is reported as done", owed.step))?;
             self.discharge(name, owed);
         }
-        match (expected.stage, &self[name].data, &snapshot.catalog) {
-            (Stage::Absent, Some(data), Some(catalog)) => {
-                let is_left =
-                    catalog.oids.contains(&data.database_oid) || catalog.oids.contains(&data.role_oid);
+        if expected.must_end_overlap() {
+            self.only_latest_login_works(name, snapshot)?;
+        }
+        let (record, catalog) = (&mut self.records[name as usize], &self.last_catalog);
+        match (expected.stage, &record.data) {
+            (Stage::Absent, Some(data)) => {
+                let has_data = catalog.databases.contains_key(&data.database_oid);
+                let has_role = catalog.roles.iter().any(|role| role.oid == data.role_oid)
+                    || !catalog.roles_of(&record.owner).is_empty();
                 assert!(
-                    !is_left,
-                    "A request is done: the Database of {name:?} is gone, but its data or its role is not"
+                    !(record.must_be_dropped && (has_data || has_role)),
+                    "The status is accurate: the Database of {name:?} is gone, but its data or a role is not"
                 );
+                if has_data {
+                    record.fate = Fate::Stays;
+                }
                 Ok(())
             }
-            (Stage::Bound, ..) => self.use_database(name).inspect_err(|missing| {
-                assert!(
-                    self[name].has_hidden_request,
-                    "Ready means that the login works, but not: {missing}"
-                );
+            (Stage::Bound, _) => self.use_database(name).inspect_err(|missing| {
+                assert!(self[name].has_hidden_work, "Ready means that the login works, but not: {missing}");
             }),
             _ => Ok(()),
         }
@@ -143,7 +249,7 @@ impl Run {
 
     /// Logs in with the Tenant's Secret, and checks that the session acts as the database's owner and that the marker row is
     /// intact. The first call for a database writes that row.
-    fn use_database(&mut self, name: Name) -> Progress {
+    pub fn use_database(&mut self, name: Name) -> Progress {
         let login = self.clients.login_in(self[name].tenant()).ok_or("the Tenant has a Secret")?;
         let marker = format!("{} of step {}", name.as_str(), self.step);
         let create = if self[name].data.is_none() {
@@ -155,7 +261,7 @@ impl Run {
             "{create} TABLE marker; SELECT unnest(ARRAY[oid, datdba]) FROM pg_database \
              WHERE datname = current_database() AND pg_get_userbyid(datdba) = current_user"
         );
-        let session = self.clients.connect(&login.username, &login.password, name.as_str());
+        let session = self.clients.connect(&login.username, &login.password, &self[name].owner);
         let rows = session.map(|session| self.clients.query(&session, &query));
         let Some(Ok([marker, database_oid, role_oid])) = rows.as_ref().map(|rows| rows.as_deref()) else {
             // The login may have failed because a delayed rotation has just finished. If the Secret now has a different
@@ -171,6 +277,8 @@ impl Run {
         let found =
             Data { marker: marker.clone(), database_oid: database_oid.clone(), role_oid: role_oid.clone() };
         assert_eq!(self[name].data.get_or_insert(found).marker, *marker, "Data is dropped only on request");
+        // The catalog must be at least as new as the data that the checks look for in it.
+        self.read_catalog();
         Ok(())
     }
 }
@@ -186,29 +294,43 @@ fn is_overlap_held(expected: &Database, tenant: &Value) -> bool {
 fn reached(expected: &Database, objects: &Objects) -> Progress {
     let Objects { tenant, database } = objects;
     let is_bound = expected.stage == Stage::Bound;
-    require(is_bound || tenant.is_null(), "the Tenant is gone")?;
+    require(is_bound || expected.stage == Stage::Awaited || tenant.is_null(), "the Tenant is gone")?;
     match expected.stage {
         Stage::Absent => return require(database.is_null(), "the Database is gone"),
         Stage::Dropping => {
-            let is_blocked = ready(database).is_some_and(|(_, reason)| reason == "DropBlocked");
-            return require(is_blocked, "the Database says that its drop is held up");
+            return require(
+                has_reason(database, "DropBlocked"),
+                "the Database says that its drop is held up",
+            );
         }
         Stage::Released => require(objects.phase() == "Released", "the Database is Released")?,
+        Stage::Awaited => {
+            let waits = ready(tenant).is_some() && !objects.are_bound();
+            require(waits && objects.phase() == "Released", "the Tenant waits for the hand-back")?;
+        }
         Stage::Available => {
             require(objects.phase() == "Available" && is_ready(database), "the Database is Available")?;
         }
         Stage::Bound => {
-            let is_paired = tenant["status"]["databaseRef"]["uid"] == database["metadata"]["uid"];
-            require(is_paired && is_ready(database) && is_ready(tenant), "Tenant and Database are Ready")?;
+            let are_ready = is_ready(database) && is_ready(tenant);
+            require(objects.are_bound() && are_ready, "Tenant and Database are Ready")?;
         }
+        Stage::Releasing | Stage::Leaving => unreachable!("a database does not settle in this stage"),
     }
     let is_held = is_overlap_held(expected, tenant);
-    for annotation in Annotation::ALL {
+    for annotation in Annotation::ALL.into_iter().filter(|annotation| is_bound || !annotation.is_on_tenant())
+    {
+        if annotation == Annotation::TenantRotate && (is_held || expected.rotation == Rotation::Off) {
+            continue;
+        }
+        let object = objects.with(annotation);
+        require(object.pointer(annotation.pending()).is_none(), &format!("no {annotation:?} is pending"))?;
         let Some(value) = expected.values(annotation).current else { continue };
-        let waits = annotation == Annotation::TenantRotate && (is_held || expected.rotation == Rotation::Off);
-        let by_database = annotation.is_on_tenant() || has_answer(database, annotation, value);
-        let by_tenant = !is_bound || waits || has_answer(tenant, annotation, value);
-        require(by_database && by_tenant, &format!("the status answers {annotation:?} {value}"))?;
+        let answers = |object| has_value(object, annotation.answer(), value);
+        require(
+            answers(object) && (!is_bound || answers(tenant)),
+            &format!("the status answers {annotation:?} {value}"),
+        )?;
     }
     let condition = rotation(tenant);
     let is_complete =

@@ -1,0 +1,47 @@
+//! Checks that the default seeds contain every kind of step. This needs no servers.
+
+use std::collections::BTreeSet;
+
+use super::state::{Stage, State};
+use super::steps::{Action, Step};
+use super::{SEEDS, STEPS, draw, parse_seeds};
+
+/// Describes a step without its numbers and flags. A drop and a re-opening count as other kinds while the twin is in use.
+fn kind(step: Step, before: &State, after: &State) -> String {
+    let Step::On(name, action) = step else {
+        let text = format!("{step:?}").replace("true", "").replace("false", "");
+        return text.replace(|character| ('1'..='9').contains(&character), "");
+    };
+    let drops = before[name].stage != Stage::Dropping && after[name].stage == Stage::Dropping;
+    match action {
+        _ if drops && before[name].uses_twin => "a drop with the twin".to_owned(),
+        Action::Reopen if before[name].uses_twin => "Reopen with the twin".to_owned(),
+        Action::Request(annotation, _) => format!("{annotation:?}"),
+        Action::TakeBack { annotation, .. } => format!("TakeBack({annotation:?})"),
+        Action::Repair => format!("Repair({:?})", before[name].damage),
+        Action::Create(_) => "Create".to_owned(),
+        Action::Bind(_) => "Bind".to_owned(),
+        _ => format!("{action:?}"),
+    }
+}
+
+fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
+    let mut kinds = BTreeSet::new();
+    for seed in seeds {
+        let mut state = State::default();
+        for step in draw::steps(seed, STEPS) {
+            let before = state.clone();
+            state.apply(step);
+            kinds.insert(kind(step, &before, &state));
+            state.settle();
+        }
+    }
+    kinds
+}
+
+#[test]
+fn the_default_seeds_have_every_kind_of_step() {
+    let (all, covered) = (kinds(0..500), kinds(parse_seeds(SEEDS)));
+    let missing: Vec<&String> = all.difference(&covered).collect();
+    assert!(missing.is_empty(), "choose seeds that also have these steps: {missing:#?}");
+}
