@@ -154,6 +154,8 @@ struct Raw<'a> {
 #[serde(rename_all = "camelCase")]
 struct Identity {
     uid: String,
+    /// Empty in the answer to a dry run that creates a Secret.
+    #[serde(default)]
     resource_version: String,
     #[serde(default)]
     managed_fields: Vec<Write>,
@@ -197,7 +199,9 @@ type Data<'a> = [(&'a str, Option<&'a [u8]>)];
 pub async fn replace(client: &Client, secret: &StoredSecret, changes: &Data<'_>) -> Result<(), RequestError> {
     let data = replaced(secret, changes);
     let place = (secret.namespace.as_str(), secret.name.as_str());
-    write(client, Method::PUT, place, &secret.metadata, &secret.type_, &data, Some(secret)).await.map(drop)
+    write(client, (Method::PUT, false), place, &secret.metadata, &secret.type_, &data, Some(secret))
+        .await
+        .map(drop)
 }
 
 fn replaced<'a>(secret: &'a StoredSecret, changes: &Data<'a>) -> Vec<(&'a str, Option<&'a [u8]>)> {
@@ -215,9 +219,20 @@ pub async fn merge(
     metadata: Value,
     changes: &Data<'_>,
 ) -> Result<StoredSecret, RequestError> {
+    patch(client, secret, metadata, changes, false).await
+}
+
+/// Like [`merge`], optionally as a dry run.
+pub(crate) async fn patch(
+    client: &Client,
+    secret: &StoredSecret,
+    metadata: Value,
+    changes: &Data<'_>,
+    dry_run: bool,
+) -> Result<StoredSecret, RequestError> {
     let metadata = with(metadata, [("uid", &secret.uid), ("resourceVersion", &secret.resource_version)]);
     let place = (secret.namespace.as_str(), secret.name.as_str());
-    write(client, Method::PATCH, place, &metadata, &secret.type_, changes, Some(secret)).await
+    write(client, (Method::PATCH, dry_run), place, &metadata, &secret.type_, changes, Some(secret)).await
 }
 
 /// Creates the Secret `namespace/name`, and returns the stored Secret.
@@ -228,8 +243,20 @@ pub async fn create(
     type_: &str,
     data: &Data<'_>,
 ) -> Result<StoredSecret, RequestError> {
+    post(client, (namespace, name), metadata, type_, data, false).await
+}
+
+/// Like [`create`], optionally as a dry run.
+pub(crate) async fn post(
+    client: &Client,
+    (namespace, name): (&str, &str),
+    metadata: Value,
+    type_: &str,
+    data: &Data<'_>,
+    dry_run: bool,
+) -> Result<StoredSecret, RequestError> {
     let metadata = with(metadata, [("name", name)]);
-    write(client, Method::POST, (namespace, name), &metadata, type_, data, None).await
+    write(client, (Method::POST, dry_run), (namespace, name), &metadata, type_, data, None).await
 }
 
 fn with<const N: usize>(mut metadata: Value, fields: [(&str, &str); N]) -> String {
@@ -241,7 +268,7 @@ fn with<const N: usize>(mut metadata: Value, fields: [(&str, &str); N]) -> Strin
 
 async fn write(
     client: &Client,
-    method: Method,
+    (method, dry_run): (Method, bool),
     (namespace, name): (&str, &str),
     metadata: &str,
     type_: &str,
@@ -251,7 +278,7 @@ async fn write(
     let path = if method == Method::POST { collection(namespace) } else { path(namespace, name) };
     let media_type = if method == Method::PATCH { MERGE } else { OBJECT };
     let body = encode(metadata, type_, data).map_err(|_| RequestError::malformed())?;
-    let (code, answer) = send(client, method, &with_query(&path, false), media_type, Some(body)).await?;
+    let (code, answer) = send(client, method, &with_query(&path, dry_run), media_type, Some(body)).await?;
     if !(200..300).contains(&code) {
         return Err(refused(code, &answer, data, stored));
     }

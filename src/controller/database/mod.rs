@@ -4,9 +4,9 @@
 //! [`binding`] decides. It then either writes an object through `api` or calls the [`backend`]. `watches` keeps the store up
 //! to date.
 //!
-//! The backend works on PostgreSQL servers and Secrets: [`provision`] decides the next SQL statement, [`postgres`] runs it,
-//! [`credentials`] stores passwords, [`rotation`] replaces them, and [`delivery`] writes the Tenant's Secret. None of these
-//! modules uses `store` or the work queue.
+//! The backend works on PostgreSQL servers and Secrets: `duties` decides the next step, with help from [`provision`] and
+//! [`rotation`]. [`postgres`] runs the SQL, [`credentials`] stores passwords, and [`delivery`] writes the Tenant's Secret.
+//! None of these modules uses `store` or the work queue.
 
 #[cfg(feature = "controller")]
 mod api;
@@ -19,6 +19,7 @@ mod controller;
 pub mod credentials;
 #[cfg(feature = "controller")]
 pub mod delivery;
+mod duties;
 #[cfg(feature = "controller")]
 pub mod postgres;
 pub mod provision;

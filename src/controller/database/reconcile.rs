@@ -249,23 +249,21 @@ impl<'a> Reconcile<'a> {
                 }
                 shared.update(|store| store.record_inspection(&instance, inspection, Instant::now()));
             }
-            BackendCall::Provision(job) => {
-                let observation = self.announce(&job.database.metadata, backend.provision(&job).await);
-                shared.update(|store| store.record_observation(&job, observation, Instant::now()));
-            }
-            BackendCall::Drop(job) => {
-                let observation = self.announce(&job.database.metadata, backend.drop_database(&job).await);
-                shared.update(|store| store.record_observation(&job, observation, Instant::now()));
+            BackendCall::Fulfil(job, scope) => {
+                let check = self.announce(&job.database.metadata, backend.fulfil(&job, scope).await);
+                shared.update(|store| store.record_check(&job, check, Instant::now()));
             }
             BackendCall::Deliver { tenant, job, is_verified, epoch } => {
                 let report = backend.deliver(&tenant, &job, is_verified).await;
-                self.delivery = Some(match self.announce(&tenant.metadata, report) {
+                let delivery = match self.announce(&tenant.metadata, report) {
                     Ok(delivery) => shared.store.lock().record_delivery(&tenant, &job, epoch, delivery),
                     Err(error) => {
                         self.error = Some(error);
                         Delivery::Unknown
                     }
-                });
+                };
+                shared.update(|store| store.test_if_needed(&job.database, &delivery));
+                self.delivery = Some(delivery);
             }
             BackendCall::Withdraw(tenant) => {
                 self.acquire_permit().await;

@@ -149,7 +149,9 @@ fn lifecycle_survives_a_crash_at_any_secret_write() {
 /// Whether the request writes a Secret whose path or name contains `part`.
 fn names(write: &Write, part: &str) -> bool {
     let name = write.body["metadata"]["name"].as_str().unwrap_or_default();
-    write.target.contains("/secrets") && (write.target.contains(part) || name.contains(part))
+    write.target.contains("/secrets")
+        && !write.target.contains("dryRun")
+        && (write.target.contains(part) || name.contains(part))
 }
 
 #[test]

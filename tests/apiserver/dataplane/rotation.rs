@@ -187,7 +187,9 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     assert!(output.code == 1 && output.err.contains("the new password"), "{}", output.err);
     assert_eq!(wait(&team).code, 0, "rights on the PostgreSQL kinds are optional");
 
-    let is_delivery = |write: &Write| write.target.contains("/secrets/main-shop-postgresql");
+    let is_delivery = |write: &Write| {
+        write.target.contains("/secrets/main-shop-postgresql") && !write.target.contains("dryRun")
+    };
     lab.rig.on(usize::MAX, Fault::Answer(503), is_delivery);
     world.server.restart().unwrap();
     lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");

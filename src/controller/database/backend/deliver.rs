@@ -2,7 +2,6 @@
 //! PostgreSQL server.
 
 use super::access::Access;
-use super::requests::current_rotation;
 use super::{Change, ChangeKind, Job, PostgresBackend};
 use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::effective::delivery_name;
@@ -13,8 +12,10 @@ use crate::cluster::stored_secret;
 use crate::controller::database::binding::{Database, Delivery, Instance, Tenant};
 use crate::controller::database::credentials::{Credential, StoreError, Stored};
 use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret};
+use crate::controller::database::duties::{Facts, LoginDigest, Scope, UNTESTED};
 use crate::controller::database::provision::Endpoint;
 use crate::controller::database::rotation::Method;
+use crate::process::clock;
 use crate::rules::conditions::time;
 use crate::rules::facts::{Lookup, ReadFailure};
 
@@ -59,8 +60,16 @@ impl PostgresBackend {
         let name = delivery_name(&instance.metadata.name, &tenant.metadata.name);
         let secret = secret_name(tenant, instance);
         let delivery = delivery_to(tenant, &secret, database, &access.endpoint, &stored.credential);
-        match self.write_secret(tenant, &ExternalSecret { name: &name, delivery: &delivery }, &stored).await {
+        let uid = &database.metadata.uid;
+        let login = LoginDigest::of(&stored.credential.username, stored.credential.password.expose());
+        let tested = self.tested.lock().get(uid).copied().unwrap_or_default();
+        if tested.is_unknown(login) {
+            return failed(TenantReason::DeliveryPending, UNTESTED.to_owned());
+        }
+        let external = ExternalSecret { name: &name, delivery: &delivery };
+        match self.write_secret(tenant, &external, &stored, tested.may_replace(login)).await {
             Ok(is_new) => {
+                self.tested.lock().entry(uid.clone()).or_default().record_delivery(login);
                 if is_new {
                     let message =
                         format!("Secret {secret:?} has the login for database {:?}.", database.database);
@@ -82,9 +91,10 @@ impl PostgresBackend {
         tenant: &Tenant,
         external: &ExternalSecret<'_>,
         stored: &Stored,
+        may_replace_login: bool,
     ) -> Result<bool, DeliveryError> {
         if let Some(entry) = stored.entry() {
-            external.deliver(&self.client, entry).await?;
+            external.sync(&self.client, entry, may_replace_login).await?;
             // The External Secrets Operator writes the Secret asynchronously, so this call cannot see whether it changed.
             // Assume that it did if the Tenant was still waiting for the Secret.
             let pending = TenantReason::DeliveryPending.as_str();
@@ -92,7 +102,7 @@ impl PostgresBackend {
             return Ok(was_pending || tenant.status.binding.is_none());
         }
         self.check_guard().await?;
-        let has_changed = delivery::sync(&self.client, external.delivery).await?;
+        let has_changed = delivery::sync(&self.client, external.delivery, may_replace_login).await?;
         if self.credentials.has_openbao() || tenant.status.credential_url.is_some() {
             external.withdraw(&self.client).await?;
         }
@@ -122,7 +132,9 @@ impl PostgresBackend {
             };
         }
         let stored = self.credentials.read(&database.metadata.uid).await?;
-        Ok(stored.filter(|stored| stored.credential.evidence.is_some()))
+        // The replacement of a lost credential has the new password in both places until the server has it.
+        let is_set = |credential: &Credential| credential.next.as_ref() != Some(&credential.password);
+        Ok(stored.filter(|stored| stored.credential.evidence.is_some() && is_set(&stored.credential)))
     }
 }
 
@@ -164,7 +176,8 @@ fn rotation_status(
     database: &Database,
     credential: &Credential,
 ) -> (Requests, Option<Box<LoginStatus>>) {
-    let rotation = current_rotation(&credential.rotation, database, Some(tenant));
+    let rotation =
+        Facts::new(database, Some(tenant), Scope::Access, clock::now()).rotation(Some(&credential.rotation));
     // During a password reset, keep the `rotate` and `revoke` values that the Tenant's status already has. The stored
     // credential marks a request as done when the reset begins, which is too early to report it.
     let (of_database, of_tenant) = match (&credential.next, rotation.method) {

@@ -1,4 +1,4 @@
-//! Drops a database. Every drop goes through [`Worker::drop_database`], which requires a [`DropCause`].
+//! Carries out the steps of a drop.
 //!
 //! For a database that Covenant created, the logins are disabled first, so that access ends even if a later step is blocked.
 //! The database and its role are then renamed, so that the drop cannot hit a new database with the same name. An imported
@@ -6,85 +6,63 @@
 
 use super::ChangeKind;
 use super::job::Worker;
+use super::pool::Connection;
 use super::stop::Stop;
-use crate::api::conditions::DatabaseReason;
-use crate::controller::database::binding::{Database, Observation};
+use crate::api::conditions::{ConditionStatus, DatabaseReason, READY};
+use crate::controller::database::binding::Database;
+use crate::controller::database::duties::DROP_STARTED;
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
-use crate::controller::database::provision::{
-    DropAction, DropBlockers, DropCause, Remains, drop_name, lost_marker, next_drop_action,
-};
+use crate::controller::database::provision::{DropAction, DropBlockers, Found, Remains, drop_name};
 use crate::controller::database::rotation::twin_name;
+use crate::process::clock;
+use crate::rules::conditions::{Wanted, merged};
 
-/// The maximum number of iterations of the drop loop. A normal drop takes five. A second login role adds one, and a retry
-/// adds one more.
-const MAX_STEPS: usize = 8;
+const STARTED: &str =
+    "The drop has started. The annotation abandon stops it at its next step, and undoes nothing.";
 
 impl Worker<'_> {
-    /// Drops the database, after checking that `cause` really applies to it.
-    pub(super) async fn drop_database(&self, cause: DropCause) -> Result<Observation, Stop> {
-        match cause {
-            DropCause::Deletion if !self.database.is_to_be_dropped() => Err(unrequested()),
-            DropCause::Deletion if self.database.is_import() => self.drop_imported().await,
-            _ => self.drop_provisioned(cause).await,
-        }
+    /// Records the start of the drop in the Database's status. Fails if the Database has changed since it was read.
+    pub(super) async fn start_drop(&self) -> Result<(), Stop> {
+        let mut status = self.database.status.clone();
+        let condition = |type_, status, reason| Wanted { type_, status, reason, message: STARTED.to_owned() };
+        let wanted = [
+            condition(READY, ConditionStatus::False, DatabaseReason::ServerNotObserved.as_str()),
+            condition(DROP_STARTED, ConditionStatus::True, "ReclaimPolicyDelete"),
+        ];
+        status.conditions =
+            merged(&status.conditions, wanted, self.database.metadata.generation, clock::now());
+        self.write_status(status).await
     }
 
-    /// Drops a database that Covenant created, and its roles, one step at a time. Then removes the stored credential.
-    async fn drop_provisioned(&self, cause: DropCause) -> Result<Observation, Stop> {
+    /// Takes one step in dropping a database that Covenant created. `None` only ends the sessions of its closed roles.
+    pub(super) async fn drop_provisioned(
+        &self,
+        connection: &Connection<'_>,
+        found: &Found,
+        action: Option<&DropAction>,
+    ) -> Result<(), Stop> {
         let uid = self.uid();
-        let Database { database: name, login_role: role, status, .. } = self.database;
-        let (mut has_ended_sessions, mut has_repeated) = (false, false);
-        for _ in 0..MAX_STEPS {
-            let (connection, found) = self.inspect().await?;
-            let Some(session) = connection.session() else { continue };
-            if !cause.covers(&found) {
-                return Err(unrequested());
-            }
-            if let Some(message) = lost_marker(uid, role, status.identity.as_ref(), &found) {
-                return Err(Stop::Failed(DatabaseReason::ConflictOnDelete, message));
-            }
-            self.check_leadership()?;
-            let remains = Remains::of_provisioned(uid, name, role, &found);
-            let action = next_drop_action(uid, role, &found);
-            if action == DropAction::Done {
-                drop(connection);
-                self.backend.credentials.remove(uid).await.map_err(|error| {
-                    let message = format!("{} It cannot be removed: {error}", remains.progress());
-                    Stop::Failed(DatabaseReason::CredentialStoreFailed, message)
-                })?;
-                return Ok(Observation::Dropped { kept_role: None, kept_database: found.database.is_some() });
-            }
-            let roles: Vec<&str> = remains.roles.iter().map(String::as_str).collect();
-            let step = async {
-                // Terminate leftover sessions: an earlier attempt may have disabled the logins but failed to end their
-                // sessions.
-                if !has_ended_sessions && action != DropAction::CloseLogins {
-                    session.end_sessions_of_closed(&roles).await?;
-                }
-                self.take_drop_step(session, &action, &roles).await
-            };
-            let Err(error) = step.await else {
-                has_ended_sessions = true;
-                continue;
-            };
-            if session.is_closed() {
-                return Err(error.into());
-            }
-            // Inspect the server again for an accurate report, because the failed step may have been partly applied.
-            let found = session.inspect(name, role, uid).await?;
-            let remains = Remains::of_provisioned(uid, name, role, &found);
-            let blockers = session.drop_blockers(&remains).await?;
-            // The database was in use, but no session blocks the drop now. That session probably just ended, so retry once.
-            if error.kind == PgErrorKind::InUse && blockers.all.is_empty() && !has_repeated {
-                has_repeated = true;
-                continue;
-            }
-            return Err(blocked(&remains, &blockers, error));
+        let Database { database: name, login_role: role, .. } = self.database;
+        let remains = Remains::of_provisioned(uid, name, role, found);
+        if action == Some(&DropAction::Done) {
+            return self.backend.credentials.remove(uid).await.map_err(|error| {
+                let message = format!("{} It cannot be removed: {error}", remains.progress());
+                Stop::Failed(DatabaseReason::CredentialStoreFailed, message)
+            });
         }
-        Err(Stop::Failed(
-            DatabaseReason::ConflictOnDelete,
-            "The database changes while it is being dropped; it is tried again.".to_owned(),
-        ))
+        let session = connection.session().ok_or(Stop::Outdated)?;
+        let roles: Vec<&str> = remains.roles.iter().map(String::as_str).collect();
+        let result = match action {
+            Some(action) => self.take_drop_step(session, action, &roles).await,
+            None => session.end_sessions_of_closed(&roles).await,
+        };
+        let Err(error) = result else { return Ok(()) };
+        if session.is_closed() {
+            return Err(error.into());
+        }
+        // Inspect the server again for an accurate report, because the failed step may have been partly applied.
+        let remains = Remains::of_provisioned(uid, name, role, &session.inspect(name, role, uid).await?);
+        Err(blocked(&remains, &session.drop_blockers(&remains).await?, error))
     }
 
     async fn take_drop_step(
@@ -133,39 +111,34 @@ impl Worker<'_> {
         Ok(())
     }
 
-    async fn drop_imported(&self) -> Result<Observation, Stop> {
+    pub(super) async fn drop_imported(
+        &self,
+        connection: &mut Connection<'_>,
+        found: &Found,
+    ) -> Result<(), Stop> {
         let database = self.database;
-        let (Some(location), Some(evidence)) = (&database.credential, &database.status.identity) else {
-            return Err(unrequested());
+        let (Some(location), Some(evidence), Some(found)) =
+            (&database.credential, &database.status.identity, &found.database)
+        else {
+            let message = "Without spec.credentialRef, Covenant cannot log in as the owner of the database.";
+            return Err(Stop::Failed(DatabaseReason::ConflictOnDelete, message.to_owned()));
         };
-        let dropped = |kept_database| {
-            Ok(Observation::Dropped { kept_role: Some(database.login_role.clone()), kept_database })
-        };
-        let (mut connection, found) = self.inspect().await?;
-        let Some(found) = found.database else { return dropped(false) };
-        if found.oid != evidence.database_oid || found.owner != database.login_role {
-            return dropped(true);
-        }
         let credential = self.backend.credentials.imported(&location.mount, &location.path).await?.credential;
-        self.check_leadership()?;
         let (user, password) = (credential.username.as_str(), credential.password.expose());
         let login = Login { user, password, database: &connection.access.database.clone() };
         let session = connection.log_in(&login).await.map_err(|error| Stop::login(error, database))?;
+        // The login may have taken long.
+        self.check_objects().await?;
         if let Err(error) = session.drop_own_database(&database.database, evidence).await {
             if session.is_closed() {
                 return Err(error.into());
             }
-            let remains = Remains::of_import(&database.database, &found);
+            let remains = Remains::of_import(&database.database, found);
             return Err(blocked(&remains, &session.drop_blockers(&remains).await?, error));
         }
         self.changed(ChangeKind::DatabaseDropped, format!("Dropped database {:?}", database.database));
-        dropped(false)
+        Ok(())
     }
-}
-
-fn unrequested() -> Stop {
-    let message = "No deletion with reclaimPolicy Delete asks for this drop, so nothing is dropped.";
-    Stop::Failed(DatabaseReason::ConflictOnDelete, message.to_owned())
 }
 
 /// Converts the error of a drop step into a failure that says how far the drop got and what blocks it.
@@ -181,6 +154,6 @@ fn blocked(remains: &Remains, blockers: &DropBlockers, error: PgError) -> Stop {
             let (reason, message) = remains.report(blockers, &error);
             Stop::Failed(reason, message)
         }
-        unreachable @ Stop::Unreachable(_) => unreachable,
+        other => other,
     }
 }

@@ -63,6 +63,7 @@ impl Worker<'_> {
             return Err(refused(format!("It cannot be imported: {}.", errors.join("; "))));
         }
         let verification = self.log_in(&mut connection, credential, &found).await?.verification;
+        self.record_test(&credential.username, &credential.password);
         // The table owners are only needed for a note in the status, so ignore errors. The next verification tries again.
         let owners = match connection.login_session() {
             Some(session) => session.foreign_owners(&database.login_role).await.unwrap_or_default(),

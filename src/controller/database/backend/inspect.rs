@@ -27,7 +27,7 @@ impl PostgresBackend {
             Err(unusable) => (None, Err(unusable)),
         };
         let endpoint = access.as_ref().map(|access| access.endpoint.clone());
-        pool.inspected(instance, access, result.as_ref().err().map(|unusable| unusable.message.clone()));
+        pool.inspected(instance, access, &result);
         Report { result: Inspection { endpoint, result }, changes }
     }
 

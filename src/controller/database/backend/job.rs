@@ -1,47 +1,43 @@
 //! [`Worker`], and the helpers that provisioning, rotating and dropping a database have in common.
 
-use std::sync::Arc;
-
 use parking_lot::Mutex;
 
 use super::pool::{Connection, Pool};
 use super::stop::Stop;
-use super::{Change, ChangeKind, Job, PostgresBackend, Report};
-use crate::controller::database::binding::{Database, Instance, Observation, Tenant};
-use crate::controller::database::credentials::{Credential, Owner, Stored};
+use super::{Change, ChangeKind, Job, PostgresBackend};
+use crate::controller::database::binding::{Database, Instance, Tenant};
+use crate::controller::database::credentials::{Credential, Owner, Password, Stored};
+use crate::controller::database::duties::{Facts, LoginDigest, Scope};
 use crate::controller::database::provision::Found;
-use crate::controller::database::rotation::{Rotation, RotationPlanner};
+use crate::process::clock;
 
-/// Carries out one [`Job`].
+/// Carries out actions for one version of a [`Job`].
 pub(crate) struct Worker<'a> {
     pub(crate) backend: &'a PostgresBackend,
     pub(crate) database: &'a Database,
     pub(super) instance: &'a Instance,
+    /// The Tenant that uses the database.
     pub(crate) tenant: Option<&'a Tenant>,
-    /// The completed `rotate` and `revoke` requests, copied from the statuses of the Database and the Tenant. This is a
-    /// fallback for when the stored credential is lost.
-    reported: Rotation,
-    pool: Arc<Pool>,
-    changes: Mutex<Vec<Change>>,
+    scope: Scope,
+    pub(super) pool: &'a Pool,
+    changes: &'a Mutex<Vec<Change>>,
 }
 
 impl<'a> Worker<'a> {
-    pub(super) fn new(backend: &'a PostgresBackend, job: &'a Job) -> Self {
+    pub(super) fn new(
+        backend: &'a PostgresBackend,
+        job: &'a Job,
+        scope: Scope,
+        pool: &'a Pool,
+        changes: &'a Mutex<Vec<Change>>,
+    ) -> Self {
         let Job { database, instance, tenant } = job;
-        let reported = Rotation {
-            database: database.status.answered(),
-            tenant: tenant.as_ref().map(|tenant| tenant.status.answered()).unwrap_or_default(),
-            ..Rotation::default()
-        };
-        Self {
-            backend,
-            database,
-            instance,
-            tenant: tenant.as_ref(),
-            reported,
-            pool: backend.pool(instance),
-            changes: Mutex::default(),
-        }
+        let tenant = tenant.as_ref().filter(|tenant| !database.has_released(tenant));
+        Self { backend, database, instance, tenant, scope, pool, changes }
+    }
+
+    pub(crate) fn facts(&self) -> Facts<'a> {
+        Facts::new(self.database, self.tenant, self.scope, clock::now())
     }
 
     pub(crate) fn uid(&self) -> &str {
@@ -57,27 +53,14 @@ impl<'a> Worker<'a> {
         Ok(self.backend.credentials.replace(&self.owner(), read, &credential).await?)
     }
 
-    pub(crate) fn uses_twin(&self, credential: &Credential) -> bool {
-        credential.username != self.database.login_role
-    }
-
-    /// Builds the planner for password rotation. It needs to know which `rotate` and `revoke` requests are already done.
-    /// That comes from `credential` if there is one, and otherwise from the statuses of the Database and the Tenant.
-    pub(crate) fn planner<'b>(&'b self, credential: Option<&'b Credential>) -> RotationPlanner<'b> {
-        RotationPlanner {
-            database: &self.database.requests,
-            tenant: self.tenant.map(|tenant| &tenant.requests),
-            tenant_uid: self.tenant.map(|tenant| tenant.metadata.uid.as_str()),
-            policy: self.tenant.and_then(|tenant| tenant.rotation),
-            is_taken: self.database.tenant_ref.is_some(),
-            stored: credential.map_or(&self.reported, |credential| &credential.rotation),
-            has_next: credential.is_some_and(|credential| credential.next.is_some()),
-            uses_twin: credential.is_some_and(|credential| self.uses_twin(credential)),
-        }
+    /// Remembers that the server has just accepted or been given this login, which allows delivering it.
+    pub(crate) fn record_test(&self, username: &str, password: &Password) {
+        let login = LoginDigest::of(username, password.expose());
+        self.backend.tested.lock().entry(self.uid().to_owned()).or_default().record_test(login);
     }
 
     /// Waits for a connection from the pool, and looks up the database and its roles with [`Self::find`].
-    pub(crate) async fn inspect(&self) -> Result<(Connection<'_>, Found), Stop> {
+    pub(crate) async fn inspect(&self) -> Result<(Connection<'a>, Found), Stop> {
         let connection = self.pool.connection(self.instance, self.database.tenant_namespace()).await;
         let mut connection = connection.map_err(Stop::Unreachable)?;
         let found = self.find(&mut connection).await?;
@@ -114,13 +97,5 @@ impl<'a> Worker<'a> {
     pub(crate) fn changed_with_advice(&self, kind: ChangeKind, what: &str, advice: &str) {
         let message = format!("{what} on PostgreSQLInstance {:?}.{advice}", self.instance.metadata.name);
         self.changes.lock().push(Change { kind, message });
-    }
-
-    pub(super) fn report(self, result: Result<Observation, Stop>) -> Report<Observation> {
-        let result = result.unwrap_or_else(|stop| match stop {
-            Stop::Failed(reason, message) => Observation::Failed { reason, message },
-            Stop::Unreachable(message) => Observation::Unreachable { message },
-        });
-        Report { result, changes: self.changes.into_inner() }
     }
 }

@@ -1,23 +1,27 @@
 //! The database controller's side effects on PostgreSQL servers, in the credential store, and in the Tenant's namespace.
 //!
 //! [`Backend`] is the interface, and [`PostgresBackend`] the implementation. Each method gets copies of the objects that it
-//! needs, does not use the controller's cache or work queue, and is safe to repeat.
+//! needs, does not use the controller's cache or work queue, and is safe to repeat. Start reading at `run`.
 //!
 //! A role's *marker* is a comment on it with the UID of its Database. The *twin* is a second login role that alternates with
 //! the owner role during password rotation. *Requests* are values of the `rotate` and `revoke` annotations.
 
 mod access;
+mod act;
 mod change;
 mod deliver;
 mod drop;
 mod import;
 mod inspect;
 mod job;
+mod live;
 mod namespace;
+mod outcome;
 mod pool;
 mod provision;
 mod requests;
 mod restore;
+mod run;
 mod settings;
 mod stop;
 mod verify;
@@ -38,8 +42,9 @@ pub(crate) use self::stop::Stop;
 use super::binding::{Database, Delivery, Instance, Metadata, Observation, Tenant};
 use super::credentials::CredentialStore;
 use super::delivery::{self, Withdrawn};
+use super::duties::{Duties, Scope, TestedLogins};
 use super::provision::{DropCause, Endpoint, ServerInfo};
-use crate::api::conditions::{DatabaseReason, InstanceReason};
+use crate::api::conditions::InstanceReason;
 use crate::cluster::fence::Fence;
 use crate::cluster::request::RequestError;
 use crate::rules::Installation;
@@ -56,6 +61,18 @@ pub trait Backend: Send + Sync + 'static {
     /// Drops the database, provided that its Database is being deleted with the reclaim policy Delete.
     async fn drop_database(&self, job: &Job) -> Report<Observation>;
 
+    /// Fulfils the Database's duties, as far as `scope` allows. The controller calls only this. By default, it calls
+    /// [`Self::provision`] or [`Self::drop_database`].
+    #[doc(hidden)]
+    async fn fulfil(&self, job: &Job, scope: Scope) -> Report<Check> {
+        let Report { result, changes } = match scope {
+            Scope::Provision => self.provision(job).await,
+            Scope::Drop(_) => self.drop_database(job).await,
+            Scope::Access => Report { result: Observation::NotYet, changes: Vec::new() },
+        };
+        Report { result: result.into(), changes }
+    }
+
     /// Writes the verified credential to the Tenant's Secret. Returns `None` if the Secret could not be checked, for example
     /// because no verified credential is available.
     async fn deliver(
@@ -70,6 +87,26 @@ pub trait Backend: Send + Sync + 'static {
 
     /// Closes the connections of an Instance that was deleted.
     fn disconnect(&self, instance: &str);
+
+    /// Forgets a Database that was deleted.
+    fn forget(&self, _uid: &str) {}
+}
+
+/// The result of one backend call for a Database.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Check {
+    pub(crate) observation: Observation,
+    /// The duties that are left.
+    pub(crate) duties: Duties,
+    /// Whether the call has found other requests on the API server than those of its job.
+    pub(crate) has_other_requests: bool,
+}
+
+impl From<Observation> for Check {
+    fn from(observation: Observation) -> Self {
+        Self { observation, duties: Duties::default(), has_other_requests: false }
+    }
 }
 
 /// The objects that the backend needs to work on one database.
@@ -108,6 +145,11 @@ impl Unusable {
     pub const fn new(reason: InstanceReason, message: String) -> Self {
         Self { reason, message, is_certificate_refused: false }
     }
+
+    /// Whether the administrator can still try to close logins. The missing privilege may be one that this does not need.
+    pub(crate) fn can_end_access(&self) -> bool {
+        self.reason == InstanceReason::RightsMissing
+    }
 }
 
 /// The [`Backend`] for real PostgreSQL servers. Each server has a separate connection pool, so a slow or dead server delays
@@ -122,6 +164,8 @@ pub struct PostgresBackend {
     installation: Arc<Installation>,
     /// The connection pool of each Instance, by the Instance's name.
     pools: Mutex<HashMap<String, Arc<Pool>>>,
+    /// The logins that may be delivered, by the UID of their Database.
+    tested: Mutex<HashMap<String, TestedLogins>>,
     /// Set once a check has found the admission policy that limits which Secrets this controller may write.
     guarded: OnceCell<()>,
 }
@@ -136,6 +180,7 @@ impl PostgresBackend {
             credentials,
             installation: Arc::default(),
             pools: Mutex::default(),
+            tested: Mutex::default(),
             guarded: OnceCell::new(),
         }
     }
@@ -157,25 +202,17 @@ impl Backend for PostgresBackend {
     }
 
     async fn provision(&self, job: &Job) -> Report<Observation> {
-        let worker = Worker::new(self, job);
-        let result = if job.database.is_import() { worker.import().await } else { worker.ensure().await };
-        let result = match result {
-            Err(Stop::Failed(DatabaseReason::CredentialStoreFailed, cause)) if worker.is_revoking() => {
-                worker.revoke_without_store(&cause).await
-            }
-            Err(stop) => Err(worker.with_delivered_login_checked(stop).await),
-            observed => observed,
-        };
-        if matches!(result, Ok(Observation::Verified { .. })) {
-            worker.record_credential_uid().await;
-        }
-        worker.report(result)
+        let Report { result, changes } = self.run(job, Scope::Provision).await;
+        Report { result: result.observation, changes }
     }
 
     async fn drop_database(&self, job: &Job) -> Report<Observation> {
-        let worker = Worker::new(self, job);
-        let result = worker.drop_database(DropCause::Deletion).await;
-        worker.report(result)
+        let Report { result, changes } = self.run(job, Scope::Drop(DropCause::Deletion)).await;
+        Report { result: result.observation, changes }
+    }
+
+    async fn fulfil(&self, job: &Job, scope: Scope) -> Report<Check> {
+        self.run(job, scope).await
     }
 
     async fn deliver(
@@ -195,5 +232,9 @@ impl Backend for PostgresBackend {
 
     fn disconnect(&self, instance: &str) {
         self.pools.lock().remove(instance);
+    }
+
+    fn forget(&self, uid: &str) {
+        self.tested.lock().remove(uid);
     }
 }

@@ -5,31 +5,27 @@ use serde_json::json;
 
 use super::deliver::secret_name;
 use super::job::Worker;
+use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::cluster::{stored_secret, workloads};
 use crate::controller::database::credentials::{Credential, Password};
+use crate::controller::database::duties::{Duty, SecretLogin};
 use crate::controller::database::postgres::{Login, PgErrorKind};
-use crate::controller::database::rotation::{Consumer, twin_name};
+use crate::controller::database::rotation::{Consumer, other_login, twin_name};
 use crate::rules::facts::{Lookup, ReadFailure};
 
 /// The login in the Tenant's Secret.
-pub(crate) struct DeliveredLogin {
+struct DeliveredLogin {
     username: String,
     password: Password,
     /// When the Secret was last written, by the API server's clock.
-    pub(crate) written_at: Option<Timestamp>,
-}
-
-impl DeliveredLogin {
-    pub(crate) fn is(&self, credential: &Credential) -> bool {
-        self.username == credential.username && self.password == credential.password
-    }
+    written_at: Option<Timestamp>,
 }
 
 impl Worker<'_> {
     /// Reads the username and password from the Tenant's Secret. `None` if they cannot be read.
-    pub(crate) async fn delivered_login(&self) -> Option<DeliveredLogin> {
+    async fn delivered_login(&self) -> Option<DeliveredLogin> {
         let tenant = self.tenant?;
         let name = secret_name(tenant, self.instance);
         let read = stored_secret::read(&self.backend.client, &tenant.metadata.namespace, &name).await;
@@ -40,6 +36,26 @@ impl Worker<'_> {
             password: Password::new(text("password")?),
             written_at: secret.last_write(),
         })
+    }
+
+    /// Compares the login in the Tenant's Secret with the stored one. With `tries_other`, also logs in with it if it is for
+    /// the other role.
+    pub(super) async fn read_secret(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: Option<&Credential>,
+        tries_other: bool,
+    ) -> SecretLogin {
+        let Some(DeliveredLogin { username, password, written_at }) = self.delivered_login().await else {
+            return SecretLogin::default();
+        };
+        let is_current =
+            stored.is_some_and(|stored| stored.username == username && stored.password == password);
+        let is_other =
+            stored.is_some_and(|stored| other_login(&self.database.login_role, &stored.username) == username);
+        let is_other_working =
+            tries_other && is_other && !self.is_refused(connection, &username, &password).await;
+        SecretLogin { username, is_current, is_other_working, written_at }
     }
 
     /// The Pods that use the Secret. They are listed on demand rather than watched, because they are rarely needed.
@@ -73,7 +89,7 @@ impl Worker<'_> {
             DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused => false,
             // Test the login only if a password reset was requested. Otherwise the password in the Tenant's Secret should
             // still be valid, and a credential store outage would cause a needless test login for every database.
-            DatabaseReason::CredentialStoreFailed => self.planner(None).wants_reset(),
+            DatabaseReason::CredentialStoreFailed => self.facts().asks_for(Duty::SetPassword),
             _ => true,
         };
         let was_delivered = self.tenant.is_some_and(|tenant| tenant.status.binding.is_some());
@@ -84,22 +100,30 @@ impl Worker<'_> {
         let is_ours = |login: &DeliveredLogin| [owner.clone(), twin_name(owner)].contains(&login.username);
         let Some(delivered) = self.delivered_login().await.filter(is_ours) else { return stop };
         let Ok((mut connection, _)) = self.inspect().await else { return stop };
-        let (user, password) = (delivered.username.as_str(), delivered.password.expose());
-        let is_refused =
-            match connection.log_in(&Login { user, password, database: &self.database.database }).await {
-                // For the owner role, a successful login is enough. Do not check which role the session acts as, because
-                // users may have customized the owner's `role` setting in PostgreSQL.
-                Ok(_) if user == owner => false,
-                // The second login role, used for rotation, has no privileges of its own. Treat the login as refused unless
-                // the session acts as the owner role.
-                Ok(session) => session.role_after_reset().await.is_ok_and(|role| role != *owner),
-                Err(error) => is_refusal(error.kind),
-            };
-        if !is_refused {
+        if !self.is_refused(&mut connection, &delivered.username, &delivered.password).await {
             return stop;
         }
         let text = format!("The server refuses the login in the delivered Secret. Cause: {cause}");
         Stop::Failed(DatabaseReason::CredentialRefused, text)
+    }
+
+    /// Whether the server refuses this login. False if it does not answer.
+    pub(super) async fn is_refused(
+        &self,
+        connection: &mut Connection<'_>,
+        user: &str,
+        password: &Password,
+    ) -> bool {
+        let (owner, database) = (&self.database.login_role, &self.database.database);
+        match connection.log_in(&Login { user, password: password.expose(), database }).await {
+            // For the owner role, a successful login is enough. Do not check which role the session acts as, because users
+            // may have customized the owner's `role` setting in PostgreSQL.
+            Ok(_) if user == owner => false,
+            // The second login role, used for rotation, has no privileges of its own. Treat the login as refused unless the
+            // session acts as the owner role.
+            Ok(session) => session.role_after_reset().await.is_ok_and(|role| role != *owner),
+            Err(error) => is_refusal(error.kind),
+        }
     }
 }
 

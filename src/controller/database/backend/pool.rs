@@ -1,12 +1,15 @@
 //! A connection pool for one PostgreSQL server. At most two connections are open at a time, whichever roles they use.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use super::Unusable;
 use super::access::Access;
 use crate::controller::database::binding::Instance;
 use crate::controller::database::postgres::{Login, PgError, Session};
+use crate::controller::database::provision::ServerInfo;
 use crate::controller::runtime::fair::{FairSemaphore, Permit};
 
 /// The most connections to a server at once.
@@ -31,6 +34,11 @@ struct State {
     instance_uid: String,
     /// The error of the last inspection. Waiting callers fail with it at once, instead of timing out one by one.
     error: Option<String>,
+    /// When the server started, as of the last inspection.
+    started_at: String,
+    /// The UIDs of the Databases whose retired owner has had its password removed since then. A restart may be a restore,
+    /// which brings such a password back.
+    cleared_owners: HashSet<String>,
 }
 
 struct AdminSession {
@@ -84,11 +92,31 @@ impl Pool {
     }
 
     /// Records the result of an inspection.
-    pub(super) fn inspected(&self, instance: &Instance, access: Option<Arc<Access>>, error: Option<String>) {
+    pub(super) fn inspected(
+        &self,
+        instance: &Instance,
+        access: Option<Arc<Access>>,
+        result: &Result<ServerInfo, Unusable>,
+    ) {
         let mut state = self.state.lock();
         state.instance_uid.clone_from(&instance.metadata.uid);
         state.access = access.or(state.access.take());
-        state.error = error;
+        let silence = result.as_ref().err().filter(|unusable| !unusable.can_end_access());
+        state.error = silence.map(|unusable| unusable.message.clone());
+        if let Ok(info) = result
+            && info.started_at != state.started_at
+        {
+            state.started_at.clone_from(&info.started_at);
+            state.cleared_owners.clear();
+        }
+    }
+
+    pub(super) fn has_cleared_owner(&self, uid: &str) -> bool {
+        self.state.lock().cleared_owners.contains(uid)
+    }
+
+    pub(super) fn record_cleared_owner(&self, uid: &str) {
+        self.state.lock().cleared_owners.insert(uid.to_owned());
     }
 
     /// The endpoint and administrator credentials that were last read for this server.

@@ -27,19 +27,19 @@ impl Worker<'_> {
     }
 
     /// Takes over the role and the stored credential of an earlier Database, which had the UID `former_uid`. If this Database
-    /// already has a credential (`own`), it keeps that one.
+    /// already has a credential (`own`), it keeps that one. Returns the credential if it is new.
     pub(super) async fn take_over(
         &self,
         connection: &mut Connection<'_>,
         found: &Found,
         former_uid: &str,
-        own: Option<Stored>,
+        own: Option<&Stored>,
     ) -> Result<Option<Stored>, Stop> {
         let store = &self.backend.credentials;
         let former = store.read(former_uid).await?;
         self.check_succession(former_uid, former.as_ref()).await?;
         let stored = match (own, former) {
-            (Some(own), _) => Some(own),
+            (Some(_), _) => None,
             (None, Some(former)) => Some(store.create(&self.owner(), &former.credential).await?),
             (None, None) => self.restored_credential(connection, found).await?,
         };

@@ -3,10 +3,9 @@
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::api::postgresql_tenant::requests::Request;
-use crate::controller::database::binding::Database;
+use crate::controller::database::binding::{Database, Observation};
 use crate::controller::database::credentials::{CLUSTER_MOUNT, StoreError};
 use crate::controller::database::postgres::{PgError, PgErrorKind};
-use crate::controller::database::provision::Blocker;
 
 /// The error that ends an attempt to provision, verify or drop a database.
 #[derive(Debug)]
@@ -15,6 +14,8 @@ pub(crate) enum Stop {
     Unreachable(String),
     /// The database has a problem, or a change to it failed.
     Failed(DatabaseReason, String),
+    /// The stored credential or an object has changed since the action was decided, so it must be decided again.
+    Outdated,
 }
 
 impl From<PgError> for Stop {
@@ -37,7 +38,7 @@ impl From<PgError> for Stop {
 impl From<StoreError> for Stop {
     fn from(error: StoreError) -> Self {
         match error {
-            StoreError::Conflict => Self::Failed(DatabaseReason::Provisioning, error.to_string()),
+            StoreError::Conflict => Self::Outdated,
             StoreError::Refused(text) | StoreError::Unavailable(text) => {
                 Self::Failed(DatabaseReason::CredentialStoreFailed, text)
             }
@@ -45,21 +46,23 @@ impl From<StoreError> for Stop {
     }
 }
 
-impl Stop {
-    /// Converts the planner's reason for not provisioning into a reason and message for the Database's Ready condition.
-    pub(super) fn blocker(blocker: Blocker, database: &Database) -> Self {
-        match blocker {
-            Blocker::Foreign(text) => Self::Failed(DatabaseReason::Conflict, text),
-            Blocker::Lost(text) => Self::Failed(DatabaseReason::DatabaseLost, text),
-            Blocker::CredentialLost => {
-                let last_seen = database.status.credential_url.as_ref().map(|url| {
-                    format!(" It was at {url}: undelete it there, or give the controller the --openbao flags that point there.")
-                });
-                let (last_seen, remedy) =
-                    (last_seen.unwrap_or_default(), set_a_new_one(&database.metadata.name));
-                let text = format!("The stored password of the role is gone.{last_seen} {remedy}");
-                Self::Failed(DatabaseReason::CredentialLost, text)
+impl From<Stop> for Observation {
+    fn from(stop: Stop) -> Self {
+        match stop {
+            Stop::Failed(reason, message) => Self::Failed { reason, message },
+            Stop::Unreachable(message) => Self::Unreachable { message },
+            Stop::Outdated => {
+                Self::Failed { reason: DatabaseReason::Provisioning, message: stop.message().to_owned() }
             }
+        }
+    }
+}
+
+impl Stop {
+    pub(super) fn message(&self) -> &str {
+        match self {
+            Self::Unreachable(message) | Self::Failed(_, message) => message,
+            Self::Outdated => "The database or its credential keeps changing; it is tried again.",
         }
     }
 
@@ -80,7 +83,9 @@ impl Stop {
                         names::CREDENTIALS_NAMESPACE,
                         location.path
                     ),
-                    None => set_a_new_one(&database.metadata.name),
+                    None => {
+                        format!("To set a new one: {}", Request::Rotate.on_database(&database.metadata.name))
+                    }
                 };
                 let text = format!("{text}. The role's password was changed, or has expired. {remedy}");
                 Self::Failed(DatabaseReason::CredentialRefused, text)
@@ -99,8 +104,4 @@ impl Stop {
             _ => Self::Unreachable(text),
         }
     }
-}
-
-fn set_a_new_one(name: &str) -> String {
-    format!("To set a new one: {}", Request::Rotate.on_database(name))
 }

@@ -7,8 +7,7 @@ use super::stop::Stop;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
-use crate::controller::database::provision::Found;
-use crate::controller::database::rotation::twin_name;
+use crate::controller::database::provision::{Found, twin_tables_note};
 
 /// What logging in as the database's role has shown.
 #[derive(Default)]
@@ -32,6 +31,7 @@ impl Worker<'_> {
         self.apply_connection_limit(connection, found).await?;
         self.restore_twin_membership(connection, found).await?;
         let mut check = self.log_in(connection, &stored.credential, found).await?;
+        let twin_note = self.twin_tables_note(connection, found).await;
         let is_new = stored.credential.evidence.is_none() && self.database.status.identity.is_none();
         if is_new && check.cannot_create_tables {
             self.grant_public_schema(connection).await?;
@@ -49,14 +49,17 @@ impl Worker<'_> {
         }
         Ok(Verification {
             identity,
-            answered: stored.credential.rotation.database.clone(),
-            tenant_revocation: stored.credential.rotation.tenant.revoke.clone(),
-            is_password_inherited: self.is_password_inherited(&stored.credential),
-            twin_role: found.own_twin().map(|_| twin_name(&self.database.login_role)),
-            credential_url: stored.url(),
             connection_limit: self.database.connection_limit,
-            ..check.verification
+            ..check.verification.with_note(twin_note)
         })
+    }
+
+    /// Returns a warning if the twin owns tables. Reuses the session that verified the login. Errors are ignored, because
+    /// the next verification checks again.
+    async fn twin_tables_note(&self, connection: &Connection<'_>, found: &Found) -> Option<String> {
+        found.own_twin()?;
+        let owner = &self.database.login_role;
+        twin_tables_note(owner, &connection.login_session()?.foreign_owners(owner).await.ok()?)
     }
 
     pub(super) fn verified(&self, verification: Verification) -> Observation {

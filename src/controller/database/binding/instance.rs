@@ -12,6 +12,7 @@ use super::texts;
 use crate::api::conditions::InstanceReason;
 use crate::api::names;
 use crate::api::phases::InstancePhase;
+use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 
 /// The CRD's length limits for `status.postgresqlVersion` (in bytes) and `status.systemIdentifier` (in characters).
 const VERSION_BYTES: usize = 128;
@@ -28,18 +29,26 @@ pub fn plan(
     let is_protected = instance.metadata.has_finalizer(names::INSTANCE_FINALIZER);
     match (instance.metadata.is_deleting, is_protected) {
         (true, true) if crds == Crds::NotRead => Step::Act(Act::ReadCrds),
-        (true, true) => deleting(graph, instance, crds, now),
-        (true, false) => Step::Idle,
+        (true, _) => deleting(graph, instance, observation, crds, now),
         (false, false) => {
             add_finalizer(StepName::AddInstanceFinalizer, &instance.metadata, names::INSTANCE_FINALIZER)
         }
-        (false, true) => observed(observation, instance, now),
+        (false, true) => match observed(observation, instance) {
+            Some((phase, fields, ready)) => instance.report(phase, fields, ready, now),
+            None => Step::Act(Act::Inspect),
+        },
     }
 }
 
 /// Plans the deletion of an Instance. Its finalizer stays while a Database or an unbound Tenant refers to it, unless
-/// Covenant's CRDs are being deleted.
-fn deleting(graph: &Graph, instance: &Instance, crds: Crds, now: Timestamp) -> Step {
+/// Covenant's CRDs are being deleted. Until then its server is inspected as usual, because its Databases still need it.
+fn deleting(
+    graph: &Graph,
+    instance: &Instance,
+    observation: &InstanceObservation,
+    crds: Crds,
+    now: Timestamp,
+) -> Step {
     let name = &instance.metadata.name;
     let databases = graph.databases_on(name);
     let databases: Vec<_> = databases.map(|database| database.metadata.name.clone()).collect();
@@ -49,22 +58,46 @@ fn deleting(graph: &Graph, instance: &Instance, crds: Crds, now: Timestamp) -> S
         .map(Tenant::identity);
     let waiting: Vec<_> = waiting.map(|tenant| format!("{}/{}", tenant.namespace, tenant.name)).collect();
     if crds == Crds::Deleted || (databases.is_empty() && waiting.is_empty()) {
+        if !instance.metadata.has_finalizer(names::INSTANCE_FINALIZER) {
+            return Step::Idle;
+        }
         return remove_finalizer(
             StepName::RemoveInstanceFinalizer,
             &instance.metadata,
             names::INSTANCE_FINALIZER,
         );
     }
-    let message = texts::instance::instance_in_use(&databases, &waiting);
-    let ready = Ready::no(InstanceReason::DeletionBlocked, message);
-    instance.report(InstancePhase::Deleting, instance.status.clone(), ready, now)
+    let in_use = texts::instance::instance_in_use(&databases, &waiting);
+    let (fields, ready) = match observed(observation, instance) {
+        None if instance.status.phase.as_deref() == Some(InstancePhase::Deleting.as_str())
+            || instance.is_another_server() =>
+        {
+            return Step::Act(Act::Inspect);
+        }
+        None => (instance.status.clone(), Ready::no(InstanceReason::DeletionBlocked, in_use)),
+        // The Databases rely on this reason, so that they trust nothing on the other server.
+        Some((_, fields, ready)) if ready.reason == InstanceReason::InstanceIdentityChanged => {
+            (fields, ready)
+        }
+        Some((_, fields, ready)) => {
+            let is_unusable =
+                !matches!(ready.reason, InstanceReason::Ready | InstanceReason::ServerNotObserved);
+            let cause = is_unusable.then(|| ready.message.trim_end_matches('.'));
+            (fields, Ready::no(InstanceReason::DeletionBlocked, texts::instance::with_note(&in_use, cause)))
+        }
+    };
+    instance.report(InstancePhase::Deleting, fields, ready, now)
 }
 
-fn observed(observation: &InstanceObservation, instance: &Instance, now: Timestamp) -> Step {
+/// The status that the last inspection calls for. `None` if the server must be inspected first.
+fn observed(
+    observation: &InstanceObservation,
+    instance: &Instance,
+) -> Option<(InstancePhase, PostgreSQLInstanceStatus, Ready<InstanceReason>)> {
     let note = instance.note.as_deref();
     let mut fields = instance.status.clone();
     let (phase, ready) = match (&instance.fault, observation) {
-        (None, InstanceObservation::Due) => return Step::Act(Act::Inspect),
+        (None, InstanceObservation::Due) => return None,
         (
             None,
             InstanceObservation::Ready { generation, version, system_identifier, extensions, note: seen },
@@ -97,7 +130,7 @@ fn observed(observation: &InstanceObservation, instance: &Instance, now: Timesta
             (InstancePhase::Pending, Ready::no(InstanceReason::ServerNotObserved, message))
         }
     };
-    instance.report(phase, fields, ready, now)
+    Some((phase, fields, ready))
 }
 
 /// Reduces a server's system identifier to letters and digits, because it is stored and printed in a suggested command.

@@ -61,6 +61,8 @@ mod texts;
 pub use claims::Lease;
 pub use context::Context;
 pub use database::plan as plan_database;
+#[cfg(any(test, feature = "controller"))]
+pub(crate) use database::plan_duties;
 pub use graph::{Graph, Object};
 pub use instance::plan as plan_instance;
 pub use live::{LiveReads, Read};

@@ -23,9 +23,8 @@ pub enum Observation {
     Due,
     /// Neither the database nor the role exists on the server. Provisioning starts once `status.attempt` is written.
     Clear,
-    /// The database's roles can still log in, and must be disabled. A user asked to revoke the password, but no new password
-    /// can be set while the credential store is failing. Before the roles are disabled, `status.loginWasOpen` must be
-    /// written.
+    /// Covenant no longer reports this. The backend writes `status.loginWasOpen` itself.
+    #[doc(hidden)]
     LoginOpen,
     /// The database's server cannot be used at the moment.
     Unreachable {

@@ -154,6 +154,11 @@ impl Database {
         DatabaseReason::from_word(&stored_ready(&self.status.conditions)?.reason)
     }
 
+    /// The message of the Ready condition in the stored status.
+    pub(super) fn message(&self) -> Option<&str> {
+        Some(&stored_ready(&self.status.conditions)?.message)
+    }
+
     /// Plans a status write, or returns `Idle` if nothing would change. The new status is `fields` with the observed
     /// generation, the phase and the conditions filled in.
     pub(super) fn report(

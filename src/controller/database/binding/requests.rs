@@ -4,11 +4,10 @@
 
 use super::graph::{Graph, Object};
 use super::objects::{Database, Metadata, Tenant};
-use super::observation::Observation;
 use super::step::{Operation, Status, Step, StepName};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
-use crate::api::postgresql_tenant::rotation::Requests;
+use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
 
 /// Picks the newest pending value for each of the `rotate` and `revoke` annotations. Values in `answered` have already been
 /// carried out, and are skipped. The order of preference is:
@@ -52,6 +51,11 @@ impl Database {
         pending(&self.requests, &self.unrecorded, &self.status.pending_requests, &self.status.answered())
     }
 
+    /// Whether `tenant` is being deleted, and this Database has recorded its release.
+    pub(crate) fn has_released(&self, tenant: &Tenant) -> bool {
+        tenant.metadata.is_deleting && self.release_of(&tenant.metadata.uid).is_some()
+    }
+
     /// Whether a `revoke` request is pending and the status shows a verified database. See [`Tenant::awaits_revocation`].
     pub(crate) fn awaits_revocation(&self) -> bool {
         self.status.identity.is_some() && self.pending_requests().revoke.is_some()
@@ -90,24 +94,51 @@ pub(super) fn record_on_tenant(tenant: &Tenant, graph: &Graph) -> Option<Step> {
     })
 }
 
-/// The write that updates a Database's `status.pendingRequests` and sets `status.loginWasOpen`, if one is needed.
-pub(super) fn record_on_database(database: &Database, observation: &Observation) -> Option<Step> {
+/// The write that updates a Database's `status.pendingRequests`, if one is needed.
+pub(super) fn record_on_database(database: &Database) -> Option<Step> {
     let (stored, pending_requests) = (&database.status, database.pending_requests());
-    let login_was_open = stored.login_was_open || *observation == Observation::LoginOpen;
-    let is_recorded = pending_requests == stored.pending_requests && login_was_open == stored.login_was_open;
-    (stored.phase.is_some() && !is_recorded).then(|| {
-        let status = PostgreSQLDatabaseStatus { pending_requests, login_was_open, ..stored.clone() };
+    (stored.phase.is_some() && pending_requests != stored.pending_requests).then(|| {
+        let status = PostgreSQLDatabaseStatus { pending_requests, ..stored.clone() };
         record(&database.metadata, Status::Database(status.into()))
     })
+}
+
+/// The next write for a `revoke` on a Tenant whose release is recorded, if one is needed. The Tenant may disappear at any
+/// time, so the request is first moved to the Database. Only then is it recorded on the Tenant. A recorded request is
+/// therefore complete once the Database has none pending.
+pub(super) fn record_after_release(tenant: &Tenant, graph: &Graph) -> Option<Step> {
+    let value = tenant.pending_requests().revoke.filter(|_| tenant.awaits_revocation())?;
+    let mut carrying = graph.carrying(&tenant.metadata.uid);
+    let database = carrying.find(|database| database.has_released(tenant) && !database.is_import())?;
+    let mut status = tenant.status.clone();
+    let is_recorded = status.pending_requests.revoke.as_ref() == Some(&value);
+    match (is_recorded, database.pending_requests().revoke.is_some()) {
+        (false, false) => {
+            let pending_requests = after_release(database, Some(tenant));
+            let status = PostgreSQLDatabaseStatus { pending_requests, ..database.status.clone() };
+            return Some(record(&database.metadata, Status::Database(status.into())));
+        }
+        (false, true) => status.pending_requests.revoke = Some(value),
+        (true, true) => return None,
+        (true, false) => {
+            let owner = || LoginStatus { username: database.login_role.clone(), ..LoginStatus::default() };
+            status.login.get_or_insert_with(owner).revoked = Some(value);
+            status.pending_requests.revoke = None;
+        }
+    }
+    Some(record(&tenant.metadata, Status::Tenant(status.into())))
 }
 
 /// Computes `status.pendingRequests` for a Database whose Tenant is being deleted.
 ///
 /// A pending `revoke` request of the Tenant is moved to the Database, so that the password is still revoked after the Tenant
-/// is gone. The moved request uses the Tenant's UID as its value.
+/// is gone. The moved request uses the Tenant's UID as its value, and a repeated one its resourceVersion too.
 pub(super) fn after_release(database: &Database, tenant: Option<&Tenant>) -> Requests {
     let tenant = tenant.filter(|tenant| tenant.awaits_revocation() && !database.is_import());
-    let revoke = tenant.map(|tenant| tenant.metadata.uid.clone());
+    let revoke = tenant.map(|Tenant { metadata: Metadata { uid, resource_version, .. }, .. }| {
+        let is_repeated = database.status.revocation.as_ref().is_some_and(|last| last.starts_with(uid));
+        if is_repeated { format!("{uid}-{resource_version}") } else { uid.clone() }
+    });
     database.pending_requests().or(&Requests { rotate: None, revoke })
 }
 

@@ -106,7 +106,7 @@ closed_words! {
         AddInstanceFinalizer,
         /// Removes the finalizer from an Instance.
         RemoveInstanceFinalizer,
-        /// Updates `status.pendingRequests` or `status.loginWasOpen`.
+        /// Updates `status.pendingRequests`.
         RecordRequest,
         /// Any other update of a status.
         ReportStatus,

@@ -5,9 +5,11 @@
 //! time or a counter either, which would cause endless status writes.
 
 mod database;
+mod duties;
 pub(super) mod instance;
 
 pub(super) use self::database::*;
+pub(super) use self::duties::*;
 use super::claims::{Claim, ClaimKind};
 use super::objects::{Database, Target};
 use crate::api::names::HAND_BACK_ANNOTATION;

@@ -16,6 +16,7 @@ use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::cluster::stored_secret::StoredSecret;
 use crate::controller::database::credentials::{Entry, StoreError};
+use crate::controller::database::duties::UNTESTED;
 use crate::rules::facts::{ExternalSecretFacts, Lookup};
 
 const API_VERSION: &str = "external-secrets.io/v1";
@@ -52,6 +53,16 @@ impl ExternalSecret<'_> {
     /// Creates or updates the ExternalSecret to point at `entry` in OpenBao. Succeeds only once the Secret contains that
     /// password.
     pub async fn deliver(&self, client: &Client, entry: &Entry) -> Result<(), DeliveryError> {
+        self.sync(client, entry, true).await
+    }
+
+    /// Like [`Self::deliver`]. Unless `may_replace_login` is set, a Secret with another login is kept.
+    pub(crate) async fn sync(
+        &self,
+        client: &Client,
+        entry: &Entry,
+        may_replace_login: bool,
+    ) -> Result<(), DeliveryError> {
         let secret = read_secret(client, self.delivery).await?;
         let found = self.read(client).await?;
         let unowned = match &found {
@@ -60,16 +71,19 @@ impl ExternalSecret<'_> {
         };
         let orphaned_by = self.delivery.orphaned_by(client, unowned).await?;
         let delivery = &self.delivery.succeeding(orphaned_by.as_deref());
-        ExternalSecret { name: self.name, delivery }.sync(client, entry, secret, found).await
+        ExternalSecret { name: self.name, delivery }
+            .update(client, entry, secret, found, may_replace_login)
+            .await
     }
 
-    /// Does the work of [`Self::deliver`]. `secret` and `found` are the Secret and the ExternalSecret as they are stored.
-    async fn sync(
+    /// Does the work of [`Self::sync`]. `secret` and `found` are the Secret and the ExternalSecret as they are stored.
+    async fn update(
         &self,
         client: &Client,
         entry: &Entry,
         secret: Option<StoredSecret>,
         found: Option<Value>,
+        may_replace_login: bool,
     ) -> Result<(), DeliveryError> {
         let data = self.delivery.data()?;
         if found.as_ref().is_some_and(|found| !self.is_ours(found)) {
@@ -91,6 +105,11 @@ impl ExternalSecret<'_> {
         let wanted = self.manifest(entry)?;
         let current = found.as_ref().filter(|found| is_current(found, &wanted));
         if current.is_none() {
+            if !may_replace_login
+                && secret.as_ref().is_some_and(|secret| self.delivery.replaces_login_of(secret))
+            {
+                return Err(DeliveryError::Pending(UNTESTED.to_owned()));
+            }
             self.write(client, &wanted, found.as_ref()).await?;
         }
         if secret.is_some_and(|secret| self.delivery.is_held_by(&secret, &data)) {

@@ -17,5 +17,5 @@ pub(super) use external::check_store;
 pub use guard::check_guard;
 pub use secret::Delivery;
 pub use withdraw::{Withdrawn, withdraw};
-pub(super) use write::sync;
 pub use write::{DeliveryError, deliver};
+pub(super) use write::{sync, try_write};

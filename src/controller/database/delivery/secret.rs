@@ -86,6 +86,11 @@ impl Delivery<'_> {
                 .all(|(key, value)| metadata.annotation(key).as_ref() == Some(value))
     }
 
+    /// Whether `secret` has a password, and it is not the one to deliver.
+    pub(super) fn replaces_login_of(&self, secret: &StoredSecret) -> bool {
+        secret.value("password").is_some_and(|found| found != self.credential.password.expose().as_bytes())
+    }
+
     /// Returns the metadata for a new Secret, or a merge patch for the existing Secret `found`. Keeps other owner
     /// references.
     pub(super) fn metadata(&self, found: Option<&StoredSecret>) -> Value {

@@ -9,6 +9,7 @@ use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::controller::database::credentials::secrets::{binding_is_missing, is_transient};
+use crate::controller::database::duties::UNTESTED;
 use crate::rules::facts::Lookup;
 
 /// Why a Tenant's Secret could not be delivered.
@@ -17,7 +18,7 @@ pub enum DeliveryError {
     /// A Secret with this name exists and does not belong to the Tenant. Covenant never changes it.
     #[error("{0}")]
     NameTaken(String),
-    /// The External Secrets Operator has not written the Secret yet.
+    /// The External Secrets Operator has not written the Secret yet, or the stored login must be tested first.
     #[error("{0}")]
     Pending(String),
     /// A permanent error that a user must fix.
@@ -30,11 +31,30 @@ pub enum DeliveryError {
 
 /// Writes the Tenant's Secret, or restores it if it was deleted, edited or made immutable.
 pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
-    sync(client, delivery).await.map(drop)
+    sync(client, delivery, true).await.map(drop)
 }
 
-/// Like [`deliver`], but also returns whether the Secret had to be written.
-pub(crate) async fn sync(client: &Client, delivery: &Delivery<'_>) -> Result<bool, DeliveryError> {
+/// Like [`deliver`], but also returns whether the Secret had to be written. Unless `may_replace_login` is set, a Secret with
+/// another login is kept.
+pub(crate) async fn sync(
+    client: &Client,
+    delivery: &Delivery<'_>,
+    may_replace_login: bool,
+) -> Result<bool, DeliveryError> {
+    write(client, delivery, may_replace_login, false).await
+}
+
+/// Fails if [`deliver`] would fail now. The write is sent as a dry run, so it passes admission and changes nothing.
+pub(crate) async fn try_write(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
+    write(client, delivery, true, true).await.map(drop)
+}
+
+async fn write(
+    client: &Client,
+    delivery: &Delivery<'_>,
+    may_replace_login: bool,
+    dry_run: bool,
+) -> Result<bool, DeliveryError> {
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
     let data = delivery.data()?;
     let found = read_secret(client, delivery).await?;
@@ -47,13 +67,21 @@ pub(crate) async fn sync(client: &Client, delivery: &Delivery<'_>) -> Result<boo
             let text = format!("{place} is being deleted, and a finalizer on it is blocking that");
             return Err(DeliveryError::Unavailable(text));
         }
-        (SecretStep::Change, Some(found)) => change(client, delivery, &data, found).await,
+        (_, Some(found)) if !may_replace_login && delivery.replaces_login_of(found) => {
+            return Err(DeliveryError::Pending(UNTESTED.to_owned()));
+        }
+        (SecretStep::Renew, _) if dry_run => {
+            return Err(DeliveryError::Unavailable(format!(
+                "{place} is immutable, and must be created again first"
+            )));
+        }
+        (SecretStep::Change, Some(found)) => change(client, delivery, &data, found, dry_run).await,
         (SecretStep::Renew, Some(found)) => match delete(client, delivery, found).await {
-            Ok(()) => create(client, delivery, &data).await,
+            Ok(()) => create(client, delivery, &data, dry_run).await,
             Err(refusal) => Err(refusal),
         },
         (SecretStep::Create | SecretStep::Change | SecretStep::Renew, _) => {
-            create(client, delivery, &data).await
+            create(client, delivery, &data, dry_run).await
         }
     };
     let stored = written.map_err(|refusal| to_error(&place, &refusal))?;
@@ -86,10 +114,11 @@ async fn create(
     client: &Client,
     delivery: &Delivery<'_>,
     data: &Data<'_>,
+    dry_run: bool,
 ) -> Result<StoredSecret, RequestError> {
     let data: Vec<_> = data.iter().map(|(key, value)| (*key, Some(value.as_slice()))).collect();
     let place = (delivery.namespace, delivery.secret);
-    stored_secret::create(client, place, delivery.metadata(None), TYPE, &data).await
+    stored_secret::post(client, place, delivery.metadata(None), TYPE, &data, dry_run).await
 }
 
 async fn change(
@@ -97,11 +126,12 @@ async fn change(
     delivery: &Delivery<'_>,
     data: &Data<'_>,
     found: &StoredSecret,
+    dry_run: bool,
 ) -> Result<StoredSecret, RequestError> {
     let superfluous = found.keys().filter(|key| data.iter().all(|(wanted, _)| wanted != key));
     let mut changes: Vec<_> = superfluous.map(|key| (key, None)).collect();
     changes.extend(data.iter().map(|(key, value)| (*key, Some(value.as_slice()))));
-    stored_secret::merge(client, found, delivery.metadata(Some(found)), &changes).await
+    stored_secret::patch(client, found, delivery.metadata(Some(found)), &changes, dry_run).await
 }
 
 async fn delete(client: &Client, delivery: &Delivery<'_>, found: &StoredSecret) -> Result<(), RequestError> {

@@ -64,7 +64,7 @@ impl DropAction {
 
 /// Returns the roles that Covenant created for the Database `uid`, as pairs of current name and role. They are recognized by
 /// the UID in their SQL comment.
-pub(super) fn marked_roles<'a>(uid: &str, owner: &str, found: &'a Found) -> Vec<(String, &'a FoundRole)> {
+pub(crate) fn marked_roles<'a>(uid: &str, owner: &str, found: &'a Found) -> Vec<(String, &'a FoundRole)> {
     let roles = [
         (owner.to_owned(), &found.role),
         (drop_name(uid), &found.renamed_role),

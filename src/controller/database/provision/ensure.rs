@@ -24,8 +24,10 @@ pub struct StoredState<'a> {
     /// Whether a credential is stored.
     pub has_credential: bool,
     /// The progress of a reset, which replaces the owner's password immediately.
+    #[doc(hidden)]
     pub reset: Reset,
     /// Whether the database rotates passwords by alternating between two login roles.
+    #[doc(hidden)]
     pub is_rotating: bool,
     /// The OIDs and system identifier recorded after a successful login. `None` before the first login.
     pub evidence: Option<&'a ServerIdentity>,
@@ -39,9 +41,9 @@ impl StoredState<'_> {
     }
 }
 
-/// The next step of provisioning. Each is idempotent.
+/// The next step in creating a database. Each is idempotent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Action {
+pub(crate) enum Creation {
     /// Store a new password. This comes before creating the role, so that a crash cannot lose the password.
     StoreCredential,
     /// Create the owner role, with the PostgreSQLDatabase's UID in its comment.
@@ -53,22 +55,6 @@ pub enum Action {
     CreateDatabase,
     /// Allow connections to the database, for its owner only.
     Open,
-    /// Generate a new password and store it next to the current one.
-    BeginReset,
-    /// Set the new password on the owner role, then store it as the current password.
-    FinishReset,
-    /// Verify the credential by logging in.
-    LogIn,
-    /// Verify the credential, then run any steps that are due in a rotation between the two login roles.
-    RotateLogin,
-}
-
-/// Former variant names, kept for compatibility with earlier versions of this crate.
-#[doc(hidden)]
-#[expect(non_upper_case_globals, reason = "they were variants")]
-impl Action {
-    pub const StoreNext: Self = Self::BeginReset;
-    pub const Rotate: Self = Self::FinishReset;
 }
 
 /// Why provisioning cannot continue.
@@ -89,14 +75,18 @@ impl Wanted<'_> {
         database.owner == self.role && database.owner_comment == role.comment
     }
 
-    /// Decides the next provisioning step. Progress is derived from the server's state and the stored credential, so
+    /// Decides the next part to create; `None` if the database is complete. Progress is derived from the server's state and the stored credential, so
     /// provisioning resumes at the right step after a crash.
-    pub fn next(&self, stored: &StoredState<'_>, found: &Found) -> Result<Action, Blocker> {
+    pub(crate) fn next_creation(
+        &self,
+        stored: &StoredState<'_>,
+        found: &Found,
+    ) -> Result<Option<Creation>, Blocker> {
         let (role, database) = match (&found.role, &found.database) {
             (None, _) if stored.evidence.is_some() => return Err(lost("role", self.role)),
             (_, None) if stored.evidence.is_some() => return Err(lost("database", self.database)),
-            (None, None) if stored.has_credential => return Ok(Action::CreateRole),
-            (None, None) => return Ok(Action::StoreCredential),
+            (None, None) if stored.has_credential => return Ok(Some(Creation::CreateRole)),
+            (None, None) => return Ok(Some(Creation::StoreCredential)),
             (None, Some(database)) => return Err(self.foreign_database(database)),
             (Some(role), database) => (role, database.as_ref()),
         };
@@ -113,34 +103,30 @@ impl Wanted<'_> {
         if database.is_some_and(|database| database.is_half_dropped) {
             return Err(lost("database", self.database));
         }
-        let wants_reset = stored.reset == Reset::Requested;
         match database {
-            _ if !is_marked(self.uid) => Ok(Action::TakeOver),
-            _ if stored.reset == Reset::Begun => Ok(Action::FinishReset),
-            _ if !stored.has_credential && wants_reset => Ok(Action::BeginReset),
+            _ if !is_marked(self.uid) => Ok(Some(Creation::TakeOver)),
             _ if !stored.has_credential => Err(Blocker::CredentialLost),
-            None => Ok(Action::CreateDatabase),
-            Some(database) if stored.is_new(database) && !database.is_open_to_its_owner() => Ok(Action::Open),
-            Some(_) if wants_reset => Ok(Action::BeginReset),
-            Some(_) if stored.is_rotating => Ok(Action::RotateLogin),
-            Some(_) => Ok(Action::LogIn),
+            None => Ok(Some(Creation::CreateDatabase)),
+            Some(database) if stored.is_new(database) && !database.is_open_to_its_owner() => {
+                Ok(Some(Creation::Open))
+            }
+            Some(_) => Ok(None),
         }
     }
 
-    /// Like [`Self::next`], for a Database that is being handed back. Its data existed, even if a restore from backup has lost
+    /// Like [`Self::next_creation`], for a Database that is being handed back. Its data existed, even if a restore from backup has lost
     /// the evidence. So a missing role or database is reported as lost, and is never created.
-    #[cfg(feature = "controller")]
     pub(crate) fn next_for_hand_back(
         &self,
         stored: &StoredState<'_>,
         found: &Found,
-    ) -> Result<Action, Blocker> {
+    ) -> Result<Option<Creation>, Blocker> {
         // Take the role over even if its database is gone, so that the role can be dropped with this Database.
-        if self.next(stored, found) == Ok(Action::TakeOver) {
-            return Ok(Action::TakeOver);
+        if self.next_creation(stored, found) == Ok(Some(Creation::TakeOver)) {
+            return Ok(Some(Creation::TakeOver));
         }
         let unknown = ServerIdentity::default();
-        self.next(&StoredState { evidence: stored.evidence.or(Some(&unknown)), ..*stored }, found)
+        self.next_creation(&StoredState { evidence: stored.evidence.or(Some(&unknown)), ..*stored }, found)
     }
 
     fn foreign_role(&self, role: &FoundRole, evidence: Option<&ServerIdentity>) -> Blocker {

@@ -3,6 +3,7 @@
 //! Covenant changes only what it owns, even if the server would permit more. It owns a role whose comment is the [`marker`]
 //! with the PostgreSQLDatabase's UID, and a database that belongs to such a role.
 
+mod deprecated;
 mod drop;
 mod drop_report;
 mod endpoint;
@@ -17,10 +18,13 @@ mod settings;
 #[cfg(test)]
 mod tests;
 
+pub use deprecated::Action;
+pub(crate) use drop::marked_roles;
 pub use drop::{DropAction, DropCause, lost_marker, next_drop_action};
 pub use drop_report::{DropBlocker, DropBlockers, Remains};
 pub use endpoint::Endpoint;
-pub use ensure::{Action, Blocker, StoredState, Wanted, reassigned};
+pub(crate) use ensure::Creation;
+pub use ensure::{Blocker, StoredState, Wanted, reassigned};
 pub use facts::{Found, FoundDatabase, FoundRole, MarkedRole, ServerInfo, drop_name, marked_uid, marker};
 pub use import::{import_faults, import_note, is_still_imported};
 pub use notes::setup_notes;

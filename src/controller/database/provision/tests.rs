@@ -51,14 +51,14 @@ fn provisioning_resumes_after_each_step() {
         ..whole()
     };
     for (stored, found, action) in [
-        (StoredState::default(), Found::default(), Action::StoreCredential),
-        (credential, Found::default(), Action::CreateRole),
-        (credential, role_only, Action::CreateDatabase),
-        (credential, closed, Action::Open),
-        (credential, open_to_all, Action::Open),
-        (credential, whole(), Action::LogIn),
+        (StoredState::default(), Found::default(), Some(Creation::StoreCredential)),
+        (credential, Found::default(), Some(Creation::CreateRole)),
+        (credential, role_only, Some(Creation::CreateDatabase)),
+        (credential, closed, Some(Creation::Open)),
+        (credential, open_to_all, Some(Creation::Open)),
+        (credential, whole(), None),
     ] {
-        assert_eq!(wanted().next(&stored, &found), Ok(action), "{found:?}");
+        assert_eq!(wanted().next_creation(&stored, &found), Ok(action), "{found:?}");
     }
 }
 
@@ -77,7 +77,8 @@ fn foreign_roles_and_databases_are_not_changed() {
         Found { role: None, database: foreign(database("")), ..whole() },
     ] {
         for has_credential in [false, true] {
-            let next = wanted().next(&StoredState { has_credential, ..StoredState::default() }, &found);
+            let next =
+                wanted().next_creation(&StoredState { has_credential, ..StoredState::default() }, &found);
             assert!(matches!(next, Err(Blocker::Foreign(_))), "{found:?}: {next:?}");
         }
     }
@@ -87,7 +88,7 @@ fn foreign_roles_and_databases_are_not_changed() {
 fn verified_database_is_never_recreated() {
     let evidence = evidence();
     let stored = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
-    assert_eq!(wanted().next(&stored, &whole()), Ok(Action::LogIn));
+    assert_eq!(wanted().next_creation(&stored, &whole()), Ok(None));
     let half = database("covenant:7").map(|found| FoundDatabase { is_half_dropped: true, ..found });
     for found in [
         Found::default(),
@@ -96,11 +97,11 @@ fn verified_database_is_never_recreated() {
         Found { database: half, ..whole() },
         Found { database: database("covenant:9"), ..whole() },
     ] {
-        let next = wanted().next(&stored, &found);
+        let next = wanted().next_creation(&stored, &found);
         assert!(matches!(next, Err(Blocker::Lost(_))), "{found:?}: {next:?}");
     }
     let elsewhere = Found { server: "s2".to_owned(), ..Found::default() };
-    assert!(matches!(wanted().next(&stored, &elsewhere), Err(Blocker::Lost(_))));
+    assert!(matches!(wanted().next_creation(&stored, &elsewhere), Err(Blocker::Lost(_))));
 }
 
 #[test]
@@ -112,31 +113,13 @@ fn restored_database_is_adopted_and_closed_to_others() {
         database: database("covenant:7").map(|found| FoundDatabase { oid: 23, is_public, ..found }),
         ..whole()
     };
-    assert_eq!(wanted().next(&stored, &restored(true)), Ok(Action::Open));
-    assert_eq!(wanted().next(&stored, &restored(false)), Ok(Action::LogIn));
+    assert_eq!(wanted().next_creation(&stored, &restored(true)), Ok(Some(Creation::Open)));
+    assert_eq!(wanted().next_creation(&stored, &restored(false)), Ok(None));
     let opened_by_its_owner = Found {
         database: database("covenant:7").map(|found| FoundDatabase { is_public: true, ..found }),
         ..whole()
     };
-    assert_eq!(wanted().next(&stored, &opened_by_its_owner), Ok(Action::LogIn));
-}
-
-#[test]
-fn a_password_changes_only_on_request() {
-    let evidence = evidence();
-    let stored = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
-    let lost = StoredState { has_credential: false, ..stored };
-    for (stored, next) in [
-        (stored, Ok(Action::LogIn)),
-        (StoredState { reset: Reset::Requested, ..stored }, Ok(Action::BeginReset)),
-        (StoredState { reset: Reset::Begun, ..stored }, Ok(Action::FinishReset)),
-        (StoredState { is_rotating: true, ..stored }, Ok(Action::RotateLogin)),
-        (StoredState { is_rotating: true, reset: Reset::Requested, ..stored }, Ok(Action::BeginReset)),
-        (lost, Err(Blocker::CredentialLost)),
-        (StoredState { reset: Reset::Requested, ..lost }, Ok(Action::BeginReset)),
-    ] {
-        assert_eq!(wanted().next(&stored, &whole()), next, "{stored:?}");
-    }
+    assert_eq!(wanted().next_creation(&stored, &opened_by_its_owner), Ok(None));
 }
 
 #[test]
@@ -153,11 +136,14 @@ fn a_login_that_an_administrator_has_closed_is_not_open() {
 #[test]
 fn takeover_needs_a_matching_former_uid() {
     let restored = Wanted { uid: "8", former_uid: Some("7"), ..wanted() };
-    assert_eq!(restored.next(&StoredState::default(), &whole()), Ok(Action::TakeOver));
+    assert_eq!(restored.next_creation(&StoredState::default(), &whole()), Ok(Some(Creation::TakeOver)));
     let other_owner = Found { database: database("covenant:9"), ..whole() };
-    assert!(matches!(restored.next(&StoredState::default(), &other_owner), Err(Blocker::Foreign(_))));
+    assert!(matches!(
+        restored.next_creation(&StoredState::default(), &other_owner),
+        Err(Blocker::Foreign(_))
+    ));
     let wrong = Wanted { former_uid: Some("6"), ..restored };
-    assert!(matches!(wrong.next(&StoredState::default(), &whole()), Err(Blocker::Foreign(_))));
+    assert!(matches!(wrong.next_creation(&StoredState::default(), &whole()), Err(Blocker::Foreign(_))));
 }
 
 fn closed(comment: &str) -> Option<FoundRole> {
@@ -255,7 +241,6 @@ fn import_reports_all_errors_at_once() {
 }
 
 #[test]
-#[cfg(feature = "controller")]
 fn a_hand_back_creates_nothing() {
     let wanted = Wanted { former_uid: Some("6"), ..wanted() };
     for has_credential in [false, true] {
@@ -265,8 +250,8 @@ fn a_hand_back_creates_nothing() {
             assert!(matches!(wanted.next_for_hand_back(&stored, &found), Err(Blocker::Lost(_))), "{found:?}");
         }
         let former_role = Found { role: role("covenant:6"), ..Found::default() };
-        assert_eq!(wanted.next_for_hand_back(&stored, &former_role), Ok(Action::TakeOver));
+        assert_eq!(wanted.next_for_hand_back(&stored, &former_role), Ok(Some(Creation::TakeOver)));
     }
     let stored = StoredState { has_credential: true, ..StoredState::default() };
-    assert_eq!(wanted.next_for_hand_back(&stored, &whole()), Ok(Action::LogIn));
+    assert_eq!(wanted.next_for_hand_back(&stored, &whole()), Ok(None));
 }

@@ -1,5 +1,5 @@
-//! Password rotation. `execute` changes the server and the credential store. The other modules make the decisions, without
-//! I/O.
+//! Password rotation. `duties` decides each step, and `execute` carries it out on the server and in the credential store.
+//! The other modules hold the rules that `duties` uses, without I/O.
 //!
 //! A database can have two login roles: its owner and the owner's [twin](twin_name). There are two ways to change a
 //! password. A *reset* replaces the owner's password immediately. Users request it with the annotation `revoke`, or with
@@ -17,8 +17,7 @@
 //! | File | Decides |
 //! |---|---|
 //! | `state` | what is stored with the credential |
-//! | `reset` | whether a reset is due |
-//! | `plan` | which `rotate` and `revoke` values are new, and the next step of a rotation with overlap |
+//! | `requests` | which `rotate` and `revoke` values are new |
 //! | `blockers` | whether it is safe to switch to the other login |
 //! | `differences` | how to give both logins the same settings |
 //! | `retirement` | whether the old login can be disabled |
@@ -30,17 +29,18 @@ pub(super) mod deprecated;
 mod differences;
 #[cfg(feature = "controller")]
 mod execute;
-mod plan;
-mod reset;
+mod requests;
 mod retirement;
 mod state;
 mod waiting;
 
 pub use blockers::{name_blocker, switch_blockers};
 pub use consumers::Consumer;
+#[doc(hidden)]
+#[expect(deprecated, reason = "the released path")]
+pub use deprecated::{OverlapStep, Reset, ResetPlanner};
 pub use differences::{Logins, Parameter, RoleSettings};
-pub use plan::{OverlapStep, RotationPlanner};
-pub use reset::{Reset, ResetPlanner};
+pub use requests::RotationPlanner;
 pub use retirement::Retirement;
 pub use state::{Method, Overlap, Rotation};
 pub use waiting::Waiting;
@@ -52,4 +52,9 @@ const MAX_LISTED: usize = 5;
 /// cannot request names that begin with `_`.
 pub fn twin_name(owner: &str) -> String {
     format!("_{owner}")
+}
+
+/// Returns the login role of `owner` that `current` is not: the twin for the owner, and the owner for the twin.
+pub(crate) fn other_login(owner: &str, current: &str) -> String {
+    if current == owner { twin_name(owner) } else { owner.to_owned() }
 }

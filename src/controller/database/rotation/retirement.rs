@@ -23,7 +23,7 @@ pub struct Retirement<'a> {
 }
 
 impl Retirement<'_> {
-    fn deadline(&self) -> Option<Timestamp> {
+    pub(crate) fn deadline(&self) -> Option<Timestamp> {
         self.limits.max.map(|max| after(self.delivered_at, max))
     }
 

@@ -39,7 +39,7 @@ pub enum Method {
     Reset {
         /// Whether to terminate the sessions of both login roles before the password is replaced.
         ends_sessions: bool,
-        /// Whether to grant LOGIN to the owner. False if an administrator of the server had disabled the logins.
+        /// Whether Covenant has closed an open login for this reset, and so must give the owner LOGIN again.
         opens_owner: bool,
     },
     /// Set the password on the login role that is not in use, and then switch to that role.
@@ -106,5 +106,25 @@ impl Rotation {
     pub fn abandoned(&self, unused: &str) -> Self {
         let overlap = Overlap { previous: unused.to_owned(), delivered_at: Some(Timestamp::UNIX_EPOCH) };
         Self { method: Method::default(), overlap: Some(overlap), ..self.clone() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn handled_requests_are_tracked_per_tenant() {
+        let both = Requests { revoke: Some("1".to_owned()), rotate: Some("1".to_owned()) };
+        let revoke = Requests { rotate: None, ..both.clone() };
+        let legacy = Rotation { tenant: both.clone(), ..Rotation::default() };
+        let first = legacy.for_tenant("t1", None);
+        assert_eq!((&first.tenant, first.tenant_uid.as_deref()), (&both, Some("t1")));
+        assert_eq!(first.for_tenant("t1", Some(&Requests::default())), first);
+        assert_eq!(first.for_tenant("t2", None), Rotation::default());
+        for stored in [legacy, first] {
+            let handed_back = stored.for_tenant("t2", Some(&revoke));
+            assert_eq!((handed_back.tenant, handed_back.tenant_uid.as_deref()), (revoke.clone(), Some("t2")));
+        }
     }
 }

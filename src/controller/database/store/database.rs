@@ -9,10 +9,11 @@ use super::{Affected, BackendCall, RETRY, Store};
 use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::cluster::backoff;
-use crate::controller::database::backend::Job;
+use crate::controller::database::backend::{Check, Job};
 use crate::controller::database::binding::{
     Database, Delivery, Observation, Resource, Tenant, Verification, tenant_key,
 };
+use crate::controller::database::duties::{Duties, Duty, Server, UNTESTED};
 use crate::controller::runtime::retry;
 use crate::process::clock;
 
@@ -30,6 +31,8 @@ const VERIFY_FIX_INTERVAL: Duration = Duration::from_secs(30);
 #[derive(Default)]
 pub(super) struct DatabaseState {
     last: Option<(Request, Observation)>,
+    /// The duties that the last check has left.
+    duties: Duties,
     /// When the next check is due. `None` means immediately.
     pub(super) next_check: Option<Instant>,
     /// The number of consecutive checks that did not end in a verified login.
@@ -44,9 +47,12 @@ pub(super) struct DatabaseState {
 
 /// The Database and Tenant fields that affect how a database is checked. Changing any of them triggers a new check.
 #[derive(Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 struct Request {
     generation: i64,
     is_deleting: bool,
+    is_abandoned: bool,
+    is_held_by_tenant: bool,
     requests: Requests,
     former_uid: Option<String>,
     confirmed_database: Option<String>,
@@ -62,6 +68,8 @@ impl Request {
         Self {
             generation: database.metadata.generation,
             is_deleting: database.metadata.is_deleting,
+            is_abandoned: database.is_abandoned,
+            is_held_by_tenant: database.metadata.is_deleting && tenant.is_some(),
             requests: database.requests.clone(),
             former_uid: database.former_uid.clone(),
             confirmed_database: database.confirmed_database.clone(),
@@ -102,6 +110,17 @@ impl Store {
         if is_usable && is_due { Observation::Due } else { self.last_observation(database) }
     }
 
+    /// What is known about the database on its server, for listing its duties.
+    pub(super) fn server_of(&self, database: &Database, now: Instant) -> Server<'_> {
+        let server = self.servers.get(&database.instance);
+        if !server.is_some_and(|server| server.can_end_access) {
+            return server.and_then(|server| server.error()).map_or(Server::NOT_INSPECTED, Server::Unusable);
+        }
+        let request = Request::of(database, self.graph.bound_tenant(database));
+        let state = self.databases.get(&database.metadata.uid).filter(|state| !state.is_due(&request, now));
+        state.map_or(Server::Due, |state| Server::Checked(&state.duties))
+    }
+
     /// Returns the result of the database's last check, or `Unreachable` if the last inspection of its server failed.
     pub(super) fn last_observation(&self, database: &Database) -> Observation {
         let state = self.databases.get(&database.metadata.uid);
@@ -116,13 +135,9 @@ impl Store {
         }
     }
 
-    /// Records the result of provisioning or dropping a database.
-    pub(crate) fn record_observation(
-        &mut self,
-        job: &Job,
-        observation: Observation,
-        now: Instant,
-    ) -> Affected {
+    /// Records the result of a backend call for a Database.
+    pub(crate) fn record_check(&mut self, job: &Job, check: Check, now: Instant) -> Affected {
+        let Check { observation, duties, has_other_requests } = check;
         let (database, mut affected) = (&job.database, Affected::new());
         if let (Observation::Unreachable { .. }, Some(server)) =
             (&observation, self.servers.get_mut(&database.instance))
@@ -137,14 +152,23 @@ impl Store {
             verify_interval(database, verification)
         } else {
             state.failures = state.failures.saturating_add(1);
-            backoff::doubled(FIRST_RETRY, RETRY, state.failures)
+            // Nobody waits for a kept database that has no request, and a lock-out of its former team may be intended.
+            let is_unused =
+                job.tenant.is_none() && database.status.release.is_some() && !database.metadata.is_deleting;
+            let longest =
+                if is_unused && duties.is_done(Duty::SetPassword) { VERIFY_FIX_INTERVAL } else { RETRY };
+            backoff::doubled(FIRST_RETRY, longest, state.failures)
         };
+        // The result is not about the cached requests. If they are still there in a moment, they need a check of their own.
+        let pause = if has_other_requests { FIRST_RETRY } else { pause };
+        let is_awaited = job.tenant.as_ref().is_some_and(Tenant::awaits_revocation);
         // The check may have changed the password, so enqueue the Tenant to compare its Secret again.
-        if is_verified || state.delivery.is_some() || *state.observation() != observation {
+        if is_verified || is_awaited || state.delivery.is_some() || *state.observation() != observation {
             affected.extend(database.tenant_ref.as_ref().map(tenant_key));
         }
         state.invalidate_delivery();
         state.last = Some((Request::of(database, job.tenant.as_ref()), observation));
+        state.duties = duties;
         state.next_check = Some(now + pause);
         affected
     }
@@ -216,6 +240,19 @@ impl Store {
                 Some((tenant.metadata.uid.clone(), tenant.metadata.generation, delivery.clone()));
         }
         delivery
+    }
+
+    /// Schedules a check if `delivery` waits for a login with the stored credential. After a failed check, the next one is
+    /// scheduled already.
+    pub(crate) fn test_if_needed(&mut self, database: &Database, delivery: &Delivery) -> Affected {
+        let is_untested = matches!(delivery, Delivery::Failed { message, .. } if message == UNTESTED);
+        match self.state_of(database) {
+            Some(state) if is_untested && matches!(state.observation(), Observation::Verified { .. }) => {
+                state.next_check = None;
+                [database.metadata.key()].into()
+            }
+            _ => Affected::new(),
+        }
     }
 
     /// Forces the Secret of the Tenant with this UID to be checked again. Call this when the Secret may have changed.

@@ -17,8 +17,9 @@ use self::server::ServerState;
 use super::backend::Job;
 use super::binding::{
     Act, Context, Database, Delivery, Graph, Instance, Metadata, Object, ObjectKey, Resource, Step, StepName,
-    Tenant, Write, plan_database, plan_instance, plan_tenant,
+    Tenant, Write, plan_duties, plan_instance, plan_tenant,
 };
+use super::duties::Scope;
 use crate::cluster::request::FailureClass;
 use crate::controller::runtime::engine::Next;
 use crate::controller::runtime::retry;
@@ -51,8 +52,7 @@ pub(super) enum Plan {
 #[expect(clippy::large_enum_variant, reason = "a plan holds it in a box")]
 pub(super) enum BackendCall {
     Inspect(Instance),
-    Provision(Job),
-    Drop(Job),
+    Fulfil(Job, Scope),
     Deliver {
         tenant: Tenant,
         job: Job,
@@ -151,13 +151,20 @@ impl Store {
                 };
                 // If writing the Tenant's Secret failed, retry on a timer. The cause may be an unrelated Secret with the
                 // same name. The controller does not watch that Secret, so its deletion would trigger no reconcile.
-                let retry = matches!(delivery, Some(Delivery::Failed { .. })).then_some(now + RETRY);
+                let retry = matches!(delivery, Some(Delivery::Failed { .. } | Delivery::Unknown))
+                    .then_some(now + RETRY);
                 (plan_tenant(tenant, graph, context, time), retry)
             }
             Object::Database(database) => {
                 context.observation = self.observation(database, now);
                 let state = self.databases.get(&database.metadata.uid);
-                (plan_database(database, graph, context, time), state.and_then(|state| state.next_check))
+                let (step, scope) =
+                    plan_duties(database, graph, context, self.server_of(database, now), time);
+                if let Step::Act(Act::Provision | Act::Drop) = step {
+                    let call = self.job(database).map(|job| BackendCall::Fulfil(job, scope));
+                    return call.map_or(Plan::Wait, |call| Plan::Run(call.into()));
+                }
+                (step, state.and_then(|state| state.next_check))
             }
             Object::Instance(instance) => {
                 let step =
@@ -183,8 +190,6 @@ impl Store {
     fn action(&self, act: Act, object: &Object) -> Option<BackendCall> {
         Some(match (act, object) {
             (Act::Inspect, Object::Instance(instance)) => BackendCall::Inspect(Instance::clone(instance)),
-            (Act::Provision, Object::Database(database)) => BackendCall::Provision(self.job(database)?),
-            (Act::Drop, Object::Database(database)) => BackendCall::Drop(self.job(database)?),
             (Act::Deliver, Object::Tenant(tenant)) => self.delivery_action(tenant)?,
             (Act::Withdraw, Object::Tenant(tenant)) => BackendCall::Withdraw(tenant.metadata.clone()),
             _ => return None,

@@ -21,6 +21,8 @@ pub(super) struct ServerState {
     endpoint: Option<Endpoint>,
     /// Whether the inspection failed because the server's certificate was rejected.
     pub(super) is_certificate_refused: bool,
+    /// Whether the last inspection has found a server on which logins can be closed, even if it is not fully usable.
+    pub(super) can_end_access: bool,
     /// The server's start time at the last successful inspection, used to detect restarts.
     started_at: Option<String>,
     /// The comments on the roles that Covenant manages. Each holds a Database's UID.
@@ -74,11 +76,14 @@ impl Store {
         let has_restarted = result.as_ref().is_ok_and(|info| {
             server.started_at.replace(info.started_at.clone()).is_some_and(|before| before != info.started_at)
         });
+        let can_end_access = result.as_ref().err().is_none_or(Unusable::can_end_access);
         let has_changed = has_moved
+            || server.can_end_access != can_end_access
             || has_restarted
             || server.error().is_none() != result.is_ok()
             || server.is_certificate_refused != is_certificate_refused;
         server.is_certificate_refused = is_certificate_refused;
+        server.can_end_access = can_end_access;
         let mut dropped_roles = BTreeSet::new();
         if let Ok(info) = &result {
             dropped_roles = std::mem::replace(

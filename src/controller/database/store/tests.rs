@@ -99,7 +99,7 @@ impl Fixture {
     }
 
     fn observe(&mut self, observation: Observation) -> Affected {
-        self.store.record_observation(&self.job, observation, self.now)
+        self.store.record_check(&self.job, observation.into(), self.now)
     }
 
     fn epoch(&self) -> u64 {

@@ -102,13 +102,13 @@ fn bound(planner: &Planner<'_>, tenant: &TenantRef, live: &Tenant) -> Decided {
             }
             (_, Some(instance)) if planner.context.observation.verifies(planner.database, instance) => {
                 fields = planner.with_verification(fields);
-                Ready::yes(DatabaseReason::Bound, planner.with_rotation(texts::BOUND))
+                Ready::yes(DatabaseReason::Bound, planner.with_notes(texts::BOUND))
             }
             (Observation::NotYet, _) if is_current(planner) => return Break(Step::Idle),
             (Observation::Unreachable { .. }, _)
                 if is_current(planner) && planner.database.reason() == Some(DatabaseReason::Bound) =>
             {
-                return Break(planner.stay_ready(DatabasePhase::Bound, DatabaseReason::Bound, texts::BOUND));
+                return Break(Step::Idle);
             }
             _ => planner.unverified(texts::BOUND_UNVERIFIED),
         }
@@ -160,26 +160,33 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
         return Break(delete(StepName::DeleteDatabase, &database.metadata));
     }
     let claimed = planner.claimed()?;
-    let holds_claims = claimed.is_none();
     let is_awaited = hand_back::waiting_tenant(planner).is_some();
     let fields = planner.with_verification(on_record(database, tenant));
     let ready = match claimed {
         Some(ready) if ready.reason == DatabaseReason::Conflict => ready,
         _ => {
-            let message = texts::released(database, tenant, &fields, is_awaited);
-            Ready::no(DatabaseReason::Released, planner.with_rotation(&message))
+            let message = texts::released(database, tenant, &fields, is_awaited, finding(planner));
+            Ready::no(DatabaseReason::Released, message)
         }
     };
     let release = Release { policy: Some(policy.to_owned()), ..release.clone() };
     let fields = PostgreSQLDatabaseStatus { release: Some(release), ..fields };
-    let step =
-        planner.database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, planner.now);
-    // This Database's Tenant was deleted, so contact the PostgreSQL server only if a new password was requested.
-    let should_rotate =
-        holds_claims && planner.wants_rotation() && planner.context.observation == Observation::Due;
-    Break(if should_rotate && database.reason() == Some(DatabaseReason::Released) {
-        Step::Act(Act::Provision)
-    } else {
-        step
-    })
+    Break(database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, planner.now))
+}
+
+/// What was wrong with a Released Database on its server, when that last answered.
+fn finding(planner: &Planner<'_>) -> Option<&'static str> {
+    match &planner.context.observation {
+        Observation::Failed { reason: DatabaseReason::CredentialRefused, .. } => {
+            Some(texts::PASSWORD_CHANGED)
+        }
+        Observation::Failed { reason: DatabaseReason::DatabaseLost, .. } => Some(texts::KEPT_AND_LOST),
+        Observation::Verified { .. } => None,
+        _ => {
+            let message = planner.database.message()?;
+            [texts::PASSWORD_CHANGED, texts::KEPT_AND_LOST]
+                .into_iter()
+                .find(|finding| message.contains(finding))
+        }
+    }
 }

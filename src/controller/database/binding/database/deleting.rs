@@ -13,6 +13,7 @@ use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, EventReason, Step, StepName, remove_finalizer};
 use crate::controller::database::binding::texts;
+use crate::controller::database::duties::{Cause, Duty, Server};
 
 pub(super) fn plan(planner: &Planner<'_>) -> Step {
     let database = planner.database;
@@ -120,42 +121,75 @@ fn finalize(planner: &Planner<'_>) -> Step {
     let database = planner.database;
     let step =
         remove_finalizer(StepName::RemoveDatabaseFinalizer, &database.metadata, names::DATABASE_FINALIZER);
-    if database.is_to_be_dropped() && planner.context.crds != Crds::Deleted {
-        return dropped(planner, step);
+    let is_uninstalling = planner.context.crds == Crds::Deleted;
+    if database.is_to_be_dropped() && !is_uninstalling {
+        return dropped(planner, &step);
     }
-    // If the policy is Delete, the drop was given up. An earlier attempt may have dropped part of the data, so the Event
-    // must not say that the data was retained.
-    let message = if database.has_policy_delete() && database.has_data() {
-        texts::drop_given_up(database)
-    } else if database.status.attempt.is_some() || database.is_import() {
-        texts::retained(&database.database, &database.login_role, &database.instance)
-    } else {
+    if database.has_started_drop() {
+        return stopped(planner, step);
+    }
+    if database.status.attempt.is_none() && !database.is_import() {
         return step;
+    }
+    // The write that starts a drop and this one have the same precondition, so no drop can have changed anything.
+    step.with_event(EventReason::DatabaseRetained, texts::retained(database))
+}
+
+/// Returns `end` with the Event for a finished drop, if it has finished.
+fn finished(planner: &Planner<'_>, end: &Step) -> Option<Step> {
+    let Observation::Dropped { kept_role, kept_database } = &planner.context.observation else { return None };
+    if kept_role.is_none() && !kept_database {
+        return Some(end.clone());
+    }
+    let message = texts::not_dropped(planner.database, kept_role.as_deref(), *kept_database);
+    Some(end.clone().with_event(EventReason::DatabaseRetained, message))
+}
+
+/// Ends a drop that was given up after its start. If the server answers, first looks at what is left.
+fn stopped(planner: &Planner<'_>, end: Step) -> Step {
+    let database = planner.database;
+    let can_look = database.is_abandoned && planner.instance().is_ok_and(|instance| instance.fault.is_none());
+    let left = match (finished(planner, &end), planner.server) {
+        (Some(end), _) => return end,
+        (None, Server::Due) if can_look => return Step::Act(Act::Drop),
+        (None, Server::Unusable(_)) if can_look && planner.context.observation == Observation::NotYet => {
+            return Step::Idle;
+        }
+        (None, Server::Checked(duties)) if let Some(Cause::Abandoned(left)) = duties.cause(Duty::Drop) => {
+            Some(left.as_str())
+        }
+        (None, _) => None,
     };
-    step.with_event(EventReason::DatabaseRetained, message)
+    end.with_event(EventReason::DatabaseRetained, texts::drop_given_up(database, left))
 }
 
 /// Plans the drop, or reports why it cannot proceed. Returns the step `end` once the drop has finished.
-fn dropped(planner: &Planner<'_>, end: Step) -> Step {
+fn dropped(planner: &Planner<'_>, end: &Step) -> Step {
     let database = planner.database;
     let stay = |reason, message: String| planner.stay(DatabasePhase::Deleting, Ready::no(reason, message));
     let waits = |reason, cause: &str| stay(reason, texts::drop_waits(cause, database));
+    if planner.context.crds != Crds::Installed {
+        return stay(DatabaseReason::DeletionBlocked, texts::CRDS_UNREADABLE.to_owned()).or_wait();
+    }
+    if let Some(end) = finished(planner, end) {
+        return end;
+    }
+    let is_announced = database.is_currently(DatabasePhase::Deleting)
+        && !matches!(database.reason(), Some(DatabaseReason::Releasing | DatabaseReason::DeletionBlocked));
+    let is_due = matches!(planner.server, Server::Due);
     match (&planner.context.observation, planner.instance()) {
-        _ if planner.context.crds != Crds::Installed => {
-            stay(DatabaseReason::DeletionBlocked, texts::CRDS_UNREADABLE.to_owned()).or_wait()
-        }
-        (Observation::Dropped { kept_role: None, kept_database: false }, _) => end,
-        (Observation::Dropped { kept_role, kept_database }, _) => {
-            let message = texts::not_dropped(database, kept_role.as_deref(), *kept_database);
-            end.with_event(EventReason::DatabaseRetained, message)
-        }
         (Observation::NotObserved, _) => {
             stay(DatabaseReason::ConflictOnDelete, texts::cannot_drop(&database.metadata.name))
         }
         (_, Err(blocker)) => waits(blocker.reason, &blocker.message),
-        (Observation::Failed { reason, message }, _) => stay(*reason, texts::drop_failed(message, database)),
-        (Observation::Unreachable { message }, _) => waits(DatabaseReason::ServerUnreachable, message),
-        (Observation::NotYet, _) => waits(DatabaseReason::ServerNotObserved, texts::DROP_BEGINS),
-        _ => Step::Act(Act::Drop),
+        (Observation::Failed { reason, message }, _) if !is_due => {
+            stay(*reason, texts::drop_failed(message, database))
+        }
+        (Observation::Unreachable { message }, _) if !is_due => {
+            waits(DatabaseReason::ServerUnreachable, message)
+        }
+        (observation, _) if is_announced && *observation != Observation::NotYet => Step::Act(Act::Drop),
+        // Say so before the backend is called. It may wait long for a connection, and no status is written meanwhile.
+        _ => waits(DatabaseReason::ServerNotObserved, texts::DROP_QUEUED),
     }
 }

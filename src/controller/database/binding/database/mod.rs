@@ -1,4 +1,5 @@
-//! Plans the next step for a Database. Each submodule handles one state:
+//! Plans the next step for a Database. `duties` comes first, and sees to the requests for a new password in every state. So
+//! the other submodules, which each handle one state, know nothing of them:
 //!
 //! - `deleting`: the Database is being deleted.
 //! - `hand_back`: an administrator has annotated it, to return it to a recreated Tenant.
@@ -12,6 +13,7 @@
 
 mod bound;
 mod deleting;
+mod duties;
 mod hand_back;
 mod left;
 mod unbound;
@@ -35,19 +37,22 @@ use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{Attempt, PostgreSQLDatabaseStatus, Release};
 use crate::api::refs::{TenantIdentity, TenantRef};
+use crate::controller::database::duties::Server;
 use crate::rules::conditions::time;
 
+pub use duties::plan;
+#[cfg(any(test, feature = "controller"))]
+pub(crate) use duties::plan_duties;
 pub(super) use left::binding_left;
 
-/// The next step for a Database.
-pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestamp) -> Step {
-    let planner = Planner { database, graph, context, now };
+/// The next step of the binding protocol.
+fn plan_by_state(planner: &Planner<'_>) -> Step {
+    let database = planner.database;
     let Break(step) = match (&database.tenant_ref, database.metadata.is_deleting) {
-        (_, true) => Break(deleting::plan(&planner)),
-        _ if let Some(step) = requests::record_on_database(database, &context.observation) => Break(step),
-        _ if database.wants_hand_back => Break(hand_back::plan(&planner)),
-        (Some(tenant), false) => bound::plan(&planner, tenant),
-        (None, false) => unbound::plan(&planner),
+        (_, true) => Break(deleting::plan(planner)),
+        _ if database.wants_hand_back => Break(hand_back::plan(planner)),
+        (Some(tenant), false) => bound::plan(planner, tenant),
+        (None, false) => unbound::plan(planner),
     };
     step
 }
@@ -63,10 +68,12 @@ enum TenantState<'a> {
 }
 
 /// The inputs for planning one Database.
+#[derive(Clone, Copy)]
 struct Planner<'a> {
     database: &'a Database,
     graph: &'a Graph,
     context: &'a Context,
+    server: Server<'a>,
     now: Timestamp,
 }
 
@@ -241,40 +248,14 @@ impl<'a> Planner<'a> {
         self.database.report(step, phase, PostgreSQLDatabaseStatus { attempt, ..fields }, ready, self.now)
     }
 
-    /// Whether a `rotate` or `revoke` request for a new password is still pending.
-    fn wants_rotation(&self) -> bool {
-        self.database.requests.is_pending(&self.database.status.answered())
-            || self.database.status.login_was_open
-    }
-
-    /// Appends up to three notes to a condition's message: the note from the last verification, a warning that a former
-    /// Tenant knows the password, and the reason why a requested rotation has not happened.
-    fn with_rotation(&self, message: &str) -> String {
-        let mut message = self.context.observation.with_note(message);
-        if let Observation::Verified { verification, .. } = &self.context.observation
-            && verification.is_password_inherited
-        {
-            message =
-                format!("{message} Note: {}", texts::password_is_inherited(&self.database.metadata.name));
-        }
-        let note = match &self.context.observation {
-            _ if !self.wants_rotation() => return message,
-            _ if self.database.credential.is_some() => texts::IMPORT_IS_NOT_ROTATED.to_owned(),
-            Observation::Unreachable { message } | Observation::Failed { message, .. } => {
-                texts::rotation_waits(message)
+    /// Appends the note from the last verification to `message`, and a warning if a former Tenant knows the password.
+    fn with_notes(&self, message: &str) -> String {
+        let message = self.context.observation.with_note(message);
+        match &self.context.observation {
+            Observation::Verified { verification, .. } if verification.is_password_inherited => {
+                format!("{message} Note: {}", texts::password_is_inherited(&self.database.metadata.name))
             }
-            _ => return message,
-        };
-        format!("{message} Note: {note}.")
-    }
-
-    /// Keeps a verified Database Ready while its server is unreachable. The status is written only to say that a requested
-    /// rotation has to wait.
-    fn stay_ready(&self, phase: DatabasePhase, reason: DatabaseReason, message: &str) -> Step {
-        if self.wants_rotation() {
-            self.stay(phase, Ready::yes(reason, self.with_rotation(message)))
-        } else {
-            Step::Idle
+            _ => message,
         }
     }
 

@@ -72,12 +72,11 @@ fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
             reserve(planner, instance)?,
         )),
         seen if seen.verifies(planner.database, instance) => available(planner, instance),
-        Observation::Unreachable { .. } if is_current(planner, instance) => {
-            Break(planner.stay_ready(DatabasePhase::Available, DatabaseReason::Available, texts::AVAILABLE))
-        }
         // Stay Available until the database is verified again, for example after a controller restart. This is safe, because
         // a Tenant cannot bind the Database before that verification.
-        Observation::NotYet | Observation::Verified { .. } if is_current(planner, instance) => {
+        Observation::NotYet | Observation::Unreachable { .. } | Observation::Verified { .. }
+            if is_current(planner, instance) =>
+        {
             Break(Step::Idle)
         }
         _ => Break(planner.stay(DatabasePhase::Pending, planner.unverified(texts::UNVERIFIED))),
@@ -107,7 +106,7 @@ fn available(planner: &Planner<'_>, instance: &Instance) -> Decided {
     if planner.database.becomes_free() && may_have_completion_in_flight(planner) {
         return Break(Step::Wait);
     }
-    let ready = Ready::yes(DatabaseReason::Available, planner.with_rotation(texts::AVAILABLE));
+    let ready = Ready::yes(DatabaseReason::Available, planner.with_notes(texts::AVAILABLE));
     Break(planner.database.report(
         StepName::ReportStatus,
         DatabasePhase::Available,

@@ -100,9 +100,7 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
         Delivery::Due => return Step::Act(Act::Deliver),
         Delivery::Unknown if is_replaced => return undelivered(texts::PASSWORD_NOT_DELIVERED.to_owned()),
         Delivery::Unknown if planner.tenant.awaits_revocation() && !database.is_import() => {
-            let note = rotation::note(planner, database, &planner.tenant.status);
-            let note = note.map(|note| format!(" Note: {note}")).unwrap_or_default();
-            return undelivered(format!("{}{note}", texts::REVOCATION_UNCONFIRMED));
+            return undelivered(texts::REVOCATION_UNCONFIRMED.to_owned());
         }
         Delivery::Unknown => {
             let conditions = rotation::conditions(planner, database, &planner.tenant.status);

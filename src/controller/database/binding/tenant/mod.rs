@@ -27,7 +27,7 @@ use super::observation::Observation;
 use super::outcome::{Outcome, Tried};
 use super::report::Ready;
 use super::requests;
-use super::step::{Decided, Step, StepName, add_finalizer};
+use super::step::{Act, Decided, Step, StepName, add_finalizer};
 use super::texts;
 use crate::api::conditions::TenantReason;
 use crate::api::names;
@@ -50,10 +50,15 @@ pub fn plan(tenant: &Tenant, graph: &Graph, context: &Context, now: Timestamp) -
 fn decide(planner: &Planner<'_>) -> Decided {
     let tenant = planner.tenant;
     if tenant.metadata.is_deleting {
-        return Break(release::plan(planner));
+        return Break(
+            requests::record_after_release(tenant, planner.graph).unwrap_or_else(|| release::plan(planner)),
+        );
     }
     if let Some(step) = requests::record_on_tenant(tenant, planner.graph) {
         return Break(step);
+    }
+    if rotation::must_deliver(planner) {
+        return Break(Step::Act(Act::Deliver));
     }
     if let Some(fault) = &tenant.fault {
         return Break(planner.report_error(
@@ -108,6 +113,7 @@ impl<'a> Planner<'a> {
         fields: PostgreSQLTenantStatus,
         ready: Ready<TenantReason>,
     ) -> Step {
+        let (fields, ready) = rotation::with_requests(self, fields, ready);
         // Only a bound Tenant gets the ServerReachable condition.
         let is_bound = fields.database_ref.is_some();
         let server = if is_bound { &self.context.observation } else { &Observation::NotObserved };

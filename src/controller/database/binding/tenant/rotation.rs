@@ -1,14 +1,19 @@
-//! Computes the RotationComplete condition of a Tenant whose Secret has been delivered, and warnings about `rotate` and
-//! `revoke` annotations that have had no effect.
+//! Sees to a Tenant's requests for a new password in every state: delivers the new password, and reports what is answered
+//! and what waits. Also computes the RotationComplete condition.
 
 use super::Planner;
-use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, RotationReason};
+use super::bind::trusted_instance;
+use crate::api::conditions::{
+    Condition, ConditionStatus, DatabaseCondition, DatabaseReason, RotationReason, TenantReason,
+};
 use crate::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
+use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::binding::objects::Database;
-use crate::controller::database::binding::observation::Observation;
-use crate::controller::database::binding::texts;
+use crate::controller::database::binding::observation::{Delivery, Observation};
+use crate::controller::database::binding::report::Ready;
+use crate::controller::database::binding::texts::{self, NOT_REVOKED};
 use crate::controller::database::rotation::Waiting;
 use crate::rules::conditions::{Wanted, merged};
 
@@ -17,7 +22,74 @@ const TYPE: &str = DatabaseCondition::RotationComplete.as_str();
 const IMPORT: &str = "Covenant never changes the password of an imported database. Ask the platform team to set it on \
     the server and where the PostgreSQLDatabase points.";
 
-const NOT_REVOKED: &str = "the revocation is not done, and the old password may still work";
+const NOT_ROTATED: &str = "the requested rotation is not done";
+
+/// The Database of a Tenant that has had a Secret, if the two name each other.
+fn delivered_from<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
+    let tenant = planner.tenant;
+    tenant.status.binding.as_ref()?;
+    let database = planner.graph.database_of(tenant)?;
+    (database.carries(&tenant.metadata.uid) && tenant.records(database)).then_some(database)
+}
+
+/// Whether the Secret must be compared now, because a request may have replaced its password. This holds even if the Tenant
+/// has a problem that otherwise stops deliveries.
+pub(super) fn must_deliver(planner: &Planner<'_>) -> bool {
+    let (tenant, Some(database)) = (planner.tenant, delivered_from(planner)) else { return false };
+    let is_behind = database.status.answered().is_pending(&tenant.status.answered_of_database());
+    planner.context.delivery == Delivery::Due
+        && (tenant.awaits_revocation() || is_behind)
+        && tenant.fault.is_none()
+        && trusted_instance(planner, database, TenantPhase::Bound).is_continue()
+}
+
+/// Adds the state of the requests to any status that is about to be written.
+pub(super) fn with_requests(
+    planner: &Planner<'_>,
+    mut status: PostgreSQLTenantStatus,
+    mut ready: Ready<TenantReason>,
+) -> (PostgreSQLTenantStatus, Ready<TenantReason>) {
+    // Some planners keep the stored message.
+    if let Some(at) =
+        [NOT_REVOKED, NOT_ROTATED].iter().find_map(|note| ready.message.find(&format!(" Note: {note}")))
+    {
+        ready.message.truncate(at);
+    }
+    let (tenant, database) = (planner.tenant, delivered_from(planner));
+    if let Some(database) = database.filter(|_| !tenant.metadata.is_deleting) {
+        if let Delivery::Delivered { answered, login, .. } = &planner.context.delivery {
+            (status.rotation, status.revocation) = (answered.rotate.clone(), answered.revoke.clone());
+            status.login = login.as_deref().cloned();
+        }
+        status.conditions = conditions(planner, database, &status);
+    }
+    let is_import = planner.graph.database_of(tenant).is_some_and(Database::is_import);
+    let pending = tenant.pending_requests().unanswered(&status.answered());
+    let is_delivering = matches!(ready.reason, TenantReason::Ready | TenantReason::DeliveryPending);
+    if status.binding.is_none() || is_import {
+        return (status, ready);
+    }
+    if pending.revoke.is_some() {
+        let cause = match &planner.context.observation {
+            Observation::Unreachable { message } | Observation::Failed { message, .. } => {
+                Some(texts::foreign(message))
+            }
+            _ => None,
+        };
+        let note = match cause.filter(|cause| !ready.message.contains(cause.trim_end_matches('…'))) {
+            Some(cause) => format!("{NOT_REVOKED}: {cause}"),
+            None => {
+                format!("{NOT_REVOKED}. If this persists, the status of the PostgreSQLDatabase says why.")
+            }
+        };
+        if !ready.message.contains(texts::PASSWORD_NOT_DELIVERED) {
+            ready.message = format!("{} Note: {note}", ready.message);
+        }
+    } else if pending.rotate.is_some() && !is_delivering {
+        ready.message = format!("{} Note: {NOT_ROTATED}.", ready.message);
+    }
+    (status, ready)
+}
 
 /// Returns the conditions of `status` with RotationComplete updated.
 ///
@@ -68,6 +140,11 @@ pub(super) fn conditions(
         Observation::Unreachable { message } | Observation::Failed { message, .. } if is_unfinished => {
             (RotationReason::RotationBlocked, format!("The rotation waits: {}", texts::foreign(message)))
         }
+        // Covenant closes no login while the stored one does not work, so it cannot promise that only one is open.
+        Observation::Failed { reason: DatabaseReason::CredentialRefused, message } => (
+            RotationReason::RotationBlocked,
+            format!("The logins are not verified: {}", texts::foreign(message)),
+        ),
         _ if is_unfinished && !was_unfinished => begun(),
         _ => return status.conditions.clone(),
     };
@@ -89,14 +166,6 @@ pub(super) fn note(
         let is_asked = tenant.requests.is_pending(&answered);
         return is_asked
             .then(|| format!("{ROTATE_ANNOTATION} and {REVOKE_ANNOTATION} have no effect here. {IMPORT}"));
-    }
-    if tenant.requests.wants_revocation(&answered) {
-        return Some(match &planner.context.observation {
-            Observation::Unreachable { message } | Observation::Failed { message, .. } => {
-                format!("{NOT_REVOKED}: {}", texts::foreign(message))
-            }
-            _ => format!("{NOT_REVOKED}. If this persists, the status of the PostgreSQLDatabase says why."),
-        });
     }
     (tenant.rotation.is_none() && tenant.requests.wants_rotation(&answered)).then(|| {
         format!(

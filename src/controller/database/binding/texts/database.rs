@@ -57,16 +57,6 @@ pub(crate) const BOUND_UNVERIFIED: &str =
 pub(crate) const AVAILABLE: &str = "The database was verified and is free to be bound.";
 pub(crate) const BOUND: &str = "The database is bound and was verified.";
 
-pub(crate) const IMPORT_IS_NOT_ROTATED: &str = "the annotation database.ayatori.ddupan.top/rotate or revoke has no effect on an \
-    imported database: set the password on the server and where spec.credentialRef points, and remove the annotation";
-
-pub(crate) fn rotation_waits(cause: &str) -> String {
-    format!(
-        "the new password is not verified yet, and is tried again: {}",
-        foreign(cause).trim_end_matches('.')
-    )
-}
-
 pub(crate) fn password_is_inherited(name: &str) -> String {
     format!(
         "the former tenant can still log in, because the re-opening has kept its password. To replace it and end all sessions: {}",
@@ -75,14 +65,18 @@ pub(crate) fn password_is_inherited(name: &str) -> String {
 }
 
 pub(crate) const PROVISIONING: &str = "The database, its role and its credential are being created.";
-pub(crate) const DROP_BEGINS: &str = "The server has not been inspected yet.";
+pub(crate) const DROP_QUEUED: &str = "it has no connection to the server yet";
+pub(crate) const PASSWORD_CHANGED: &str = "the database was kept, but the server refuses the stored login: its password has \
+    changed, or the role was closed. After a restore, an earlier password may work again";
+pub(crate) const KEPT_AND_LOST: &str =
+    "Covenant dropped nothing, but the database or its role is missing from the server, or has another owner";
 
 /// Sanitizes a message that quotes a server.
 pub(crate) fn from_server(message: &str) -> String {
     foreign_within(message, MAX_MESSAGE_BYTES)
 }
 
-fn abandon_command(database: &Database) -> String {
+pub(super) fn abandon_command(database: &Database) -> String {
     format!(
         "kubectl annotate pgdb {} {}=true (needs the verb reopen).",
         database.metadata.name,
@@ -111,19 +105,21 @@ pub(crate) fn drop_failed(message: &str, database: &Database) -> String {
     )
 }
 
-pub(crate) fn drop_given_up(database: &Database) -> String {
+/// The message for a drop that was given up after its start. `left` is what the server showed then, if it answered.
+pub(crate) fn drop_given_up(database: &Database, left: Option<&str>) -> String {
     let Database { database: name, login_role, instance, .. } = database;
-    let text = format!(
-        "The object is gone, and the drop was not completed. What is left of database \"{name}\" and role \"{login_role}\" stays \
-         on PostgreSQLInstance \"{instance}\", with the credential."
-    );
-    if database.is_import() {
-        return text;
+    let text = format!("The drop on PostgreSQLInstance \"{instance}\" was given up after it had started.");
+    match left {
+        Some(left) => format!("{text} {left}"),
+        None if database.is_import() => {
+            format!("{text} Covenant could not see whether the database \"{name}\" still exists.")
+        }
+        None => format!(
+            "{text} Covenant could not see what is left of database \"{name}\" and role \"{login_role}\". They may be gone, \
+             closed, or named \"{}\".",
+            drop_name(&database.metadata.uid)
+        ),
     }
-    format!(
-        "{text} If the drop had begun, they are closed, and may be named \"{}\".",
-        drop_name(&database.metadata.uid)
-    )
 }
 
 /// The message for a finished drop that left the database or the role on the server.
@@ -239,7 +235,7 @@ pub(crate) fn releasing(bound: &TenantRef) -> String {
 }
 
 /// The message for a Released Database, which was kept after its Tenant was deleted. `is_awaited` is true if a new Tenant of
-/// the same name is waiting for this Database.
+/// the same name is waiting for this Database. `finding` is what the last check has found wrong on the server.
 ///
 /// The message warns that the former team may still have access, even after a password change. The change may have happened
 /// before the Tenant was deleted, and `status` does not show when it did.
@@ -248,21 +244,26 @@ pub(crate) fn released(
     bound: &TenantRef,
     status: &PostgreSQLDatabaseStatus,
     is_awaited: bool,
+    finding: Option<&str>,
 ) -> String {
+    let revoke =
+        || format!(" To lock the former team out: {}", Request::Revoke.on_database(&database.metadata.name));
     let mut lock_out = String::new();
     let kept = if database.is_import() {
         "the database was kept. Its password still works until it is changed on the server".to_owned()
     } else if !status.pending_requests.unanswered(&status.answered()).is_empty() || status.login_was_open {
         "the database was kept. A new password was requested".to_owned()
+    } else if let Some(finding) = finding {
+        lock_out = revoke();
+        finding.to_owned()
     } else if !status.answered().is_empty() {
-        lock_out =
-            format!(" To lock the former team out: {}", Request::Revoke.on_database(&database.metadata.name));
+        lock_out = revoke();
         "the database was kept. The former team may still be able to log in, unless the password was replaced after the release"
             .to_owned()
     } else if database.status.attempt.is_some() {
         format!(
             "the database was kept. Its password still works until the annotation {} asks for a new one",
-            names::ROTATE_ANNOTATION
+            names::REVOKE_ANNOTATION
         )
     } else {
         // Do not claim that nothing was provisioned: `status.attempt` may have been lost in a restore from backup.
@@ -333,7 +334,8 @@ pub(crate) fn cannot_drop(name: &str) -> String {
     .text()
 }
 
-pub(crate) fn retained(database: &str, login_role: &str, instance: &str) -> String {
+pub(crate) fn retained(retained: &Database) -> String {
+    let Database { database, login_role, instance, .. } = retained;
     format!(
         "The object is gone. Database \"{database}\" and role \"{login_role}\" on PostgreSQLInstance \"{instance}\" were \
          left as they are, with their credential."

@@ -1,5 +1,5 @@
-//! Runs the steps of a password rotation, which change the PostgreSQL server and the credential store.
+//! Carries out the steps of a password change, on the PostgreSQL server and in the credential store.
 
+mod logins;
 mod overlap;
 mod reset;
-mod revoke;

@@ -1,18 +1,24 @@
-//! Functions that Covenant no longer uses, kept for code written against earlier versions of this crate.
+//! Items that Covenant no longer uses, kept for code written against earlier versions of this crate.
+#![expect(deprecated, reason = "these items use each other")]
 
+mod overlap;
+mod reset;
+
+pub use self::overlap::OverlapStep;
+pub use self::reset::{Reset, ResetPlanner};
 use super::blockers::username_blocker;
-use super::{Consumer, Reset, ResetPlanner, Rotation, RotationPlanner, twin_name};
+use super::{Consumer, Rotation, RotationPlanner, twin_name};
 
 impl RotationPlanner<'_> {
     /// Whether a password reset is requested or in progress, without regard to the roles on the server.
-    #[deprecated(note = "use `ResetPlanner::reset`")]
+    #[deprecated(note = "the controller lists a Database's duties instead")]
     pub fn reset(&self) -> Reset {
         self.reset_planner(true).reset()
     }
 
     /// The rotation state to store with the new password when a password reset begins. `is_open` is whether either of the
     /// database's two login roles may log in.
-    #[deprecated(note = "use `ResetPlanner::begin`")]
+    #[deprecated(note = "the controller lists a Database's duties instead")]
     pub fn begin_reset(&self, is_open: bool) -> Rotation {
         self.reset_planner(is_open).begin()
     }

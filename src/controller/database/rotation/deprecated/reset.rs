@@ -1,7 +1,6 @@
-//! Plans a *reset*, which replaces the owner role's password immediately. A reset may also terminate sessions and restore
-//! LOGIN.
+//! The former planner of a *reset*, which replaces the owner role's password immediately.
 
-use super::{Method, Rotation, RotationPlanner};
+use crate::controller::database::rotation::{Method, Rotation, RotationPlanner};
 
 /// The progress of a reset, which replaces the owner role's password immediately.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -16,6 +15,8 @@ pub enum Reset {
 }
 
 /// The inputs for deciding whether to replace the owner role's password immediately.
+#[doc(hidden)]
+#[deprecated(note = "the controller lists a Database's duties instead")]
 #[derive(Clone, Copy, Debug)]
 pub struct ResetPlanner<'a> {
     /// The `rotate` and `revoke` requests, and the stored rotation state.
@@ -84,6 +85,3 @@ impl ResetPlanner<'_> {
         !self.rotation.is_taken && (has_access || self.rotation.has_two_logins())
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,0 +1,72 @@
+//! Sums up a Database's duties as the observation from which its Ready condition is written.
+
+use super::act::Known;
+use super::job::Worker;
+use super::stop::Stop;
+use crate::api::conditions::DatabaseReason;
+use crate::controller::database::binding::{Observation, Verification};
+use crate::controller::database::duties::{Cause, Duties, Duty, Scope, State};
+use crate::controller::database::rotation::twin_name;
+
+impl Worker<'_> {
+    /// The observation for `duties`, none of which is runnable.
+    pub(super) fn observation(&self, duties: &Duties, known: Known) -> Result<Observation, Stop> {
+        if let Scope::Drop(_) = self.facts().scope {
+            let kept_role = self.database.is_import().then(|| self.database.login_role.clone());
+            let dropped = Observation::Dropped { kept_role, kept_database: known.found.database.is_some() };
+            return duties.cause(Duty::Drop).map_or(Ok(dropped), blocked);
+        }
+        if let Some(Cause::Failed(_, cause)) = duties.cause(Duty::SetPassword)
+            && known.findings.has_ended_access
+            && duties.is_done(Duty::Revoke)
+        {
+            let message = format!(
+                "The revocation has closed the logins and ended their sessions. The new password is still to come: {cause}"
+            );
+            return Err(Stop::Failed(DatabaseReason::CredentialRefused, message));
+        }
+        let provision = duties.cause(Duty::Provision);
+        let lost = provision.filter(|cause| matches!(cause, Cause::Failed(DatabaseReason::DatabaseLost, _)));
+        match lost.or(duties.cause(Duty::Revoke)).or(provision) {
+            Some(cause) => blocked(cause),
+            None => {
+                Ok(self.verification(duties, known).map_or(Observation::NotYet, |found| self.verified(found)))
+            }
+        }
+    }
+
+    /// The result of the login, brought up to date with the steps that followed it.
+    fn verification(&self, duties: &Duties, mut known: Known) -> Option<Verification> {
+        let verification = known.verification.take().filter(|_| known.findings.has_logged_in)?;
+        let stored = known.stored()?;
+        let credential = &stored.credential;
+        self.record_test(&credential.username, &credential.password);
+        let rotation_waits =
+            [Duty::Retire, Duty::Switch].into_iter().find_map(|duty| match duties.state(duty) {
+                State::Blocked(Cause::Waiting(waiting)) => Some(waiting.clone()),
+                _ => None,
+            });
+        let due = || self.tenant?.rotation?.due_time(credential.changed_at);
+        Some(Verification {
+            answered: credential.rotation.database.clone(),
+            tenant_revocation: credential.rotation.tenant.revoke.clone(),
+            is_password_inherited: self.is_password_inherited(credential),
+            twin_role: known.found.own_twin().map(|_| twin_name(&self.database.login_role)),
+            credential_url: stored.url(),
+            recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),
+            rotation_waits,
+            ..verification
+        })
+    }
+}
+
+fn blocked(cause: &Cause) -> Result<Observation, Stop> {
+    match cause {
+        Cause::Failed(reason, message) => Err(Stop::Failed(*reason, message.clone())),
+        Cause::Server(message) => Err(Stop::Unreachable(message.clone())),
+        Cause::NoAttempt => Ok(Observation::Clear),
+        Cause::After(_) | Cause::Waiting(_) | Cause::Binding(_) | Cause::Abandoned(_) => {
+            Ok(Observation::NotYet)
+        }
+    }
+}

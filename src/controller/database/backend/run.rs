@@ -1,0 +1,230 @@
+//! Fulfils the duties of one Database: lists them, runs the first runnable action, and lists again.
+//!
+//! The call may wait long for its connection, and the objects that it was given may be outdated by then. So before an action
+//! that closes a login, changes a password or drops, it reads everything again while it holds the connection, and decides
+//! anew.
+
+use std::borrow::Cow;
+
+use parking_lot::Mutex;
+
+use super::act::Known;
+use super::job::Worker;
+use super::pool::{Connection, Pool};
+use super::stop::Stop;
+use super::{Change, Check, Job, PostgresBackend, Report};
+use crate::api::conditions::DatabaseReason;
+use crate::controller::database::binding::Observation;
+use crate::controller::database::credentials::Stored;
+use crate::controller::database::duties::{self, Action, Cause, Duties, Duty, Findings, Scope, Server};
+use crate::controller::database::provision::{Creation, DropCause, Found};
+use crate::controller::database::rotation::Waiting;
+use crate::process::clock;
+
+/// The limit on actions in one call. It is enough to finish one rotation and begin the next.
+const MAX_ACTIONS: usize = 32;
+/// How often one call decides again because something has changed meanwhile.
+const MAX_OUTDATED: usize = 3;
+
+impl PostgresBackend {
+    pub(super) async fn run(&self, job: &Job, scope: Scope) -> Report<Check> {
+        let (pool, changes) = (self.pool(&job.instance), Mutex::default());
+        let mut run = Run {
+            backend: self,
+            pool: &pool,
+            changes: &changes,
+            job: Cow::Borrowed(job),
+            scope,
+            created: None,
+        };
+        let mut result = run.fulfil().await;
+        // If another replica has deleted the Database during CREATE DATABASE, nobody else will drop the new database.
+        if let Some(cause) = run.created
+            && !matches!(result.observation, Observation::Verified { .. })
+            && run.worker().was_dropped_meanwhile().await.unwrap_or(false)
+        {
+            run.scope = Scope::Drop(cause);
+            result = run.fulfil().await;
+        }
+        if scope == Scope::Provision && matches!(result.observation, Observation::Verified { .. }) {
+            run.worker().record_credential_uid().await;
+        }
+        result.has_other_requests = requests(&run.job) != requests(job);
+        Report { result, changes: changes.into_inner() }
+    }
+}
+
+fn requests(job: &Job) -> impl PartialEq {
+    (job.database.requests.clone(), job.tenant.as_ref().map(|tenant| tenant.requests.clone()))
+}
+
+struct Run<'a> {
+    backend: &'a PostgresBackend,
+    pool: &'a Pool,
+    changes: &'a Mutex<Vec<Change>>,
+    /// The newest objects that this call has seen.
+    job: Cow<'a, Job>,
+    scope: Scope,
+    /// The database that this call has created.
+    created: Option<DropCause>,
+}
+
+impl<'a> Run<'a> {
+    fn worker(&self) -> Worker<'_> {
+        Worker::new(self.backend, &self.job, self.scope, self.pool, self.changes)
+    }
+
+    fn duties(&self, known: &Known) -> Duties {
+        duties::list(&self.worker().facts(), Server::Seen(&known.seen()))
+    }
+
+    async fn fulfil(&mut self) -> Check {
+        let is_drop = matches!(self.scope, Scope::Drop(_));
+        let (duties, result) = if self.job.database.is_import() && !is_drop {
+            (Duties::default(), self.worker().import().await)
+        } else {
+            match Box::pin(self.run_actions()).await {
+                Ok((duties, known)) => {
+                    let result = self.worker().observation(&duties, known);
+                    (duties, result)
+                }
+                Err(stop) => {
+                    (duties::list(&self.worker().facts(), Server::Unusable(stop.message())), Err(stop))
+                }
+            }
+        };
+        let observation = match result {
+            Ok(observation) => observation,
+            Err(stop) if is_drop => stop.into(),
+            Err(stop) => self.worker().with_delivered_login_checked(stop).await.into(),
+        };
+        Check { observation, duties, has_other_requests: false }
+    }
+
+    /// Runs actions until none is runnable. A failed action blocks only its own duty. Fails if the server or the objects
+    /// cannot be read.
+    async fn run_actions(&mut self) -> Result<(Duties, Known), Stop> {
+        let is_owner_cleared = self.pool.has_cleared_owner(&self.job.database.metadata.uid);
+        let mut known = Known {
+            stored: self.read_credential().await,
+            found: Found::default(),
+            former_uid: self.job.database.former_uid.clone(),
+            findings: Findings { is_owner_cleared, ..Findings::default() },
+            verification: None,
+        };
+        let mut connection = self.connect(&mut known).await?;
+        let (mut is_live, mut outdated) = (false, 0);
+        for _ in 0..MAX_ACTIONS {
+            let mut duties = self.duties(&known);
+            if !is_live && duties.next().is_some_and(|(_, action)| action.needs_live_objects()) {
+                self.read_again(&mut connection, &mut known).await?;
+                duties = self.duties(&known);
+            }
+            let Some((duty, action)) = duties.next().map(|(duty, action)| (duty, action.clone())) else {
+                if duties.cause(Duty::Provision) == Some(&Cause::NoAttempt) {
+                    self.worker().check_locale(&mut connection, &known.found).await?;
+                }
+                return Ok((duties, known));
+            };
+            let has_effects = action.needs_live_objects();
+            let result = if let Action::Create(step) = action {
+                // Give the connection back after each step, so that a burst of new databases does not delay other work.
+                let result = self.create(step, connection, &mut known).await;
+                connection = self.connect(&mut known).await?;
+                if let (Creation::CreateDatabase, Ok(()), Some(found)) =
+                    (step, &result, &known.found.database)
+                {
+                    self.created = Some(DropCause::Creation { database_oid: found.oid });
+                }
+                result
+            } else {
+                if has_effects {
+                    self.worker().check_leadership()?;
+                }
+                self.worker().act(action, &mut connection, &mut known).await
+            };
+            is_live = has_effects || matches!(result, Err(Stop::Outdated));
+            match result {
+                Ok(()) => {}
+                Err(Stop::Outdated) if outdated < MAX_OUTDATED => outdated += 1,
+                Err(Stop::Failed(reason, message)) => {
+                    known.findings.failures.push((duty, failure(duty, reason, message)))
+                }
+                Err(stop) => return Err(stop),
+            }
+            if is_live {
+                self.read_again(&mut connection, &mut known).await?;
+            }
+        }
+        Err(Stop::Outdated)
+    }
+
+    async fn create(
+        &self,
+        step: Creation,
+        connection: Connection<'_>,
+        known: &mut Known,
+    ) -> Result<(), Stop> {
+        let former_uid = known.former_uid.as_deref();
+        let created =
+            self.worker().create(step, connection, known.stored(), &known.found, former_uid).await?;
+        if created.is_some() {
+            known.replace(Ok(created));
+        }
+        known.forget();
+        Ok(())
+    }
+
+    async fn connect(&self, known: &mut Known) -> Result<Connection<'a>, Stop> {
+        let connection = self.pool.connection(&self.job.instance, self.job.database.tenant_namespace()).await;
+        let mut connection = connection.map_err(Stop::Unreachable)?;
+        self.find(&mut connection, known).await?;
+        Ok(connection)
+    }
+
+    async fn find(&self, connection: &mut Connection<'_>, known: &mut Known) -> Result<(), Stop> {
+        let worker = self.worker();
+        known.found = worker.find(connection).await?;
+        known.former_uid = worker.marked_former_uid(&known.found).or(known.former_uid.take());
+        Ok(())
+    }
+
+    async fn read_credential(&self) -> Result<Option<Stored>, String> {
+        let database = &self.job.database;
+        if database.is_import() {
+            return Ok(None);
+        }
+        self.backend.credentials.read(&database.metadata.uid).await.map_err(|error| error.to_string())
+    }
+
+    /// Reads the credential, the catalog and the objects, in that order. A request is then never older than the credential
+    /// that may have answered it.
+    async fn read_again(&mut self, connection: &mut Connection<'_>, known: &mut Known) -> Result<(), Stop> {
+        // A store that is down would keep the connection waiting.
+        if known.stored.is_ok() {
+            known.replace(self.read_credential().await);
+        }
+        self.find(connection, known).await?;
+        if matches!(self.scope, Scope::Drop(DropCause::Creation { .. })) {
+            return Ok(());
+        }
+        let live = self.worker().read_job().await?;
+        // The planner has chosen the scope for the spec that it saw.
+        if live.database.metadata.generation != self.job.database.metadata.generation {
+            self.scope = Scope::Access;
+        }
+        self.job = Cow::Owned(live);
+        Ok(())
+    }
+}
+
+/// A failed step of a rotation with overlap blocks the rotation, but the database still counts as verified.
+fn failure(duty: Duty, reason: DatabaseReason, mut message: String) -> Cause {
+    if !matches!(duty, Duty::Retire | Duty::Switch) {
+        return Cause::Failed(reason, message);
+    }
+    if !message.ends_with(['.', ';']) {
+        message.push('.');
+    }
+    Cause::Waiting(Waiting::blocked(&[message], clock::now()))
+}

@@ -1,0 +1,179 @@
+//! Puts a Database's duties before its state, so that no state can hide a request.
+//!
+//! The planners of the states call the backend only to provision or to drop. In all other states, this module calls it to
+//! end access. It also writes each answered and each blocked request into the status, whichever planner wrote the rest.
+
+use std::borrow::Cow;
+
+use jiff::Timestamp;
+
+use super::{Planner, plan_by_state};
+use crate::api::conditions::{DatabaseReason, READY, RotationReason};
+use crate::api::phases::DatabasePhase;
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::controller::database::binding::context::Context;
+use crate::controller::database::binding::graph::Graph;
+use crate::controller::database::binding::objects::Database;
+use crate::controller::database::binding::observation::{Crds, Observation};
+use crate::controller::database::binding::report::Ready;
+use crate::controller::database::binding::step::{Act, EventReason, Operation, Status, Step, StepName};
+use crate::controller::database::binding::{requests, texts};
+use crate::controller::database::duties::{self, Cause, Duties, Duty, Facts, Scope, Server, State};
+use crate::controller::database::provision::DropCause;
+
+/// The next step for a Database.
+pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestamp) -> Step {
+    let none = Duties::default();
+    let server = match &context.observation {
+        Observation::Due => Server::Due,
+        Observation::NotYet => Server::NOT_INSPECTED,
+        Observation::Unreachable { message } | Observation::Failed { message, .. } => {
+            Server::Unusable(message)
+        }
+        _ => Server::Checked(&none),
+    };
+    plan_duties(database, graph, context, server, now).0
+}
+
+/// The next step for a Database, and what the backend may do if that step calls it.
+pub(crate) fn plan_duties(
+    database: &Database,
+    graph: &Graph,
+    context: &Context,
+    server: Server<'_>,
+    now: Timestamp,
+) -> (Step, Scope) {
+    if let Some(step) = requests::record_on_database(database) {
+        return (step, Scope::Access);
+    }
+    let planner = Planner { database, graph, context, server, now };
+    let facts = Facts::new(database, graph.bound_tenant(database), Scope::Access, now);
+    let is_concerned = facts.asks_for(Duty::SetPassword) || facts.needs_checks();
+    let untrusted = is_concerned.then(|| planner.instance().err()).flatten();
+    let server = untrusted.as_ref().map_or(server, |blocker| Server::Unusable(&blocker.message));
+    let duties = duties::list(&facts, server);
+
+    let plain = without_notes(database, &duties);
+    let planner = Planner { database: &plain, ..planner };
+    let step = plan_by_state(&planner);
+    // A request comes before the state's next write, which may be refused. A routine check waits for that write.
+    let is_stalled = step.as_write().is_none() || context.tried.is_some();
+    let is_check_due = matches!(server, Server::Due) && facts.needs_checks() && is_stalled;
+    match step {
+        Step::Act(Act::Drop) => (step, Scope::Drop(DropCause::Deletion)),
+        Step::Act(_) => (step, Scope::Provision),
+        _ if duties.next().is_some() || is_check_due => (Step::Act(Act::Provision), Scope::Access),
+        _ => {
+            let step = after_revocation(&planner, &facts, &duties, step);
+            (with_notes(step, database, &plain.status, &notes(&facts, &duties)), Scope::Access)
+        }
+    }
+}
+
+/// The Database as the planners of the states see it: with the answered requests in its status, and without the notes about
+/// blocked ones.
+fn without_notes<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, Database> {
+    let mut plain = Cow::Borrowed(database);
+    if let Some(message) = database.message().and_then(texts::without_duties) {
+        set_message(&mut plain.to_mut().status, |_| message.to_owned());
+    }
+    if let Some(answered) = duties.answered.as_ref().filter(|_| database.message().is_some()) {
+        let pending = database.pending_requests();
+        if pending.rotate.is_some() && pending.rotate == answered.rotate {
+            plain.to_mut().status.rotation = pending.rotate;
+        }
+        if pending.revoke.is_some() && pending.revoke == answered.revoke {
+            plain.to_mut().status.revocation = pending.revoke;
+        }
+        if database.status.login_was_open {
+            plain.to_mut().status.login_was_open = false;
+        }
+    }
+    plain
+}
+
+fn set_message(status: &mut PostgreSQLDatabaseStatus, message: impl FnOnce(&str) -> String) {
+    if let Some(ready) = status.conditions.iter_mut().find(|condition| condition.type_ == READY) {
+        ready.message = message(&ready.message);
+    }
+}
+
+/// The blocked duties that the Ready message must name, with their causes.
+fn notes<'a>(facts: &Facts<'_>, duties: &'a Duties) -> Vec<(Duty, &'a str)> {
+    let is_blocked = |duty: &Duty| facts.asks_for(*duty) && !duties.is_done(*duty);
+    let request = [Duty::Revoke, Duty::SetPassword].into_iter().find(is_blocked);
+    let request = request.map(|duty| (duty, duties.cause(duty).map_or("", Cause::message)));
+    // The Tenant's RotationComplete reports an ordinary wait.
+    let retirement = match duties.state(Duty::Retire) {
+        State::Blocked(Cause::Waiting(waiting)) if waiting.reason == RotationReason::RotationBlocked => {
+            Some((Duty::Retire, waiting.message.as_str()))
+        }
+        _ => None,
+    };
+    request.into_iter().chain(retirement).collect()
+}
+
+/// Adds `notes` to the status that `step` writes. If it writes none, first brings the stored status up to date from `plain`.
+fn with_notes(
+    mut step: Step,
+    stored: &Database,
+    plain: &PostgreSQLDatabaseStatus,
+    notes: &[(Duty, &str)],
+) -> Step {
+    let add = |status: &mut PostgreSQLDatabaseStatus| {
+        set_message(status, |message| texts::with_duties(message, notes))
+    };
+    match &mut step {
+        _ if notes.is_empty() && *plain == stored.status => return step,
+        Step::Write(write) if write.name == StepName::RemoveDatabaseFinalizer => return step,
+        Step::Write(write) => {
+            if let Operation::ReplaceStatus { status: Status::Database(status), .. } = &mut write.operation {
+                add(status);
+                return if **status == stored.status { Step::Idle } else { step };
+            }
+        }
+        Step::Idle | Step::Wait | Step::Act(_) => {}
+    }
+    let mut status = plain.clone();
+    add(&mut status);
+    if status == stored.status {
+        return step;
+    }
+    let (object, status) = (stored.metadata.clone(), Status::Database(status.into()));
+    Step::write(StepName::ReportStatus, Operation::ReplaceStatus { object, status })
+}
+
+/// Keeps the finalizer for a blocked revocation, but only while the server answers. Otherwise an Event says that the
+/// revocation was left undone.
+fn after_revocation(planner: &Planner<'_>, facts: &Facts<'_>, duties: &Duties, step: Step) -> Step {
+    let (database, context) = (planner.database, planner.context);
+    let Some(write) = step.as_write().filter(|write| write.name == StepName::RemoveDatabaseFinalizer) else {
+        return step;
+    };
+    let has_password = database.status.attempt.is_some() || database.status.identity.is_some();
+    let is_open =
+        facts.asks_for(Duty::Revoke) && !(duties.is_done(Duty::Revoke) && duties.is_done(Duty::SetPassword));
+    if !is_open
+        || !has_password
+        || database.is_import()
+        || matches!(context.observation, Observation::Dropped { .. })
+    {
+        return step;
+    }
+    let is_down = matches!(
+        (planner.server, &context.observation),
+        (Server::Unusable(_), Observation::Unreachable { .. })
+    );
+    let instance = planner.graph.instance(&database.instance);
+    let answers = !is_down
+        && instance.is_some_and(|instance| instance.fault.is_none() && !instance.is_another_server());
+    if answers && !database.is_abandoned && context.crds != Crds::Deleted {
+        let ready =
+            Ready::no(DatabaseReason::DeletionBlocked, texts::deletion_waits_for_revocation(database));
+        return planner.stay(DatabasePhase::Deleting, ready);
+    }
+    let kept = write.event.as_ref().map(|event| event.message.as_str());
+    let message =
+        texts::revocation_given_up(kept, duties.is_done(Duty::Revoke) && database.status.identity.is_some());
+    step.with_event(EventReason::DatabaseRetained, message)
+}

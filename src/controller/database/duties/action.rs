@@ -1,0 +1,91 @@
+//! The single steps that fulfil a duty. The backend carries them out, and makes no decision itself.
+
+use jiff::Timestamp;
+
+use crate::controller::database::provision::{Creation, DropAction};
+use crate::controller::database::rotation::Rotation;
+
+/// One step of a duty. Each is idempotent.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Action {
+    /// Read the stored credential and the server's catalog.
+    Inspect,
+    /// Replace the rotation state that is stored with the credential. No password changes.
+    StoreState(Rotation),
+    /// Store the credential that was backed up with the Database, if it was restored and logs in.
+    FindRestored,
+    /// Create a missing part of the database.
+    Create(Creation),
+    /// Log in with the stored credential.
+    Verify,
+    /// Read the login in the Tenant's Secret. With `tries_other`, also test that login if it is for the other role.
+    ReadSecret { tries_other: bool },
+    /// Find the Pods that use the Tenant's Secret, and the clients that are connected as this role.
+    FindUsers(String),
+
+    /// Check with a dry run that a new password could be written to the Tenant's Secret.
+    TryDelivery,
+    /// Store a new password next to the current one, with this rotation state.
+    StoreNext(Rotation),
+    /// Close these roles and end their sessions. `was_open` must be recorded before that commits.
+    CloseLogins { roles: Vec<String>, was_open: bool },
+    /// Give the owner the new password, close the twin, and store that password as the current one.
+    SetPassword {
+        /// Whether to give the owner LOGIN too.
+        opens_owner: bool,
+        /// Whether to move the credential to the configured store first.
+        relocates: bool,
+    },
+
+    /// Create the twin if it is missing, and check that the application could use the other login.
+    PrepareSwitch,
+    /// Open the other role with the new password, test it, and store it as the current login.
+    Switch,
+    /// Discard the new password of a cancelled switch, and schedule the other role to be closed.
+    CancelSwitch,
+    /// Store when the Tenant's Secret received the current login.
+    RecordDelivery(Timestamp),
+    /// Close the old login role, if it exists, end its sessions, and store that the overlap is over.
+    Retire(Option<String>),
+    /// Give the retired owner LOGIN and no password, so that only its scheduled jobs can run.
+    ClearOwnerPassword,
+
+    /// Write the start of the drop to the Database's status.
+    StartDrop,
+    /// End the sessions of the roles that are being dropped.
+    EndSessions,
+    /// Take this step in dropping a database that Covenant created.
+    Drop(DropAction),
+    /// Log in as the owner of an imported database, and drop it.
+    DropImported,
+}
+
+impl Action {
+    /// Whether the action leads to a closed login, a changed password or lost data. Such an action runs only if it was
+    /// decided from objects that were read from the API server while the connection was held.
+    pub(crate) const fn needs_live_objects(&self) -> bool {
+        match self {
+            Self::Inspect
+            | Self::FindRestored
+            | Self::Create(_)
+            | Self::Verify
+            | Self::ReadSecret { .. }
+            | Self::FindUsers(_)
+            | Self::TryDelivery
+            | Self::RecordDelivery(_) => false,
+            Self::StoreState(_)
+            | Self::StoreNext(_)
+            | Self::CloseLogins { .. }
+            | Self::SetPassword { .. }
+            | Self::PrepareSwitch
+            | Self::Switch
+            | Self::CancelSwitch
+            | Self::Retire(_)
+            | Self::ClearOwnerPassword
+            | Self::StartDrop
+            | Self::EndSessions
+            | Self::Drop(_)
+            | Self::DropImported => true,
+        }
+    }
+}

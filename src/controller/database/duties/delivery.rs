@@ -1,0 +1,52 @@
+//! Decides whether the stored login may replace the one in the Tenant's Secret.
+//!
+//! The stored credential may come from a backup, or may not have reached the server yet. So it replaces a delivered password
+//! only if Covenant has logged in with it since the last delivery, or has just set it.
+
+use sha2::{Digest as _, Sha256};
+
+/// The Tenant's message while its Secret waits for a test of the stored login.
+pub(crate) const UNTESTED: &str = "The stored password is not the one that was last delivered. The Secret stays as it is \
+    until Covenant has logged in with the stored one.";
+
+/// Identifies a user name and password, so that the password itself need not stay in memory.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct LoginDigest([u8; 32]);
+
+impl LoginDigest {
+    pub(crate) fn of(username: &str, password: &str) -> Self {
+        Self(Sha256::new().chain_update(username).chain_update([0]).chain_update(password).finalize().into())
+    }
+}
+
+/// What this process knows about the logins of one database.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct TestedLogins {
+    /// The login that has worked, or was set, since the last delivery.
+    tested: Option<LoginDigest>,
+    /// The login that the Secret was last seen to hold.
+    delivered: Option<LoginDigest>,
+}
+
+impl TestedLogins {
+    pub(crate) const fn record_test(&mut self, login: LoginDigest) {
+        self.tested = Some(login);
+    }
+
+    /// Uses up the test. If the Secret later has another password, someone may have changed it on the server too.
+    pub(crate) fn record_delivery(&mut self, login: LoginDigest) {
+        self.tested.take_if(|tested| *tested == login);
+        self.delivered = Some(login);
+    }
+
+    /// Whether `stored` may overwrite another login in the Secret.
+    pub(crate) fn may_replace(&self, stored: LoginDigest) -> bool {
+        self.tested == Some(stored)
+    }
+
+    /// Whether someone else has changed the stored login. It must then be tested even if the Secret has it too, because
+    /// both may have been restored.
+    pub(crate) fn is_unknown(&self, stored: LoginDigest) -> bool {
+        !self.may_replace(stored) && self.delivered.is_some_and(|delivered| delivered != stored)
+    }
+}

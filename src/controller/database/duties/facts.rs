@@ -1,0 +1,255 @@
+//! The inputs from which the duties of a Database are listed.
+
+use jiff::Timestamp;
+
+use super::{Cause, Duties, Duty, State};
+use crate::api::postgresql_database::{Release, ServerIdentity};
+use crate::api::postgresql_tenant::rotation::Requests;
+use crate::controller::database::binding::{Database, Tenant};
+use crate::controller::database::provision::{DropCause, Found, FoundRole, marked_roles, marker};
+use crate::controller::database::rotation::{Consumer, Method, Rotation, RotationPlanner, twin_name};
+
+/// What the Database's binding allows on the server. Every scope allows ending access.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scope {
+    /// Nothing is created or dropped: the Database is released, contested, or on its way to another state.
+    Access,
+    /// The Database holds its names, and is bound or free. Its missing parts may be created.
+    Provision,
+    /// The database may be dropped.
+    Drop(DropCause),
+}
+
+/// The objects and the time.
+#[derive(Clone, Copy)]
+pub(crate) struct Facts<'a> {
+    pub(crate) database: &'a Database,
+    /// The Tenant that uses the database.
+    pub(crate) tenant: Option<&'a Tenant>,
+    pub(crate) scope: Scope,
+    pub(crate) now: Timestamp,
+}
+
+/// What is known about the database on its server.
+#[derive(Clone, Copy)]
+pub(crate) enum Server<'a> {
+    /// The server cannot be used, for this cause.
+    Unusable(&'a str),
+    /// The server can be used, and the database must be looked at.
+    Due,
+    /// The backend is looking at the database now.
+    Seen(&'a Seen<'a>),
+    /// The backend has looked at the database recently, and ended with these duties.
+    Checked(&'a Duties),
+}
+
+impl Server<'_> {
+    pub(crate) const NOT_INSPECTED: Self = Self::Unusable("The server has not been inspected yet.");
+}
+
+/// What the backend has read while it holds a connection.
+pub(crate) struct Seen<'a> {
+    pub(crate) found: &'a Found,
+    /// The stored credential, `None` if there is none, or why the store cannot be read.
+    pub(crate) stored: Result<Option<StoredLogin<'a>>, &'a str>,
+    /// The UID that the Database had before a restore, if its role may be taken over.
+    pub(crate) former_uid: Option<&'a str>,
+    pub(crate) findings: &'a Findings,
+}
+
+/// The stored credential, without its passwords.
+#[derive(Clone, Copy)]
+pub(crate) struct StoredLogin<'a> {
+    pub(crate) username: &'a str,
+    /// Whether a new password is stored that is not the current one yet. It may have reached the server.
+    pub(crate) has_next: bool,
+    pub(crate) rotation: &'a Rotation,
+    pub(crate) evidence: Option<&'a ServerIdentity>,
+    pub(crate) changed_at: Timestamp,
+}
+
+/// What the actions of the current backend call have done or found out.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
+pub(crate) struct Findings {
+    /// The duties whose action has failed. They are not tried again in this call.
+    pub(crate) failures: Vec<(Duty, Cause)>,
+    /// Whether a restored credential was looked for.
+    pub(crate) has_looked_for_restored: bool,
+    /// Whether the logins were closed, and their sessions ended.
+    pub(crate) has_ended_access: bool,
+    /// Whether a new password could be written to the Tenant's Secret.
+    pub(crate) can_deliver: bool,
+    /// Whether the stored login works.
+    pub(crate) has_logged_in: bool,
+    /// Whether nothing prevents a switch to the other login.
+    pub(crate) can_switch: bool,
+    /// Whether the retired owner's password was removed since the server started.
+    pub(crate) is_owner_cleared: bool,
+    /// Whether the credential of a dropped database was removed.
+    pub(crate) is_credential_removed: bool,
+    pub(crate) secret: Option<SecretLogin>,
+    pub(crate) users: Option<Users>,
+}
+
+/// The login in the Tenant's Secret. The default stands for a Secret that is missing or unreadable.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SecretLogin {
+    pub(crate) username: String,
+    /// Whether it is the stored login.
+    pub(crate) is_current: bool,
+    /// Whether it is for the other role, and the server has accepted it.
+    pub(crate) is_other_working: bool,
+    /// When the Secret was last written, by the API server's clock.
+    pub(crate) written_at: Option<Timestamp>,
+}
+
+/// Who may still use the old login.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Users {
+    pub(crate) pods: Vec<Consumer>,
+    pub(crate) clients: Vec<String>,
+}
+
+impl Findings {
+    pub(super) fn failure(&self, duty: Duty) -> Option<&Cause> {
+        self.failures.iter().find(|(failed, _)| *failed == duty).map(|(_, cause)| cause)
+    }
+
+    /// Returns `state`, unless the duty is still open and its action has failed.
+    pub(super) fn applied_to(&self, duty: Duty, state: State) -> State {
+        match self.failure(duty) {
+            Some(cause) if state != State::Done => State::Blocked(cause.clone()),
+            _ => state,
+        }
+    }
+}
+
+impl<'a> Facts<'a> {
+    /// `tenant` is the Tenant in `spec.tenantRef`. It counts as gone once its release is recorded, because its requests are
+    /// then moved to the Database.
+    pub(crate) fn new(
+        database: &'a Database,
+        tenant: Option<&'a Tenant>,
+        scope: Scope,
+        now: Timestamp,
+    ) -> Self {
+        let tenant = tenant.filter(|tenant| !database.has_released(tenant));
+        Self { database, tenant, scope, now }
+    }
+
+    /// Whether the objects alone show that `duty` is owed. The other duties depend on the server or the stored credential.
+    pub(crate) fn asks_for(&self, duty: Duty) -> bool {
+        let database = self.database;
+        let pending = database.requests.or(&database.unrecorded).unanswered(&database.status.answered());
+        let revokes = pending.revoke.is_some()
+            || database.status.login_was_open
+            || self.tenant.is_some_and(|tenant| tenant.awaits_revocation() && !database.is_import());
+        match duty {
+            Duty::Revoke => revokes,
+            Duty::SetPassword => revokes || pending.rotate.is_some(),
+            Duty::Provision | Duty::Retire | Duty::Switch | Duty::Drop => false,
+        }
+    }
+
+    /// Whether the database needs regular checks even if its binding allows only [`Scope::Access`]. A second login may have
+    /// to be closed, and a restored server may accept a former team's password again.
+    pub(crate) fn needs_checks(&self) -> bool {
+        let status = &self.database.status;
+        let is_kept = self.is_released() && status.identity.is_some();
+        !self.database.is_import() && (status.twin_role.is_some() || is_kept)
+    }
+
+    /// Whether the Database was kept after the deletion of its Tenant, and stays as it is for now.
+    pub(super) fn is_released(&self) -> bool {
+        let database = self.database;
+        self.tenant.is_none()
+            && database.tenant_ref.is_some()
+            && database.status.release.is_some()
+            && !database.metadata.is_deleting
+    }
+
+    /// Compares the requests with those that the stored credential has answered.
+    pub(crate) fn requests<'b>(
+        &'b self,
+        stored: &'b Rotation,
+        login: Option<StoredLogin<'_>>,
+    ) -> RotationPlanner<'b> {
+        RotationPlanner {
+            database: &self.database.requests,
+            tenant: self.tenant.map(|tenant| &tenant.requests),
+            tenant_uid: self.tenant.map(|tenant| tenant.metadata.uid.as_str()),
+            policy: self.tenant.and_then(|tenant| tenant.rotation),
+            is_taken: self.database.tenant_ref.is_some(),
+            stored,
+            has_next: login.is_some_and(|login| login.has_next),
+            uses_twin: login.is_some_and(|login| login.username != self.database.login_role),
+        }
+    }
+
+    /// The stored rotation state, without the answers to a former Tenant's requests. Otherwise a new Tenant that requests
+    /// the same value would find it done already. If no credential is stored, the statuses say what was answered.
+    ///
+    /// A deleted Tenant's answers are kept until the Database is free. The Tenant may be recreated with the same annotations
+    /// and get the Database back, and those requests must then still count as done.
+    pub(crate) fn rotation(&self, stored: Option<&Rotation>) -> Rotation {
+        let Some(stored) = stored else {
+            let tenant = self.tenant.map(|tenant| tenant.status.answered()).unwrap_or_default();
+            return Rotation { database: self.database.status.answered(), tenant, ..Rotation::default() };
+        };
+        match self.tenant {
+            Some(tenant) => {
+                let handed_back = self.database.is_being_handed_back().then_some(&tenant.requests);
+                stored.for_tenant(&tenant.metadata.uid, handed_back)
+            }
+            None if self.is_free() => stored.with_answers(None, Requests::default()),
+            None => stored.clone(),
+        }
+    }
+
+    /// Whether the Database is for any Tenant to take. A missing `spec.tenantRef` does not prove that: the field is also
+    /// missing during a hand-back, or if someone removed it improperly.
+    pub(super) fn is_free(&self) -> bool {
+        self.database.tenant_ref.is_none() && self.scope == Scope::Provision
+    }
+
+    /// The UID of the deleted Tenant that last used the Database. A free Database may have had a Tenant that its status
+    /// does not show after a restore, so its own UID stands in for that Tenant's.
+    pub(super) fn former_tenant(&self) -> Option<&'a str> {
+        let Database { status, metadata, .. } = self.database;
+        let uid = |release: &'a Release| Some(release.tenant_ref.as_ref()?.uid.as_str());
+        let recorded = status.release.as_ref().or(status.last_release.as_ref()).and_then(uid);
+        recorded.or_else(|| self.is_free().then_some(metadata.uid.as_str()))
+    }
+}
+
+impl<'a> Seen<'a> {
+    pub(super) fn login(&self) -> Option<StoredLogin<'a>> {
+        self.stored.ok().flatten()
+    }
+
+    /// See [`Facts::rotation`].
+    pub(super) fn rotation(&self, facts: &Facts<'_>) -> Rotation {
+        facts.rotation(self.login().map(|login| login.rotation))
+    }
+
+    /// How the stored new password will be applied, if there is one.
+    pub(super) fn pending(&self) -> Option<Method> {
+        self.login().filter(|login| login.has_next).map(|login| login.rotation.method)
+    }
+
+    /// The roles that have the Database's marker, with their current names.
+    pub(super) fn roles(&self, database: &Database) -> Vec<(String, &'a FoundRole)> {
+        marked_roles(&database.metadata.uid, &database.login_role, self.found)
+    }
+
+    /// The owner or the twin, if it has the Database's marker.
+    pub(super) fn role(&self, database: &Database, name: &str) -> Option<&'a FoundRole> {
+        let role = if name == database.login_role {
+            self.found.role.as_ref()
+        } else {
+            self.found.twin.as_ref().filter(|_| name == twin_name(&database.login_role))
+        };
+        role.filter(|role| role.comment == Some(marker(&database.metadata.uid)))
+    }
+}

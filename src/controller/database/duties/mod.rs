@@ -1,0 +1,185 @@
+//! Lists the *duties* of a Database: what Covenant owes it on its server, and whether that can be done now. No I/O and no
+//! clock.
+//!
+//! [`list`] is the only place that decides to close a login, set a password or drop a database. It asks what is owed, and
+//! not which phase the Database is in, so no phase can hide a request. Each duty has its own few preconditions:
+//!
+//! | Duty | Decided in | Needs |
+//! |---|---|---|
+//! | [`Duty::SetPassword`] | `password` | the owner role with this Database's marker, and the credential store |
+//! | [`Duty::Revoke`] | `password` | roles with the marker |
+//! | [`Duty::Provision`] | `provision` | the credential store; to create anything, [`Scope::Provision`] |
+//! | [`Duty::Retire`] | `overlap` | after `maxOverlap`, a role with the marker; before that, a login that works |
+//! | [`Duty::Switch`] | `overlap` | a login that works, and [`Scope::Provision`] |
+//! | [`Duty::Drop`] | `drop` | [`Scope::Drop`], and a recorded start |
+//!
+//! `delivery` decides when a password may replace the one in the Tenant's Secret. That needs no connection.
+//!
+//! The list has two readers. The backend runs the first runnable action and lists again, until none is left. The Database's
+//! planner calls the backend if a duty is runnable, and writes each blocked request into the status.
+#![cfg_attr(
+    not(feature = "controller"),
+    allow(dead_code, unused_imports, reason = "the backend uses the rest")
+)]
+
+mod action;
+mod delivery;
+mod drop;
+mod facts;
+mod overlap;
+mod password;
+mod provision;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use self::action::Action;
+pub(crate) use self::delivery::{LoginDigest, TestedLogins, UNTESTED};
+pub(crate) use self::drop::DROP_STARTED;
+pub(crate) use self::facts::{Facts, Findings, Scope, SecretLogin, Seen, Server, StoredLogin, Users};
+use super::provision::DropCause;
+use super::rotation::Waiting;
+use crate::api::conditions::DatabaseReason;
+use crate::api::postgresql_tenant::rotation::Requests;
+
+/// Something that Covenant may owe a Database.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Duty {
+    /// Replace the owner's password: for `revoke`, for `rotate` on the Database, or for a re-opening.
+    SetPassword,
+    /// Close all logins and end their sessions.
+    Revoke,
+    /// Create what is missing, and verify the login.
+    Provision,
+    /// Close the login that the Tenant's Secret no longer holds.
+    Retire,
+    /// Open the other login role with a new password, and make it the current login.
+    Switch,
+    /// Drop the database and its roles.
+    Drop,
+}
+
+impl Duty {
+    /// All duties, in the order in which they run. A new password is stored before the logins are closed, so that the
+    /// application is locked out only briefly.
+    const ALL: [Self; 6] =
+        [Self::SetPassword, Self::Revoke, Self::Provision, Self::Retire, Self::Switch, Self::Drop];
+}
+
+/// How far a duty is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum State {
+    /// The duty is fulfilled, or was never owed.
+    Done,
+    /// The duty continues with this action.
+    Runnable(Action),
+    /// The duty is owed, and cannot continue now.
+    Blocked(Cause),
+}
+
+/// Why a duty is blocked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Cause {
+    /// Another duty must get further first.
+    After(Duty),
+    /// The server cannot be used, or must not be trusted.
+    Server(String),
+    /// An error, with the reason for the Ready condition.
+    Failed(DatabaseReason, String),
+    /// A rotation with overlap waits. The current login is not affected.
+    Waiting(Waiting),
+    /// `status.attempt` must be written first.
+    NoAttempt,
+    /// The Database's binding does not allow this now. The text says which state would.
+    Binding(&'static str),
+    /// An administrator has given up the drop. The text says what is gone and what is left.
+    Abandoned(String),
+}
+
+impl Cause {
+    /// The cause as a text for the status.
+    pub(crate) fn message(&self) -> &str {
+        match self {
+            Self::After(_) | Self::NoAttempt => "an earlier step is not finished",
+            Self::Server(text) | Self::Failed(_, text) | Self::Abandoned(text) => text,
+            Self::Waiting(waiting) => &waiting.message,
+            Self::Binding(text) => text,
+        }
+    }
+}
+
+/// The duties of one Database.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Duties {
+    /// The duties that are not done, in the order in which they run.
+    open: Vec<(Duty, State)>,
+    /// The Database's requests that the server has carried out. `None` if that is unknown, or while a password is being
+    /// replaced.
+    pub(crate) answered: Option<Requests>,
+}
+
+impl Duties {
+    pub(crate) fn state(&self, duty: Duty) -> &State {
+        self.open.iter().find(|(open, _)| *open == duty).map_or(&State::Done, |(_, state)| state)
+    }
+
+    pub(crate) fn is_done(&self, duty: Duty) -> bool {
+        *self.state(duty) == State::Done
+    }
+
+    /// The action to run now, and its duty.
+    pub(crate) fn next(&self) -> Option<(Duty, &Action)> {
+        self.open.iter().find_map(|(duty, state)| match state {
+            State::Runnable(action) => Some((*duty, action)),
+            State::Done | State::Blocked(_) => None,
+        })
+    }
+
+    /// What blocks `duty`. If it waits for another duty, this is what blocks that one.
+    pub(crate) fn cause(&self, mut duty: Duty) -> Option<&Cause> {
+        for _ in Duty::ALL {
+            match self.state(duty) {
+                State::Blocked(Cause::After(earlier)) => duty = *earlier,
+                State::Blocked(cause) => return Some(cause),
+                State::Done | State::Runnable(_) => break,
+            }
+        }
+        None
+    }
+}
+
+/// Lists the duties of a Database.
+pub(crate) fn list(facts: &Facts<'_>, server: Server<'_>) -> Duties {
+    let state = |duty| match server {
+        Server::Seen(seen) => seen.findings.applied_to(duty, decide(duty, facts, seen)),
+        _ if facts.database.is_import() && facts.asks_for(duty) => State::Blocked(password::IMPORTED),
+        Server::Checked(last) => last.state(duty).clone(),
+        _ if !facts.asks_for(duty) => State::Done,
+        Server::Due => State::Runnable(Action::Inspect),
+        Server::Unusable(cause) => State::Blocked(Cause::Server(cause.to_owned())),
+    };
+    let states = Duty::ALL.into_iter().map(|duty| (duty, state(duty)));
+    let answered = match server {
+        Server::Seen(seen) => password::answered(facts, seen),
+        Server::Checked(last) => last.answered.clone(),
+        Server::Due | Server::Unusable(_) => None,
+    };
+    Duties { open: states.filter(|(_, state)| *state != State::Done).collect(), answered }
+}
+
+fn decide(duty: Duty, facts: &Facts<'_>, seen: &Seen<'_>) -> State {
+    match (duty, facts.scope) {
+        (Duty::Drop, Scope::Drop(cause)) => drop::drop(facts, seen, cause),
+        // An empty database whose Database is gone has nobody to serve.
+        (Duty::Drop, _) | (_, Scope::Drop(DropCause::Creation { .. })) => State::Done,
+        // Covenant never changes the roles of an imported database.
+        _ if facts.database.is_import() => State::Done,
+        (Duty::SetPassword, _) => password::set_password(facts, seen),
+        (Duty::Revoke, _) => password::revoke(facts, seen),
+        // A drop closes both logins.
+        (_, Scope::Drop(_)) => State::Done,
+        _ if facts.database.has_started_drop() => State::Done,
+        (Duty::Provision, _) => provision::provision(facts, seen),
+        (Duty::Retire, _) => overlap::retire(facts, seen),
+        (Duty::Switch, _) => overlap::switch(facts, seen),
+    }
+}

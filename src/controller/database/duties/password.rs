@@ -1,0 +1,196 @@
+//! Decides when the logins are closed and the owner's password is replaced at once, which is called a *reset*.
+//!
+//! A reset stores the new password first, so that a crash cannot lose it. That password may have reached the server, so the
+//! reset is finished from then on even if its request is withdrawn.
+
+use super::provision::{creation, lacks_attempt, may_be_restored};
+use super::{Action, Cause, Duty, Facts, Scope, Seen, State};
+use crate::api::conditions::DatabaseReason;
+use crate::api::postgresql_tenant::rotation::Requests;
+use crate::controller::database::binding::Tenant;
+use crate::controller::database::provision::Blocker;
+use crate::controller::database::rotation::{Method, Rotation};
+
+pub(super) const IMPORTED: Cause = Cause::Binding(
+    "the annotation database.ayatori.ddupan.top/rotate or revoke has no effect on an imported database: set the password on \
+     the server and where spec.credentialRef points, and remove the annotation",
+);
+const DROPPING: Cause = Cause::Binding("the database is being dropped");
+const UNSETTLED: Cause = Cause::Binding(
+    "rotate waits until the Database is Bound, Available or Released without a conflict; revoke does not wait",
+);
+
+/// A reset that is owed.
+#[derive(Clone, Copy)]
+struct Reset {
+    /// Whether the new password is stored already.
+    has_begun: bool,
+    /// Whether the logins must be closed, and their sessions ended, before the password is set.
+    ends_access: bool,
+}
+
+impl Reset {
+    /// Whether this is for a `revoke`, which waits for nothing that it can do without.
+    fn is_urgent(self, facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
+        let is_new = facts.requests(&seen.rotation(facts), seen.login()).wants_revocation();
+        self.ends_access && (is_new || facts.asks_for(Duty::Revoke))
+    }
+}
+
+/// The reset that is owed, if any.
+fn owed(facts: &Facts<'_>, seen: &Seen<'_>) -> Option<Reset> {
+    let database = facts.database;
+    let new = |ends_access| Some(Reset { has_begun: false, ends_access });
+    if seen.stored.is_err() {
+        // Only a status that shows earlier work proves that the request is new. After a restore, it may be an old one.
+        let is_revoking = database.awaits_revocation()
+            || database.status.login_was_open
+            || facts.tenant.is_some_and(Tenant::awaits_revocation)
+            || (database.has_started_drop() && facts.asks_for(Duty::Revoke));
+        return if is_revoking || facts.asks_for(Duty::SetPassword) { new(is_revoking) } else { None };
+    }
+    let rotation = seen.rotation(facts);
+    let requests = facts.requests(&rotation, seen.login());
+    match seen.pending() {
+        // A revocation overtakes a reset in progress, which a session with the leaked password may be blocking.
+        _ if requests.wants_revocation() => new(true),
+        Some(Method::Reset { ends_sessions, .. }) => {
+            Some(Reset { has_begun: true, ends_access: ends_sessions })
+        }
+        _ if database.status.login_was_open && !is_open(facts, seen) => new(true),
+        // Without a Tenant, end the sessions too. The former team could use one to set the old password again.
+        _ if requests.wants_reset() => new(facts.tenant.is_none() || database.status.login_was_open),
+        _ if is_reopened(facts, seen, &rotation) => new(true),
+        _ => None,
+    }
+}
+
+pub(super) fn is_owed(facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
+    owed(facts, seen).is_some()
+}
+
+/// Whether a Database with a twin has become free, and the former team is not locked out yet.
+fn is_reopened(facts: &Facts<'_>, seen: &Seen<'_>, rotation: &Rotation) -> bool {
+    let has_access =
+        seen.found.own_twin().is_some() && rotation.locked_out.as_deref() != facts.former_tenant();
+    facts.is_free() && (has_access || facts.requests(rotation, seen.login()).has_two_logins())
+}
+
+/// Whether the team may log in. If not, and Covenant has not closed the logins itself, an administrator has locked it out.
+fn is_open(facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
+    let reported = || Some(facts.tenant?.status.login.as_ref()?.username.as_str());
+    let username = seen.login().map(|login| login.username).or_else(reported);
+    seen.found.is_open(username.is_some_and(|username| username != facts.database.login_role))
+        || seen.roles(facts.database).iter().any(|(_, role)| role.can_login)
+}
+
+/// Whether Covenant has recorded that it closed an open login for the reset in progress.
+fn has_closed_open_login(facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
+    facts.database.status.login_was_open
+        || seen.pending() == Some(Method::Reset { ends_sessions: true, opens_owner: true })
+}
+
+/// Whether the Database is going away, and has no role that a password could be used with.
+fn has_nothing_to_protect(facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
+    facts.database.metadata.is_deleting && seen.found.role.is_none() && seen.roles(facts.database).is_empty()
+}
+
+/// Closes the logins for a revocation, a re-opening, or `rotate` on a Database without a Tenant.
+pub(super) fn revoke(facts: &Facts<'_>, seen: &Seen<'_>) -> State {
+    let database = facts.database;
+    let Some(reset) = owed(facts, seen).filter(|reset| reset.ends_access) else { return State::Done };
+    if has_nothing_to_protect(facts, seen) {
+        return State::Done;
+    }
+    if may_be_restored(facts, seen) {
+        return State::Blocked(Cause::After(Duty::Provision));
+    }
+    let roles: Vec<String> = seen.roles(database).into_iter().map(|(name, _)| name).collect();
+    if !roles.is_empty() && !seen.findings.has_ended_access {
+        // A `revoke` does not wait for a new password that cannot be stored. The other causes do.
+        if !reset.has_begun && !reset.is_urgent(facts, seen) {
+            return State::Blocked(Cause::After(Duty::SetPassword));
+        }
+        let was_open =
+            is_open(facts, seen) && !has_closed_open_login(facts, seen) && !database.has_started_drop();
+        return State::Runnable(Action::CloseLogins { roles, was_open });
+    }
+    // An owner role without the marker may still accept the password, but it is not Covenant's to change.
+    let is_foreign = seen.found.role.is_some() && seen.role(database, &database.login_role).is_none();
+    match facts.scope {
+        _ if !roles.is_empty() && !is_foreign => State::Done,
+        Scope::Drop(_) => State::Blocked(Cause::After(Duty::Drop)),
+        Scope::Access | Scope::Provision => State::Blocked(Cause::After(Duty::Provision)),
+    }
+}
+
+/// Replaces the owner's password.
+pub(super) fn set_password(facts: &Facts<'_>, seen: &Seen<'_>) -> State {
+    let (database, findings) = (facts.database, seen.findings);
+    let Some(reset) = owed(facts, seen) else { return State::Done };
+    // A new password would open the owner again.
+    if database.has_started_drop() {
+        return if reset.is_urgent(facts, seen) { State::Done } else { State::Blocked(DROPPING) };
+    }
+    if has_nothing_to_protect(facts, seen) {
+        return State::Done;
+    }
+    let Some(owner) = seen.role(database, &database.login_role).filter(|_| !may_be_restored(facts, seen))
+    else {
+        return State::Blocked(Cause::After(Duty::Provision));
+    };
+    if let Err(cause) = seen.stored {
+        return State::Blocked(Cause::Failed(DatabaseReason::CredentialStoreFailed, cause.to_owned()));
+    }
+    if facts.scope == Scope::Provision && seen.login().is_none() && lacks_attempt(facts, seen) {
+        return State::Blocked(Cause::NoAttempt);
+    }
+    if !reset.has_begun && !reset.is_urgent(facts, seen) {
+        if facts.scope != Scope::Provision && !facts.is_released() {
+            return State::Blocked(UNSETTLED);
+        }
+        if !matches!(creation(facts, seen), Ok(None) | Err(Blocker::CredentialLost)) {
+            return State::Blocked(Cause::After(Duty::Provision));
+        }
+    }
+    // The old password works until this reset, so do not replace it with one that cannot be delivered.
+    if !reset.ends_access && facts.tenant.is_some() && !findings.can_deliver {
+        return State::Runnable(Action::TryDelivery);
+    }
+    if !reset.has_begun {
+        return State::Runnable(Action::StoreNext(begun(facts, seen, reset)));
+    }
+    if reset.ends_access && !findings.has_ended_access {
+        return State::Blocked(Cause::After(Duty::Revoke));
+    }
+    // Decide this from the catalog and from what Covenant did, so that a login that an administrator closed stays closed.
+    let opens_owner = !owner.can_login && (is_open(facts, seen) || has_closed_open_login(facts, seen));
+    State::Runnable(Action::SetPassword { opens_owner, relocates: !reset.is_urgent(facts, seen) })
+}
+
+/// The rotation state to store with the new password. It answers all current requests.
+fn begun(facts: &Facts<'_>, seen: &Seen<'_>, reset: Reset) -> Rotation {
+    let rotation = seen.rotation(facts);
+    let answered = facts.requests(&rotation, seen.login()).answered();
+    let method =
+        Method::Reset { ends_sessions: reset.ends_access, opens_owner: has_closed_open_login(facts, seen) };
+    // A Database with a twin needs one more reset when it becomes free. Recording the lock-out earlier would prevent that.
+    let is_final = facts.is_free() || seen.found.own_twin().is_none();
+    let locked_out = facts.former_tenant().filter(|_| is_final).map(str::to_owned);
+    Rotation { method, locked_out: locked_out.or(answered.locked_out), ..answered }
+}
+
+/// The Database's requests that the server has carried out, if no reset is owed.
+pub(super) fn answered(facts: &Facts<'_>, seen: &Seen<'_>) -> Option<Requests> {
+    let database = facts.database;
+    if database.is_import() {
+        return None;
+    }
+    if database.has_started_drop() || has_nothing_to_protect(facts, seen) {
+        // No new password follows, so closed logins complete a revocation.
+        let is_revoked = facts.asks_for(Duty::Revoke) && revoke(facts, seen) == State::Done;
+        return is_revoked.then(|| Requests { rotate: None, revoke: database.requests.revoke.clone() });
+    }
+    seen.role(database, &database.login_role)?;
+    seen.login().filter(|_| !is_owed(facts, seen)).map(|login| login.rotation.database.clone())
+}

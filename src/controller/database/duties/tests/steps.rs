@@ -1,0 +1,148 @@
+//! Tests of the order of a duty's steps, and of the facts that each step is decided from.
+
+use super::*;
+use crate::api::postgresql_database::effective::ReclaimPolicy;
+use crate::controller::database::provision::DropAction;
+use crate::controller::database::rotation::Method;
+
+const fn set_password(opens_owner: bool, relocates: bool) -> Action {
+    Action::SetPassword { opens_owner, relocates }
+}
+
+/// Stores the new password that the next action asks for.
+#[track_caller]
+fn store_next(case: &mut Case) {
+    let Some(Action::StoreNext(rotation)) = case.next() else { panic!("{:?}", case.next()) };
+    (case.rotation, case.has_next) = (rotation, true);
+}
+
+#[test]
+fn rotate_tries_the_delivery_first_and_opens_no_login_that_was_closed_meanwhile() {
+    let mut case = Case::new();
+    case.database.requests.rotate = Some("1".to_owned());
+    assert_eq!(case.next(), Some(Action::TryDelivery));
+    case.findings.can_deliver = true;
+    store_next(&mut case);
+    // The new password may have reached the server, so the reset no longer depends on its request.
+    case.database.requests.rotate = None;
+    assert_eq!(case.duties().answered, None);
+    // Earlier releases stored the intention to open the owner.
+    case.rotation.method = Method::Reset { ends_sessions: false, opens_owner: true };
+    case.found.role = role(false);
+    assert_eq!(case.next(), Some(set_password(false, true)));
+    case.found.twin = role(true);
+    assert_eq!(case.next(), Some(set_password(true, true)));
+}
+
+#[test]
+fn revoke_opens_the_owner_only_if_it_has_closed_an_open_login() {
+    for was_open in [false, true] {
+        let mut case = Case::new();
+        case.found.role = role(was_open);
+        case.database.requests.revoke = Some("1".to_owned());
+        store_next(&mut case);
+        assert_eq!(case.next(), Some(Action::CloseLogins { roles: vec!["shop".to_owned()], was_open }));
+        case.rotation.method = Method::Reset { ends_sessions: true, opens_owner: was_open };
+        (case.found.role, case.findings.has_ended_access) = (role(false), true);
+        assert_eq!(case.next(), Some(set_password(was_open, false)));
+        // A second revocation overtakes the first, and keeps its record.
+        case.database.requests.revoke = Some("2".to_owned());
+        store_next(&mut case);
+        assert_eq!(case.next(), Some(set_password(was_open, false)));
+    }
+}
+
+#[test]
+fn logins_that_were_closed_without_the_store_get_a_new_password() {
+    let mut case = Case::new();
+    (case.found.role, case.database.status.login_was_open) = (role(false), true);
+    store_next(&mut case);
+    assert_eq!(case.rotation.method, Method::Reset { ends_sessions: true, opens_owner: true });
+}
+
+#[test]
+fn a_database_with_a_twin_is_revoked_once_when_it_becomes_free() {
+    let mut case = Case::new().verified();
+    release(&mut case.database, "Retain");
+    (case.tenant, case.database.tenant_ref, case.found.twin) = (None, None, role(false));
+    case.scope = Scope::Access;
+    assert_eq!(case.next(), None, "a hand-back removes spec.tenantRef too");
+    case.scope = Scope::Provision;
+    store_next(&mut case);
+    (case.rotation, case.has_next) = (case.rotation.after_reset(), false);
+    assert_eq!(case.next(), None);
+}
+
+#[test]
+fn a_login_that_is_found_open_is_closed_only_if_the_other_one_works_and_is_delivered() {
+    let close = Action::Retire(Some("_shop".to_owned()));
+    for (username, action) in [("shop", close), ("_shop", Action::ClearOwnerPassword)] {
+        let mut case = Case { username, ..Case::new() };
+        case.found.twin = role(true);
+        assert!(matches!(case.duties().state(Duty::Retire), State::Blocked(_)));
+        case = case.verified();
+        assert_eq!(case.next(), Some(action));
+        case.findings.secret = Some(SecretLogin::default());
+        assert!(case.next().is_none() && !case.duties().is_done(Duty::Retire));
+        case.findings.secret = Some(SecretLogin { is_other_working: true, ..SecretLogin::default() });
+        let duties = case.duties();
+        assert!(matches!(
+            duties.cause(Duty::Provision),
+            Some(Cause::Failed(DatabaseReason::CredentialRefused, _))
+        ));
+    }
+}
+
+#[test]
+fn max_overlap_spares_the_login_that_the_secret_holds() {
+    let mut case = Case::new().verified();
+    case.overdue();
+    case.findings.secret = Some(SecretLogin { username: "_shop".to_owned(), ..SecretLogin::default() });
+    assert_eq!(case.next(), None);
+}
+
+#[test]
+fn a_switch_waits_for_the_overlap_and_can_be_cancelled() {
+    let mut case = Case::new().verified();
+    case.overdue();
+    let tenant = case.tenant.as_mut().unwrap();
+    tenant.requests.rotate = Some("2".to_owned());
+    assert_eq!(case.duties().state(Duty::Switch), &State::Blocked(Cause::After(Duty::Retire)));
+    (case.rotation.overlap, case.found.twin) = (None, role(false));
+    assert_eq!(case.next(), Some(Action::PrepareSwitch));
+    case.findings.can_switch = true;
+    store_next(&mut case);
+    assert_eq!(case.next(), Some(Action::Switch));
+    case.tenant.as_mut().unwrap().rotation = None;
+    assert_eq!(case.next(), Some(Action::CancelSwitch));
+}
+
+#[test]
+fn a_drop_records_its_start_and_stops_when_it_is_abandoned() {
+    let mut case = Case { tenant: None, scope: Scope::Drop(DropCause::Deletion), ..Case::new() };
+    let mut started = case.database.status.conditions[0].clone();
+    DROP_STARTED.clone_into(&mut started.type_);
+    case.database.metadata.is_deleting = true;
+    case.database.status.conditions.push(started.clone());
+    assert_eq!(case.next(), None, "a status alone drops nothing");
+    case.database.status.conditions.pop();
+    case.database.reclaim_policy = ReclaimPolicy::Delete;
+    assert_eq!(case.next(), Some(Action::StartDrop));
+    case.database.status.conditions.push(started);
+    assert_eq!(case.next(), Some(Action::Drop(DropAction::CloseLogins)));
+    (case.found.role, case.database.is_abandoned) = (role(false), true);
+    let left = r#"Done: its logins are closed. Left: the database "shop", the role "shop"."#;
+    assert_eq!(case.duties().cause(Duty::Drop), Some(&Cause::Abandoned(left.to_owned())));
+}
+
+#[test]
+fn a_test_of_a_login_allows_one_delivery() {
+    let (old, new) = (LoginDigest::of("shop", "old"), LoginDigest::of("shop", "new"));
+    let mut logins = TestedLogins::default();
+    assert!(!logins.may_replace(new) && !logins.is_unknown(new));
+    logins.record_test(new);
+    logins.record_delivery(old);
+    assert!(logins.may_replace(new) && !logins.may_replace(old));
+    logins.record_delivery(new);
+    assert!(!logins.may_replace(new) && !logins.is_unknown(new) && logins.is_unknown(old));
+}

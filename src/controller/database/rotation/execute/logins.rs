@@ -1,0 +1,120 @@
+//! Changes login roles in a transaction that commits only if the facts behind the decision still hold.
+
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::controller::database::backend::{Connection, Stop, Worker};
+use crate::controller::database::credentials::{Credential, Stored};
+use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind, Session};
+use crate::controller::database::rotation::Method;
+
+impl Worker<'_> {
+    /// Fails if the credential has changed since `stored` was read, or the Database or its Tenant was edited or deleted.
+    /// Without `stored`, this process must at least still be the leader.
+    pub(super) async fn check_current(&self, stored: Option<&Stored>) -> Result<(), Stop> {
+        self.check_leadership()?;
+        if let Some(stored) = stored {
+            let current = self.backend.credentials.read(self.uid()).await?;
+            if current.is_none_or(|current| current.credential != stored.credential) {
+                return Err(Stop::Outdated);
+            }
+        }
+        self.check_objects().await
+    }
+
+    /// Applies `changes` on the server, if [`Self::check_current`] passes.
+    pub(super) async fn change_logins(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: &Stored,
+        changes: &[LoginChange<'_>],
+    ) -> Result<(), Stop> {
+        Ok(commit_if(connection.administrator().await?, changes, self.check_current(Some(stored))).await??)
+    }
+
+    /// Runs while the roles are locked, so that an attempt that never got the lock leaves no record. The record goes with
+    /// the new password if there is one, and otherwise into the Database's status.
+    async fn check_and_record(&self, stored: Option<&Stored>, was_open: bool) -> Result<(), Stop> {
+        self.check_current(stored).await?;
+        if !was_open {
+            return Ok(());
+        }
+        if let Some(stored) = stored.filter(|stored| is_revoking(&stored.credential)) {
+            let mut credential = stored.credential.clone();
+            credential.rotation.method = Method::Reset { ends_sessions: true, opens_owner: true };
+            match self.store(stored, credential).await {
+                Err(Stop::Failed(..)) => {}
+                written => return written.map(drop),
+            }
+        }
+        self.write_status(PostgreSQLDatabaseStatus { login_was_open: true, ..self.database.status.clone() })
+            .await
+    }
+
+    /// Closes `roles` and ends their sessions. With `was_open`, records that Covenant closed an open login.
+    pub(super) async fn close(
+        &self,
+        connection: &mut Connection<'_>,
+        roles: &[&str],
+        stored: Option<&Stored>,
+        was_open: bool,
+    ) -> Result<(), Stop> {
+        let changes: Vec<LoginChange<'_>> = roles.iter().copied().map(LoginChange::Close).collect();
+        let session = connection.administrator().await?;
+        let mut closed = commit_if(session, &changes, self.check_and_record(stored, was_open)).await?;
+        // If a role is locked, end the sessions of `roles` and try again. Otherwise a client could stay open forever, by
+        // altering its own role in a transaction that it never ends.
+        if closed.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked) {
+            self.check_current(stored).await?;
+            session.end_sessions(roles).await?;
+            closed = commit_if(session, &changes, self.check_and_record(stored, was_open)).await?;
+        }
+        closed.map_err(|error| with_permission_advice(error, roles))?;
+        session.end_sessions_of_closed(roles).await.map_err(|error| {
+            let message = format!(
+                "The login is closed, but {}. An administrator of the server finds them in pg_stat_activity, and ends them with \
+                 pg_terminate_backend(pid)",
+                error.message
+            );
+            PgError { message, ..error }.into()
+        })
+    }
+}
+
+const fn is_revoking(credential: &Credential) -> bool {
+    credential.next.is_some()
+        && matches!(credential.rotation.method, Method::Reset { ends_sessions: true, .. })
+}
+
+/// Applies `changes` in one transaction, and commits if `check` passes while the roles are locked. Returns the error of
+/// `check`, or else the server's result.
+pub(super) async fn commit_if(
+    session: &Session,
+    changes: &[LoginChange<'_>],
+    check: impl Future<Output = Result<(), Stop>>,
+) -> Result<Result<(), PgError>, Stop> {
+    let mut checked = Ok(());
+    let is_wanted = async {
+        checked = check.await;
+        checked.is_ok()
+    };
+    let changed = session.change_logins(changes, is_wanted).await;
+    checked.map(|()| changed.map(drop))
+}
+
+/// Adds the likely fix to a permission error: before PostgreSQL 16, only a superuser may alter a role that has REPLICATION.
+pub(super) fn with_permission_advice(mut error: PgError, roles: &[&str]) -> PgError {
+    if error.kind == PgErrorKind::NotPermitted {
+        let statements: Vec<String> =
+            roles.iter().map(|role| format!("ALTER ROLE {role:?} NOREPLICATION;")).collect();
+        error.message = format!(
+            "{}. Unless the PostgreSQLInstance names a missing privilege, a superuser runs: {}",
+            error.message,
+            statements.join(" ")
+        );
+    }
+    error
+}
+
+pub(super) fn closed(roles: &[&str]) -> String {
+    let roles: Vec<String> = roles.iter().map(|role| format!("{role:?}")).collect();
+    format!("Closed {} and ended all sessions", roles.join(" and "))
+}
