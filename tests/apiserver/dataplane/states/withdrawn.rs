@@ -31,6 +31,8 @@ fn abandon_keeps_a_database_whose_drop_has_not_started() {
     for database in &databases {
         lab.until(DATABASE, database, "deleting", |database| database["status"]["phase"] == "Deleting");
     }
+    // The drops must be waiting for a connection by now.
+    lab.quiet();
     for database in &databases {
         world.ask(DATABASE, database, "abandon", "true");
     }
