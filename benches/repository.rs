@@ -19,6 +19,8 @@ use std::time::Duration;
 /// The default number of applications. With six overlays each, the total matches the largest public repositories.
 const APPLICATIONS: usize = 106;
 const ENVIRONMENTS: [&str; 6] = ["dev", "test", "stage", "prod-eu", "prod-us", "prod-asia"];
+/// The number of roots in the smaller repository in which every root lacks a Secret.
+const LACKING: usize = 160;
 /// The number of times each scan is repeated. The fastest run is reported.
 const ROUNDS: usize = 3;
 
@@ -36,8 +38,11 @@ fn main() -> ExitCode {
         }
     }
     let kustomize = seconds_of_children() - before;
-    let ((once, peak), (tenfold, peak_tenfold)) = (scan(&small, &[]), scan(&large, &[]));
-    let (compared, peak_compared) = scan(&small, &["--base", "HEAD"]);
+    let ((once, peak), (tenfold, peak_tenfold)) =
+        (scan(&small, &["--complete"]), scan(&large, &["--complete"]));
+    let (compared, peak_compared) = scan(&small, &["--complete", "--base", "HEAD"]);
+    let ((few, peak_few), (many, peak_many)) =
+        (scan(&lacking(LACKING), &[]), scan(&lacking(10 * LACKING), &[]));
     let roots = applications * ENVIRONMENTS.len();
     let figures = [
         (
@@ -47,6 +52,12 @@ fn main() -> ExitCode {
         ),
         (format!("speed\twith --base: {compared:.2} s"), compared / kustomize, 0.1),
         (format!("time\tten times the roots: {tenfold:.2} s, {peak_tenfold:.0} MiB"), tenfold / once, 12.0),
+        (format!("time\tten times the roots that lack a Secret: {many:.2} s"), many / few, 12.0),
+        (
+            format!("memory\tten times the roots that lack a Secret: {peak_many:.0} MiB"),
+            peak_many / peak_few,
+            12.0,
+        ),
         ("memory\tMiB".to_owned(), peak, 256.0),
         ("memory\tMiB with --base".to_owned(), peak_compared, 512.0),
     ];
@@ -91,6 +102,27 @@ fn repository(applications: usize) -> PathBuf {
         "git",
         &[&settings[..], &["commit", "-qm", "Generate", "--no-gpg-sign", "--no-verify"]].concat(),
     );
+    top
+}
+
+/// Generates folders that share one namespace. Each uses a Secret that nothing makes, and makes one that nothing uses. So
+/// every Secret is a candidate for every suggestion.
+fn lacking(roots: usize) -> PathBuf {
+    let top = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("bench-lacking-{roots}"));
+    let _ = std::fs::remove_dir_all(&top);
+    for number in 0..roots {
+        let folder = top.join(format!("app-{number}"));
+        let container = format!("{{name: app, envFrom: [{{secretRef: {{name: outside-{number}}}}}]}}");
+        let objects = format!(
+            "apiVersion: v1\nkind: Pod\nmetadata: {{name: web-{number}}}\nspec: {{containers: [{container}]}}\n---\n\
+             apiVersion: v1\nkind: Secret\nmetadata: {{name: unused-login-{number}}}\n"
+        );
+        std::fs::create_dir_all(&folder).expect("a folder");
+        std::fs::write(folder.join("all.yaml"), objects).expect("a file");
+        std::fs::write(folder.join("kustomization.yaml"), "namespace: shop\nresources: [all.yaml]\n")
+            .expect("a file");
+    }
+    run(&top, "git", &["init", "-q"]);
     top
 }
 
@@ -149,7 +181,7 @@ fn scan(folder: &Path, flags: &[&str]) -> (f64, f64) {
     for _ in 0..ROUNDS {
         let before = seconds_of_children();
         let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
-        command.args(["scan", ".", "--complete"]).args(flags).current_dir(folder).stdout(Stdio::null());
+        command.args(["scan", "."]).args(flags).current_dir(folder).stdout(Stdio::null());
         let mut child = command.spawn().expect("it starts");
         while child.try_wait().expect("it runs").is_none() {
             peak = peak.max(peak_of(child.id()).unwrap_or_default());

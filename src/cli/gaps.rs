@@ -24,8 +24,12 @@ pub enum Effect {
     Unreadable,
     /// An overlay or other build root fails to build, although it built at the `--base` revision. This is an error.
     NewlyBroken,
+    /// Like `NewlyBroken`, but nothing seems to apply the root. This is a warning.
+    NewlyBrokenStray,
     /// An overlay or other build root fails to build, so its objects are not checked.
     Broken,
+    /// A root could not be built or read whole at the `--base` revision, so it is not known what the change removes.
+    UnreadAtBase,
     /// The build succeeds, but skips a step such as a remote base or a plugin.
     NotFollowed,
     /// A Helm chart of the repository is not rendered, or only in part.
@@ -71,14 +75,18 @@ impl Gaps {
         all.map(|(effect, (problem, roots))| (effect, problem, roots.as_slice()))
     }
 
-    /// Returns a report entry for each problem that counts as an error.
+    /// Returns a report entry for each problem that counts as an error or a warning.
     pub fn errors(&self) -> impl Iterator<Item = Entry> {
         self.iter().filter_map(|(effect, Problem { place, message, .. }, roots)| {
             let finding = match effect {
                 Effect::Unreadable => Finding::unreadable(place.line, &message.summary, &message.remedy),
-                Effect::NewlyBroken => {
-                    let summary = format!("the build no longer works: {}", message.summary);
-                    Finding::new(Severity::Error, ScanReason::RootBroken.as_str(), &summary, &message.remedy)
+                Effect::NewlyBroken | Effect::NewlyBrokenStray => {
+                    let (severity, build) = match effect {
+                        Effect::NewlyBroken => (Severity::Error, "the build"),
+                        _ => (Severity::Warning, "the build of a folder that nothing deploys"),
+                    };
+                    let summary = format!("{build} no longer works: {}", message.summary);
+                    Finding::new(severity, ScanReason::RootBroken.as_str(), &summary, &message.remedy)
                 }
                 _ => return None,
             };
@@ -94,12 +102,19 @@ impl Gaps {
         let note = |(effect, problems): (&Effect, &BTreeMap<Problem, Vec<String>>)| {
             let roots = counted(problems.values().flatten().collect::<BTreeSet<_>>().len(), "root");
             let (reason, headline) = match effect {
-                Effect::Unreadable | Effect::NewlyBroken => return None,
+                Effect::Unreadable | Effect::NewlyBroken | Effect::NewlyBrokenStray => return None,
+                Effect::UnreadAtBase => (
+                    ScanReason::RootBroken,
+                    format!(
+                        "{roots} cannot be read whole at the base revision, so removed makers may go unnoticed"
+                    ),
+                ),
                 Effect::Broken => {
                     (ScanReason::RootBroken, format!("{roots} cannot be built, so nothing there is scanned"))
                 }
                 Effect::NotFollowed => {
-                    let lowered = if is_lowered { ", so errors there are only warnings" } else { "" };
+                    let lowered =
+                        if is_lowered { ", so errors that they could change are only warnings" } else { "" };
                     (
                         ScanReason::NotFollowed,
                         format!("some files or build steps are skipped in {roots}{lowered}"),

@@ -135,7 +135,12 @@ impl Folder {
 
     /// An ID for a build root, such as an overlay, that is unique across all repositories on the command line.
     pub fn id_of(&self, root: &repository::Root) -> String {
-        format!("{}\0{}", self.location.top.display(), root.id)
+        self.qualified(&root.id)
+    }
+
+    /// Like [`id_of`](Self::id_of), for the ID that a root has within its repository.
+    pub fn qualified(&self, id: &str) -> String {
+        format!("{}\0{id}", self.location.top.display())
     }
 }
 

@@ -10,6 +10,7 @@ use crate::cli::secret;
 use crate::format::dns_label;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, WorkloadFacts};
 use crate::rules::scan::makers::{self, Maker, Makers};
+use crate::rules::scan::unknown::is_unknown;
 use crate::rules::scan::{ObjectRef, without_hash};
 use crate::rules::suggestion;
 
@@ -83,6 +84,7 @@ impl InputFacts {
                 (_, None) => facts.secret = secret::parse(object).map_or(Lookup::NotInInput, Lookup::Found),
             }
         }
+        forget_unknown_keys(&mut facts);
         let read = |kind, name: Option<&str>| match name.and_then(|name| self.get(kind, namespace, name)) {
             Some(Fact { object, is_readable: true }) => Lookup::Found(&object.value),
             _ => Lookup::NotInInput,
@@ -117,7 +119,7 @@ impl InputFacts {
 
     /// The keys that a Secret will have. Returns `None` unless the input determines all of them.
     pub fn keys_of_secret(&self, namespace: &str, name: &str) -> Option<BTreeSet<String>> {
-        makers::combined_keys(&self.makers.of_secret(namespace, name))
+        makers::combined_keys(&self.makers.of_secret(namespace, name)).filter(are_known)
     }
 
     /// Iterates over all indexed objects, each with its namespace.
@@ -177,6 +179,19 @@ impl InputFacts {
     fn of_kind(&self, kind: &str) -> impl Iterator<Item = (&Key, &Fact)> {
         self.facts.range(key(kind, "", "")..).take_while(move |((of, ..), _)| of == kind)
     }
+}
+
+/// Treats a Secret as not in the input if one of its keys holds a placeholder, which may stand for a key that is required.
+fn forget_unknown_keys(facts: &mut ContractFacts) {
+    facts.produced_keys.take_if(|keys| !are_known(keys));
+    facts.sealed_keys.take_if(|keys| !are_known(keys));
+    if matches!(&facts.secret, Lookup::Found(secret) if secret.data.keys().any(|key| is_unknown(key))) {
+        facts.secret = Lookup::NotInInput;
+    }
+}
+
+fn are_known(keys: &BTreeSet<String>) -> bool {
+    !keys.iter().any(|key| is_unknown(key))
 }
 
 /// The minimum length, in bytes, of a name for which typo corrections are suggested.

@@ -13,7 +13,7 @@
 //! | `kustomize`, `chart` | builds one kustomization; builds the releases of Helm charts |
 //! | `flux`, `variables`, `argo`, `deployment` | finds the folder that a Kustomization or an Application deploys, and its settings |
 //! | `survey`, `plain`, `graph`, `unlisted` | finds and classifies the kustomizations and files that nothing includes |
-//! | `root`, `roots`, `naming` | selects the roots and names them |
+//! | `root`, `roots`, `naming`, `lineage` | selects the roots, names them, and passes on what a deployed root inherits |
 
 mod argo;
 mod chart;
@@ -25,6 +25,7 @@ pub(crate) mod git;
 mod glob;
 mod graph;
 mod kustomize;
+mod lineage;
 mod loader;
 mod location;
 mod naming;
@@ -62,5 +63,7 @@ pub(crate) fn read_with(
     excludes: &[Exclude],
     renderer: Option<Rc<Renderer>>,
 ) -> Repository {
-    roots::find(files, location, excludes, renderer)
+    let mut repository = roots::find(files, location, excludes, renderer);
+    lineage::inherit(&mut repository.roots);
+    repository
 }

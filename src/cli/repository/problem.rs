@@ -7,6 +7,7 @@ use std::hash::{Hash, Hasher};
 use crate::api::Message;
 use crate::cli::input::object::Place;
 use crate::cli::input::yaml::Node;
+use crate::rules::scan::unknown::Unknown;
 
 /// Why a build step failed or was skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -49,6 +50,28 @@ pub enum ProblemKind {
 }
 
 impl ProblemKind {
+    /// What a problem of this kind leaves unknown about the objects of a root.
+    pub(super) const fn unknown(self, is_kustomized: bool, is_broken: bool) -> &'static [Unknown] {
+        match self {
+            Self::Chart => &[Unknown::Chart],
+            Self::Remote | Self::NotRendered => &[Unknown::Objects],
+            Self::Dependency => &[],
+            Self::Render => &[Unknown::File],
+            Self::ChartInput => &[Unknown::File, Unknown::Fields],
+            Self::Plugin => &[Unknown::Objects, Unknown::Fields],
+            Self::Patch => &[Unknown::Fields],
+            Self::Replacements => &[Unknown::Names],
+            Self::Encrypted | Self::Template | Self::Syntax if is_broken => &[Unknown::File, Unknown::Names],
+            // In a kustomization, the file may be a patch.
+            Self::Encrypted if is_kustomized => &[Unknown::File, Unknown::Fields],
+            Self::Encrypted | Self::Template | Self::Syntax => &[Unknown::File],
+            Self::Missing | Self::Cycle | Self::Outside | Self::Limit | Self::Invalid if is_broken => {
+                &[Unknown::Names]
+            }
+            Self::Missing | Self::Cycle | Self::Outside | Self::Limit | Self::Invalid => &[Unknown::File],
+        }
+    }
+
     /// Whether the step is valid, but Covenant cannot run it. The build may then lack objects that the real tools produce.
     pub(super) fn is_unsupported(self) -> bool {
         matches!(self, Self::Remote | Self::Chart | Self::Plugin | Self::Replacements | Self::Encrypted)
@@ -80,6 +103,11 @@ pub struct Problem {
 impl Problem {
     pub(super) fn at(kind: ProblemKind, node: &Node, message: Message) -> Self {
         Self { kind, place: Place::of(node), message }
+    }
+
+    /// Identifies the problem across Git revisions, in which its line may move.
+    pub(crate) fn cause(&self) -> (ProblemKind, &str, &str) {
+        (self.kind, &self.place.file, &self.message.summary)
     }
 
     fn key(&self) -> (ProblemKind, &Place, &str, &str) {

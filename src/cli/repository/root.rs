@@ -5,11 +5,13 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use super::lineage::Lineage;
 use super::loader::TOO_MUCH_INPUT;
 use super::problem::Problem;
 use super::resource::Resource;
 use crate::cli::exit::Failure;
 use crate::cli::input::object::Object;
+use crate::rules::scan::unknown::Unknowns;
 
 /// The result of reading a folder of manifests and kustomizations.
 #[derive(Default)]
@@ -39,6 +41,7 @@ impl Repository {
 }
 
 /// A set of objects that are applied together, such as the output of one overlay or a folder that Flux deploys.
+#[derive(Default)]
 pub struct Root {
     /// An identifier that is unique in the repository, and stable between Git revisions.
     pub id: String,
@@ -58,6 +61,13 @@ pub struct Root {
     pub problems: Vec<Problem>,
     /// Maps each generated name with a hash suffix to the name without the suffix.
     pub hashed_names: BTreeMap<String, String>,
+    /// If the root is one of several renders of a chart that nothing deploys, the chart's folder.
+    pub(crate) variant_of: Option<String>,
+    /// What the problems of this root, and of the roots that deploy it, leave unknown.
+    pub(crate) unknowns: Unknowns,
+    /// The ids of the topmost roots that deploy this one. A topmost root that deploys others lists itself.
+    pub(crate) entries: Vec<String>,
+    pub(super) lineage: Lineage,
     pub(super) resources: Vec<Resource>,
     /// Objects that may have been left out of this build by mistake. Their files share a folder with this build's files, but
     /// no kustomization includes them.

@@ -18,6 +18,7 @@ use super::files::Files;
 use super::glob::Exclude;
 use super::graph::sources_first;
 use super::kustomize::{Build, Builder, finish};
+use super::lineage::Lineage;
 use super::loader::Loader;
 use super::location::Location;
 use super::naming::{Draft, named};
@@ -262,17 +263,21 @@ impl Finder<'_> {
 
     fn into_repository(mut self, live: &BTreeMap<usize, String>, loose: Vec<(String, bool)>) -> Repository {
         let mut drafts = Vec::new();
-        let (mut plain_folders, mut kustomized) = (BTreeMap::<String, Output>::new(), HashSet::new());
+        let (mut plain_folders, mut kustomized) =
+            (BTreeMap::<String, (Output, Lineage)>::new(), HashSet::new());
         let (mut deployed_files, mut left_out) = (HashSet::new(), Vec::new());
         for (index, unit) in std::mem::take(&mut self.units).into_iter().enumerate() {
             let Some(reached_from) = live.get(&index) else { continue };
-            let Unit { origin, folder, mut output, hashed_names, unfollowed, .. } = unit;
+            let Unit { origin, folder, mut output, hashed_names, unfollowed, deploys } = unit;
+            let lineage = Lineage { units: vec![index], deploys };
             drafts.extend(
                 unfollowed.into_iter().filter_map(|deployment| self.unfollowed(deployment, reached_from)),
             );
             match origin {
                 Origin::PlainFile => {
-                    let all = plain_folders.entry(folder).or_default();
+                    let (all, of_all) = plain_folders.entry(folder).or_default();
+                    of_all.units.extend(lineage.units);
+                    of_all.deploys.extend(lineage.deploys);
                     all.build.resources.append(&mut output.build.resources);
                     all.plain_problems.append(&mut output.plain_problems);
                 }
@@ -286,20 +291,25 @@ impl Finder<'_> {
                 Origin::Kustomization => {
                     let is_stray =
                         parent(&folder).is_some_and(|above| is_in_kustomization(&mut self.builder, above));
-                    drafts.push(Draft::new(Root { is_stray, hashed_names, ..self.root(&folder, output) }));
+                    drafts.push(Draft::new(Root {
+                        is_stray,
+                        hashed_names,
+                        lineage,
+                        ..self.root(&folder, output)
+                    }));
                 }
                 Origin::Deployed(by) => {
                     let files = std::mem::take(&mut output.files);
                     if output.is_kustomized { &mut kustomized } else { &mut deployed_files }.extend(files);
-                    let root = Root { hashed_names, ..self.root(&folder, output) };
+                    let root = Root { hashed_names, lineage, ..self.root(&folder, output) };
                     if root.is_kustomized || !root.resources.is_empty() || !root.problems.is_empty() {
                         drafts.push(Draft { root, by, reached_from: self.location.display(reached_from) });
                     }
                 }
             }
         }
-        for (folder, output) in plain_folders {
-            drafts.push(Draft::new(Root { is_stray: true, ..self.root(&folder, output) }));
+        for (folder, (output, lineage)) in plain_folders {
+            drafts.push(Draft::new(Root { is_stray: true, lineage, ..self.root(&folder, output) }));
         }
         let is_plain = |(file, is_left_out): &(String, bool)| {
             deployed_files.contains(file) || !is_left_out && !kustomized.contains(file)
@@ -331,15 +341,13 @@ impl Finder<'_> {
             name: folder.clone(),
             folder,
             is_kustomized,
-            is_stray: false,
             is_broken,
             problems: problems.into_iter().collect(),
-            hashed_names: BTreeMap::new(),
             resources,
-            unlisted: Vec::new(),
             inputs,
             files,
             kept_out,
+            ..Root::default()
         }
     }
 

@@ -19,6 +19,8 @@ pub struct Indexer {
     pub estate: Estate,
     /// The default namespace for objects without `metadata.namespace`.
     pub namespace: String,
+    /// Whether `namespace` is only assumed, because neither a flag, nor the settings, nor a cluster's context gives it.
+    pub assumes_namespace: bool,
     /// The file positions of the objects.
     pub sources: Sources,
     /// Report entries for input that is malformed or could not be read.
@@ -82,6 +84,19 @@ impl Indexer {
             self.sources.insert(reference.id, Source::new(object, &[]));
         }
         makers
+    }
+
+    /// Collects the objects of a root that does not build. They show what the root may make and use, and are not checked.
+    pub fn unbuilt(&mut self, objects: impl Iterator<Item = Object>) -> Estate {
+        let mut estate = Estate::default();
+        for mut object in objects {
+            parse_helm_values(&mut object);
+            let reference = self.reference(&object.value);
+            if estate.add(&object.value, &reference) {
+                self.sources.insert(reference.id, Source::new(&object, &[]));
+            }
+        }
+        estate
     }
 
     fn add_object(&mut self, mut object: Object) {

@@ -163,7 +163,9 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         .iter()
         .map(|path| Named::new(path, &flags.exclude, &config, renderer.as_ref()))
         .collect::<Result<Vec<_>, _>>()?;
-    let scan = read(flags, &paths, &settings, namespace, server.as_ref())?;
+    let mut indexer = Indexer::new(settings.clone(), namespace);
+    indexer.assumes_namespace = chosen.is_none() && server.is_none();
+    let scan = read(flags, &paths, &settings, indexer, server.as_ref())?;
     if flags.contracts {
         return contracts::print(scan, chosen.is_none().then_some(namespace));
     }
@@ -180,10 +182,10 @@ fn read(
     flags: &Flags,
     paths: &[Named],
     settings: &Settings,
-    namespace: &str,
+    mut indexer: Indexer,
     server: Option<&Server>,
 ) -> Result<Scan, Failure> {
-    let mut indexer = Indexer::new(settings.clone(), namespace);
+    let namespace = &*indexer.namespace.clone();
     let mut base = None;
     if let Some(name) = &flags.base {
         let mut reader = SideReader::new(&mut indexer, settings, None);

@@ -17,7 +17,8 @@ use crate::cli::report::Entry;
 use crate::cli::repository::{self, Problem, ProblemKind, Repository};
 use crate::cli::secret;
 use crate::rules::finding::Severity;
-use crate::rules::scan::roots::{Holdings, Role, Root, Roots, Skipped};
+use crate::rules::scan::roots::{Holdings, Role, Root, Roots};
+use crate::rules::scan::unknown::Unknowns;
 use crate::rules::scan::{Estate, Settings};
 
 /// The build results and read errors of the work tree, or of the `--base` revision.
@@ -47,6 +48,8 @@ pub struct Built {
     pub id: String,
     /// The name to show in messages.
     pub name: String,
+    /// Whether nothing seems to apply the root.
+    pub is_stray: bool,
     /// False if `kustomize build` is known to fail for this overlay.
     pub builds: bool,
     /// A hash of the build's inputs and objects, or `None` if the build has no `problems`. Comparing it with the hash at
@@ -141,9 +144,10 @@ impl<'a> SideReader<'a> {
     ) -> Result<(Roots, Side), Failure> {
         complete(self.indexer)?;
         self.side.entries.append(&mut self.indexer.entries);
-        let skipped = self.roots.iter().map(|root| root.skipped).max().unwrap_or_default();
+        let mut unknowns = Unknowns::default();
+        self.roots.iter().for_each(|root| unknowns.extend(&root.unknowns));
         let estate = std::mem::take(&mut self.indexer.estate);
-        Ok((Roots::single(Root { role: Role::Named, skipped, estate, ..Root::default() }), self.side))
+        Ok((Roots::single(Root { role: Role::Named, unknowns, estate, ..Root::default() }), self.side))
     }
 
     fn folder(&mut self, folder: &Folder, repository: Repository) {
@@ -155,12 +159,13 @@ impl<'a> SideReader<'a> {
         for root in roots {
             // Skip an overlay that was already read through another path on the command line.
             if self.ids.insert(folder.id_of(&root)) {
-                self.root(folder.id_of(&root), root);
+                self.root(folder, root);
             }
         }
     }
 
-    fn root(&mut self, id: String, mut root: repository::Root) {
+    fn root(&mut self, folder: &Folder, mut root: repository::Root) {
+        let id = folder.id_of(&root);
         if self.settings.is_complete {
             root.require_all_files();
         }
@@ -174,6 +179,7 @@ impl<'a> SideReader<'a> {
         self.side.roots.push(Built {
             id: id.clone(),
             name: root.name.clone(),
+            is_stray: root.is_stray,
             builds: !root.is_broken
                 && root
                     .problems
@@ -187,25 +193,39 @@ impl<'a> SideReader<'a> {
         // Assume that `${NAME}` gets substituted. Flux or a deploy script may do that without any sign in the repository.
         self.open(true);
         let mut holdings = Holdings::default();
-        for mut object in root.objects().take_while(|_| !root.is_broken) {
-            if !self.settings.is_complete {
-                secret::encode_placeholders(&mut object);
+        root.variant_of.iter().for_each(|chart| holdings.insert_variant_of(chart));
+        let mut unbuilt = None;
+        if !root.is_broken {
+            for mut object in root.objects() {
+                if !self.settings.is_complete {
+                    secret::encode_placeholders(&mut object);
+                }
+                holdings.insert(&object.value, &self.indexer.namespace, &root.hashed_names);
+                self.indexer.add(Item::Object(object));
             }
-            holdings.insert(&object.value, &self.indexer.namespace, &root.hashed_names);
-            self.indexer.add(Item::Object(object));
+        } else if self.joined_for.is_none() {
+            root.objects()
+                .for_each(|it| holdings.insert(&it.value, &self.indexer.namespace, &root.hashed_names));
+            unbuilt = Some(Box::new(self.indexer.unbuilt(root.objects())));
         }
-        let role = if root.is_stray { Role::Stray } else { Role::Applied };
-        let skipped = root.problems.iter().map(skipped).max().unwrap_or_default();
+        // Find the files that would create a Secret, but that no kustomization lists.
         let mut unlisted = Vec::new();
-        // Find the files that would create a Secret, but that no kustomization lists. Skip this if the build uses a plugin,
-        // because the plugin may read those files.
-        let has_plugin = root.problems.iter().any(|problem| problem.kind == ProblemKind::Plugin);
-        for object in root.unlisted_objects().take_while(|_| !has_plugin) {
+        for object in root.unlisted_objects() {
             let makers = self.indexer.unlisted_makers(&object);
             unlisted.extend(makers.into_iter().map(|maker| (maker, object.place.file.to_string())));
         }
-        let repository::Root { name, hashed_names, .. } = root;
-        self.close(Root { id, name, role, skipped, holdings, hashed_names, unlisted, ..Root::default() });
+        self.close(Root {
+            id,
+            name: root.name,
+            role: if root.is_stray { Role::Stray } else { Role::Applied },
+            unknowns: if self.settings.is_complete { Unknowns::default() } else { root.unknowns },
+            unbuilt,
+            entries: root.entries.iter().map(|entry| folder.qualified(entry)).collect(),
+            holdings,
+            hashed_names: root.hashed_names,
+            unlisted,
+            ..Root::default()
+        });
     }
 
     fn files(&mut self, files: &[&Path]) -> Result<(), Failure> {
@@ -241,7 +261,8 @@ impl<'a> SideReader<'a> {
     /// Finishes the overlay that `open` started, and adds it to `self.roots`. Its findings move from the indexer to
     /// `self.side`.
     fn close(&mut self, mut root: Root) {
-        if root.skipped != Skipped::Nothing && !self.settings.is_complete {
+        root.assumes_namespace = self.indexer.assumes_namespace;
+        if root.unknowns.may_change_secrets() {
             // Report a Secret's invalid values as warnings, not errors. The scan skipped a build step, and that step might
             // replace the values.
             let findings = self.indexer.entries.iter_mut().flat_map(|entry| &mut entry.findings);
@@ -254,13 +275,5 @@ impl<'a> SideReader<'a> {
             root.estate = std::mem::take(&mut self.indexer.estate);
         }
         self.roots.push(root);
-    }
-}
-
-const fn skipped(problem: &Problem) -> Skipped {
-    match problem.kind {
-        ProblemKind::Replacements => Skipped::Replacements,
-        ProblemKind::Remote | ProblemKind::Encrypted | ProblemKind::Template => Skipped::Manifests,
-        _ => Skipped::Step,
     }
 }

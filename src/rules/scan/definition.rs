@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::makers::{Maker, has_row, refusal, sealed_for_other};
 use super::supply::fingerprints;
+use super::unknown::may_be;
 use super::{Estate, Finding, ObjectRef, ScanReason, SecretName, template};
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
@@ -62,6 +63,9 @@ impl Estate {
         }
         let fetched = template::fetched(object);
         for (key, field) in template::unknown_fields(object) {
+            if fetched.iter().any(|name| self.is_unknown_text(name) && may_be(name, field)) {
+                continue;
+            }
             let (quoted, shown) = (quote_bounded(key), quote_bounded(&format!(".{field}")));
             let summary = format!(
                 "the template of {reference} reads {shown} for the key {quoted}, but spec.data does not fetch it"

@@ -13,7 +13,8 @@ use super::makers::{Maker, Makers, Presumptions, has_row};
 use super::paths::{MountedPath, mounted_paths};
 use super::references::{Grade, Mentions};
 use super::stale::RunningPods;
-use super::supply::Borrowed;
+use super::supply::{Borrowed, Possible};
+use super::unknown::is_unknown;
 use super::users::{Owners, Use, User, is_finished};
 use super::{Content, Declaration, Finding, Identity, ObjectRef, ScanReason, SecretName};
 use crate::api::Kind;
@@ -44,6 +45,10 @@ pub struct Estate {
     pub(super) settings: Settings,
     pub(super) makers: Makers,
     pub(super) borrowed: BTreeMap<SecretName, Borrowed>,
+    pub(super) possible: BTreeMap<SecretName, Possible>,
+    /// The references with a placeholder in the Secret's name. Outside a Pod template they are not listed, but they may
+    /// still use a Secret.
+    pub(super) unnamed_references: BTreeSet<SecretName>,
     /// Unused Secrets that other parts of the repository create. They are suggested when a Secret's name looks like a typo.
     pub(super) spare: BTreeMap<SecretName, Maker>,
     pub(super) presumptions: Presumptions,
@@ -249,7 +254,7 @@ impl Estate {
                 .get(it.secret.name.as_str())
                 .filter(|all| it.secret.is_anywhere() && !all.is_empty());
             let secrets = found.into_iter().flatten().copied().chain(found.is_none().then_some(&it.secret));
-            used.extend(secrets.filter(|secret| self.counts(it, secret)));
+            used.extend(secrets.filter(|secret| self.counts(it, secret) && !self.is_unknown(secret)));
         }
         let needs_read = |secret: &&SecretName| {
             self.settings.is_cluster
@@ -279,6 +284,11 @@ impl Estate {
             let made = self.makers.of_object(reference);
             mentions.references.retain(|it| made.iter().all(|maker| maker.target() != it.secret));
         }
+        let unnamed = mentions
+            .references
+            .iter()
+            .filter(|it| it.grade <= Grade::MaybeIdle && is_unknown(&it.secret.name));
+        self.unnamed_references.extend(unnamed.map(|it| it.secret.clone()));
         user.add_references(mentions.references);
         if !is_known && user.uses.is_empty() {
             if !only_if_affected {

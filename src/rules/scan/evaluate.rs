@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::makers::{Maker, Reach, Role};
 use super::references::Grade;
+use super::unknown::may_be;
 use super::users::{Use, User, Way};
 use super::{Estate, Finding, Presence, Row, ScanReason};
 use crate::go::quote::quote_bounded;
@@ -50,7 +51,8 @@ impl Estate {
         let taken: BTreeSet<_> = taken.filter_map(|used| used.key.as_ref()).collect();
         let suffices = |owner: &&Maker| {
             let has = |key: &&String| {
-                others.iter().chain([owner]).any(|it| it.keys.as_ref().is_none_or(|keys| keys.contains(*key)))
+                let may_have = |keys: &BTreeSet<String>| keys.iter().any(|written| may_be(written, key));
+                others.iter().chain([owner]).any(|it| it.keys.as_ref().is_none_or(may_have))
             };
             taken.iter().all(has)
         };
@@ -73,8 +75,7 @@ impl Estate {
         // Istio also accepts a certificate under `cert` and `key`, so such a Secret does not need `tls.crt` and `tls.key`.
         let has_certificate = keys.contains("cert") && keys.contains("key");
         let needed = references.iter().filter(|it| !(it.optional || it.way == Way::Tls && has_certificate));
-        let missing =
-            needed.filter_map(|it| Some((it.key.as_deref().filter(|key| !keys.contains(*key))?, *it)));
+        let missing = needed.filter_map(|it| Some((it.key.as_deref().filter(|key| row.lacks(key))?, *it)));
         let (_, worst) = missing.clone().min_by_key(|(_, worst)| (worst.severity(), worst.way))?;
         let missing: BTreeSet<&str> = missing.map(|(key, _)| key).collect();
         let first = *missing.first()?;
@@ -141,7 +142,9 @@ fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use]) -> Optio
     let (severity, type_) = (pulls.map(|used| used.severity()).min()?, row.type_()?);
     let flaw = if SecretFacts::PULL_TYPES.contains(&type_) {
         let key = format!(".{}", type_.rsplit('/').next()?);
-        row.keys.as_ref().filter(|keys| !keys.contains(&key))?;
+        if !row.lacks(&key) {
+            return None;
+        }
         format!("the API server refuses a Secret of that type without the key \"{key}\"")
     } else {
         format!("the kubelet ignores the type {}", quote_bounded(type_))

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::evaluate::consequence;
 use super::makers::{Maker, Reach, Role};
-use super::similar::{Candidate, Candidates};
+use super::similar::{Candidate, Candidates, without_hash};
 use super::users::{User, Way};
 use super::{Estate, Finding, Presence, Row, ScanReason, SecretName};
 use crate::go::quote::quote_bounded;
@@ -67,15 +67,18 @@ impl Estate {
     fn missing_secret(&self, row: &Row<'_>, candidates: &Candidates<'_>) -> Option<Finding> {
         let (secret, (user, reference)) = (row.secret, row.neediest()?);
         let named = row.makers.first().or(row.ineffective.first()).copied();
-        // Do not suggest a Secret that is known to lack one of the required keys.
         let taken = row.required_keys();
+        let maker_of = |other: &SecretName| self.own_makers(other).first().copied().or(self.spare.get(other));
         let fits = |other: &SecretName| {
             let keys = self.promised_keys(other).or_else(|| self.spare.get(other)?.keys.clone());
-            keys.is_none_or(|keys| taken.iter().all(|key| keys.contains(*key)))
+            let type_ = maker_of(other).and_then(|maker| maker.type_.as_deref());
+            // A Secret of the same name in another namespace is worth knowing about, whatever its type.
+            row.is_served_by(keys.as_ref(), type_.filter(|_| other.name != secret.name))
+                && !self.is_unknown_text(&other.name)
         };
         let has_namespace = (user.has_namespace && !reference.origin.assumes_namespace)
             || secret.namespace != user.object.namespace;
-        let meant = (named.is_none() && row.presumed.is_none())
+        let meant = (named.is_none() && row.presumed.is_none() && !self.is_unknown_text(&secret.name))
             .then(|| candidates.similar(secret, &taken, has_namespace).into_iter().find(fits))
             .flatten();
         let meant = meant.as_ref();
@@ -93,7 +96,7 @@ impl Estate {
             meant?;
             (ScanReason::SimilarSecret, Severity::Warning, format!("nothing makes {needed}"))
         };
-        let maker = meant.and_then(|meant| self.own_makers(meant).first().copied().or(self.spare.get(meant)));
+        let maker = meant.and_then(maker_of);
         let remedy = match (meant, named, row.presumed) {
             (Some(meant), ..) => suggestion(secret, meant, maker, candidates.is_used(meant)),
             (_, Some(maker), _) => self.why_not_made(maker),
@@ -128,7 +131,9 @@ fn suggestion(secret: &SecretName, meant: &SecretName, maker: Option<&Maker>, is
     let made = maker.map_or_else(|| "the cluster has".to_owned(), |maker| format!("{} makes", maker.object));
     if meant.namespace == secret.namespace {
         let users = if is_used { "which others use" } else { "which nothing uses" };
-        format!("{made} {}, {users}: is that meant?", quote_bounded(&meant.name))
+        // A manifest names a generated Secret without its hash, and kustomize adds it. If kustomize did not, show the hash.
+        let name = without_hash(&meant.name).filter(|name| *name != secret.name).unwrap_or(&meant.name);
+        format!("{made} {}, {users}: is that meant?", quote_bounded(name))
     } else {
         format!(
             "{made} it in namespace {}, where nothing uses it: is that meant?",

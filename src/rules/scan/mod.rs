@@ -23,6 +23,7 @@ mod similar;
 mod stale;
 mod supply;
 mod template;
+pub(crate) mod unknown;
 mod users;
 mod values;
 

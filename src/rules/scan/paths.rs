@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use serde_json::Value;
 
+use super::unknown::may_be;
 use super::users::User;
 use super::{Estate, Finding, ObjectRef, Row, ScanReason, SecretName, items_at, word_at};
 use crate::format::secret_key;
@@ -117,12 +118,15 @@ impl Estate {
     /// Warns if a container expects a file in a mounted Secret, but the file will not be there. Stays silent if the files in
     /// the mount are unknown.
     pub(super) fn missing_files(&self, rows: &[Row<'_>]) -> Vec<Finding> {
-        let keys: HashMap<_, _> =
-            rows.iter().filter_map(|row| Some((row.secret, row.keys.as_ref()?))).collect();
+        let rows: HashMap<_, _> = rows.iter().map(|row| (row.secret, row)).collect();
         let missing = |path: &MountedPath| {
             let MountedPath { user, origin, secret, file, listed } = path;
-            let files = if listed.is_empty() { *keys.get(secret)? } else { listed };
-            if files.contains(file) {
+            let files = if listed.is_empty() {
+                rows.get(secret).filter(|row| row.lacks(file))?.keys.as_ref()?
+            } else {
+                listed
+            };
+            if files.iter().any(|name| may_be(name, file)) {
                 return None;
             }
             let present = first_of(files.iter().map(|name| quote_bounded(name)), MAX_LISTED);

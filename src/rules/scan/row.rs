@@ -8,9 +8,11 @@ use std::ops::AddAssign;
 
 use super::makers::{Maker, Role, any_creates};
 use super::references::Grade;
+use super::supply::Possible;
+use super::unknown::{is_unknown, may_be};
 use super::users::{Use, User, Way};
 use super::{Content, Estate, ObjectRef, SecretName};
-use crate::rules::facts::Lookup;
+use crate::rules::facts::{Lookup, SecretFacts};
 
 /// Everything that the scan knows about one referenced Secret. It is shown as one row of the output table.
 #[derive(Debug)]
@@ -33,6 +35,10 @@ pub struct Row<'a> {
     pub(super) ineffective: Vec<&'a Maker>,
     /// The Secret's content, if it was read from the cluster or from a manifest.
     pub(super) content: Option<&'a Content>,
+    /// The objects that may write the Secret too.
+    possible: Option<&'a Possible>,
+    /// Whether a key with a placeholder is taken as it is written.
+    is_literal: bool,
 }
 
 /// Whether a Secret exists or will be created.
@@ -102,17 +108,41 @@ impl Row<'_> {
         self.evaluation_of(self.uses())
     }
 
-    fn evaluation_of<'a>(&self, mut uses: impl Iterator<Item = &'a Use>) -> Evaluation {
-        let is_listed = |key: &String| {
-            self.makers.iter().any(|maker| maker.keys.as_ref().unwrap_or(&maker.listed_keys).contains(key))
+    /// Whether the Secret is certain not to have `key`.
+    pub(super) fn lacks(&self, key: &str) -> bool {
+        let Some(keys) = self.keys.as_ref().filter(|keys| !keys.contains(key)) else { return false };
+        let may_be_written = is_unknown(key)
+            || keys.iter().any(|written| may_be(written, key))
+            || self.possible.is_some_and(|possible| possible.may_write(key));
+        self.is_literal || !may_be_written
+    }
+
+    /// Whether the Secret is certain to have `key`.
+    pub(super) fn lists(&self, key: &str) -> bool {
+        match &self.keys {
+            Some(keys) => keys.contains(key),
+            None => self.makers.iter().any(|it| it.keys.as_ref().unwrap_or(&it.listed_keys).contains(key)),
+        }
+    }
+
+    /// Whether another Secret, with these keys and of this type as far as they are known, would serve the references.
+    pub(super) fn is_served_by(&self, keys: Option<&BTreeSet<String>>, type_: Option<&str>) -> bool {
+        let is_for_pulling = type_.map(|type_| SecretFacts::PULL_TYPES.contains(&type_));
+        let is_served = |used: &Use| match (&used.key, used.way) {
+            (Some(key), _) => keys.is_none_or(|keys| keys.iter().any(|written| may_be(written, key))),
+            (None, Way::ImagePull) => is_for_pulling != Some(false),
+            // Nobody turns the files of a certificate or of a registry login into variables.
+            (None, Way::Variable) => is_for_pulling != Some(true) && type_ != Some("kubernetes.io/tls"),
+            (None, _) => true,
         };
+        self.uses().filter(|used| !used.optional).all(is_served)
+    }
+
+    pub(super) fn evaluation_of<'a>(&self, mut uses: impl Iterator<Item = &'a Use>) -> Evaluation {
+        let is_decided = |used: &Use| used.key.as_ref().is_none_or(|key| self.lists(key) || self.lacks(key));
         match self.presence {
             Presence::Unread => Evaluation::NotReadable,
-            Presence::Made
-                if self.keys.is_none() && !uses.all(|it| it.key.as_ref().is_none_or(is_listed)) =>
-            {
-                Evaluation::KeysUnknown
-            }
+            Presence::Made | Presence::Stored if !uses.all(is_decided) => Evaluation::KeysUnknown,
             Presence::Made | Presence::Stored => Evaluation::Compared,
             _ if self.presumed.is_some() => Evaluation::MakerPresumed,
             _ if uses.all(|used| used.optional) => Evaluation::Optional,
@@ -281,7 +311,19 @@ impl Estate {
             None => (Presence::NoMaker, None, None),
         };
         let is_open = matches!(presence, Presence::NoMaker | Presence::Absent) && makers.is_empty();
-        let presumed = self.presumptions.of_secret(secret).filter(|_| is_open && ineffective.is_empty());
-        Row { secret, users, makers, presumed, is_made_elsewhere, presence, keys, ineffective, content }
+        let presumed = self.presumed_maker(secret).filter(|_| is_open && ineffective.is_empty());
+        Row {
+            secret,
+            users,
+            makers,
+            presumed,
+            is_made_elsewhere,
+            presence,
+            keys,
+            ineffective,
+            content,
+            possible: self.possible.get(secret),
+            is_literal: self.is_literal(),
+        }
     }
 }

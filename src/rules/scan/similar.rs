@@ -56,7 +56,7 @@ pub(super) struct Candidates<'a> {
     all: HashMap<&'a SecretName, Candidate<'a>>,
     by_feature: HashMap<(&'a str, Feature<'a>), Vec<&'a SecretName>>,
     /// The unused candidates that have an explicit namespace, by name. Used to detect a reference to the wrong namespace.
-    by_name: HashMap<&'a str, &'a SecretName>,
+    by_name: HashMap<&'a str, Vec<&'a SecretName>>,
 }
 
 impl<'a> Candidates<'a> {
@@ -76,14 +76,15 @@ impl<'a> Candidates<'a> {
         if candidate.is_byproduct && !is_unused {
             return;
         }
-        let mut features: Vec<_> =
-            variants(&secret.name).into_iter().map(|(it, _)| Feature::Variant(it)).collect();
+        let name = as_written(&secret.name);
+        let mut features: Vec<_> = variants(name).into_iter().map(|(it, _)| Feature::Variant(it)).collect();
         features.extend(without_hash(&secret.name).map(Feature::Unhashed));
         if is_unused && !candidate.is_byproduct {
-            features.extend(parts(&secret.name).filter(|part| self.names.contains(part)).map(Feature::Part));
+            features.extend(parts(name).filter(|part| self.names.contains(part)).map(Feature::Part));
             features.extend(candidate.keys.iter().cloned().map(Feature::Key));
             if candidate.has_namespace {
-                self.by_name.entry(&secret.name).or_insert(secret);
+                let same = self.by_name.entry(&secret.name).or_default();
+                same.extend((same.len() < COMPARED).then_some(secret));
             }
         }
         for feature in features {
@@ -104,11 +105,15 @@ impl<'a> Candidates<'a> {
         let name = secret.name.as_str();
         let mut found: Vec<_> = self.with(secret, Feature::Unhashed(name)).collect();
         found.extend(self.alike(secret, keys));
-        found.extend(self.by_name.get(name).filter(|_| has_namespace).map(|it| (*it).clone()));
+        found
+            .extend(self.by_name.get(name).filter(|_| has_namespace).into_iter().flatten().copied().cloned());
         found.extend(self.with(secret, Feature::Part(name)));
         let is_spare =
             |other: &SecretName| self.all.get(other).is_some_and(|it| it.taken.is_none() && !it.is_byproduct);
-        found.extend(parts(name).map(|part| SecretName::new(&secret.namespace, part)).filter(is_spare));
+        for part in parts(name) {
+            let generated = self.with(secret, Feature::Unhashed(part));
+            found.extend(generated.chain([SecretName::new(&secret.namespace, part)]).filter(is_spare));
+        }
         if let Some(key) = keys.iter().find(|key| !COMMON_KEYS.contains(&key.to_lowercase().as_str())) {
             found.extend(self.with(secret, Feature::Key((*key).to_owned())));
         }
@@ -124,11 +129,12 @@ impl<'a> Candidates<'a> {
         for (variant, shared) in variants(&secret.name) {
             for other in self.with(secret, Feature::Variant(variant)) {
                 let Some(candidate) = self.all.get(&other) else { continue };
-                let is_mistyped = is_mistyped(&secret.name, &other.name);
+                let name = as_written(&other.name);
+                let is_mistyped = is_mistyped(&secret.name, name);
                 let is_alike = match &candidate.taken {
-                    _ if candidate.is_byproduct && osa_distance(&secret.name, &other.name) > 1 => false,
+                    _ if candidate.is_byproduct && osa_distance(&secret.name, name) > 1 => false,
                     Some(taken) => shared >= 3 && !keys.is_empty() && taken == keys,
-                    None => is_mistyped || (shared >= 2 && !share_one_word(&secret.name, &other.name)),
+                    None => is_mistyped || (shared >= 2 && !share_one_word(&secret.name, name)),
                 };
                 found.extend(is_alike.then(|| (candidate.taken.is_some(), !is_mistyped, other)));
             }
@@ -169,6 +175,11 @@ fn parts(name: &str) -> impl Iterator<Item = &str> {
 pub(crate) fn without_hash(name: &str) -> Option<&str> {
     let (stem, hash) = name.rsplit_once('-')?;
     (hash.len() == 10 && hash.chars().all(|letter| "2456789bcdfghkmt".contains(letter))).then_some(stem)
+}
+
+/// The name by which manifests refer to a Secret: that of a generated Secret is written without the hash.
+fn as_written(name: &str) -> &str {
+    without_hash(name).unwrap_or(name)
 }
 
 /// Whether `name` looks like a typo of `meant`. Any two short names are only a few edits apart, so for names of up to four

@@ -9,6 +9,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use serde_json::Value;
 
 use super::makers::{Maker, Role, any_creates, overrule};
+use super::unknown::{is_unknown, may_be};
 use super::users::has_condition;
 use super::{Declaration, Estate, ObjectRef, SecretName};
 
@@ -18,6 +19,34 @@ pub(super) struct Borrowed {
     pub(super) makers: Vec<Maker>,
     /// All keys that `makers` provide, or `None` if the keys of any of them are unknown.
     pub(super) keys: Option<BTreeSet<String>>,
+}
+
+/// The objects that write a Secret if a name or a namespace that is unknown turns out to be the right one.
+#[derive(Debug, Default)]
+pub(super) struct Possible {
+    /// The first of them that would create the Secret.
+    creator: Option<ObjectRef>,
+    keys: BTreeSet<String>,
+    /// Whether any of them does not list its keys.
+    has_unlisted_keys: bool,
+}
+
+impl Possible {
+    pub(super) fn add(&mut self, maker: &Maker) {
+        if self.creator.is_none() && maker.role != Role::Merges {
+            self.creator = Some(maker.object.clone());
+        }
+        self.has_unlisted_keys |= maker.keys.is_none();
+        for key in maker.keys.iter().flatten() {
+            if !self.keys.contains(key) {
+                self.keys.insert(key.clone());
+            }
+        }
+    }
+
+    pub(super) fn may_write(&self, key: &str) -> bool {
+        self.has_unlisted_keys || self.keys.iter().any(|written| may_be(written, key))
+    }
 }
 
 impl Estate {
@@ -60,7 +89,40 @@ impl Estate {
 
     /// Whether the scan has a guess at which object creates `secret`.
     pub(super) fn is_presumed(&self, secret: &SecretName) -> bool {
-        self.presumptions.of_secret(secret).is_some()
+        self.presumed_maker(secret).is_some()
+    }
+
+    pub(super) fn presumed_maker(&self, secret: &SecretName) -> Option<&ObjectRef> {
+        self.presumptions.of_secret(secret).or_else(|| self.possible.get(secret)?.creator.as_ref())
+    }
+
+    /// Whether every text is taken as it is written. That holds for a cluster, and for input that is declared complete.
+    pub(super) const fn is_literal(&self) -> bool {
+        self.settings.is_complete || self.settings.is_cluster
+    }
+
+    /// Whether a placeholder makes it unknown which Secret this is.
+    pub(super) fn is_unknown(&self, secret: &SecretName) -> bool {
+        !self.is_literal() && secret.is_unknown()
+    }
+
+    pub(super) fn is_unknown_text(&self, text: &str) -> bool {
+        !self.is_literal() && is_unknown(text)
+    }
+
+    /// The names, namespaces and keys of Secrets that hold a placeholder.
+    pub(super) fn placeholders(&self) -> BTreeSet<String> {
+        let mut texts = Vec::new();
+        for maker in self.makers.iter() {
+            texts.extend(
+                [&maker.secret].into_iter().chain(&maker.namespace).chain(maker.keys.iter().flatten()),
+            );
+        }
+        for used in self.uses() {
+            texts.extend([&used.secret.namespace, &used.secret.name].into_iter().chain(&used.key));
+        }
+        texts.extend(self.unnamed_references.iter().map(|secret| &secret.name));
+        texts.into_iter().filter(|text| is_unknown(text)).cloned().collect()
     }
 
     /// The keys that `maker` writes to its Secret, or `None` if the complete list is unknown.

@@ -63,9 +63,11 @@ fn a_new_reference_without_a_maker_is_a_note_or_points_to_a_new_maker() {
     assert_eq!(repository.scan(&BASE), expected(0, ""), "the base already lacked this maker");
     assert_eq!(
         repository.commit().file("prod/api.yaml", &queue).scan(&BASE),
-        expected(0, "note MakerUnknown")
+        expected(0, "note MakerUnknown prod/api.yaml:10 [prod]")
     );
-    repository.overlay("prod", "", &[("api.yaml", &queue), ("broker.yaml", &external("broker", "host"))]);
+    let broker =
+        external("broker", "url").replace("data: [{secretKey: url}]", "dataFrom: [{extract: {key: a}}]");
+    repository.overlay("prod", "", &[("api.yaml", &queue), ("broker.yaml", &broker)]);
     assert_eq!(repository.scan(&BASE), expected(0, "warning SimilarSecret prod/api.yaml:10 [prod]"));
     assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
 }
@@ -130,4 +132,23 @@ fn a_changed_root_that_is_partly_built_gets_a_note() {
     assert_eq!(repository.scan(&BASE), expected(0, "note NotFollowed"));
     repository.commit().file("prod/mail.yaml", &external("mail", "other"));
     assert_eq!(repository.scan(&BASE), expected(0, "note NotFollowed"));
+}
+
+#[test]
+fn an_older_finding_stays_older_when_its_workload_is_renamed() {
+    let repository = Repository::with_overlays("renamed", &["prod"]);
+    let [first, second] = ["migrate-1", "migrate-2"].map(|name| deployment(name, "mail", "login"));
+    repository.file("base/web.yaml", &first).commit();
+    assert_eq!(repository.file("base/web.yaml", &second).scan(&BASE), expected(0, ""));
+    repository.file("base/web.yaml", &format!("{first}---\n{second}"));
+    assert_eq!(repository.scan(&BASE), expected(1, "error KeyNotMade base/web.yaml:21 [prod]"));
+}
+
+#[test]
+fn breaking_a_folder_that_nothing_deploys_is_a_warning() {
+    let repository = Repository::with_overlays("retired", &["prod"]);
+    repository.kustomization("prod/retired", "", &[("old.yaml", &external("old", "token"))]).commit();
+    repository.git(&["rm", "-q", "prod/retired/old.yaml"]);
+    let warning = "warning RootBroken prod/retired/kustomization.yaml:2 [prod/retired]";
+    assert_eq!(repository.scan(&BASE), expected(0, warning));
 }

@@ -6,10 +6,14 @@
 mod base;
 mod check;
 mod config;
+mod environments;
 mod files;
 mod generators;
+mod hints;
 mod makers;
+mod property;
 mod scan;
+mod unknown;
 
 use std::process::Command;
 
@@ -123,4 +127,17 @@ fn external(name: &str, key: &str) -> String {
     format!(
         "apiVersion: external-secrets.io/v1\nkind: ExternalSecret\nmetadata: {{name: {name}}}\nspec: {{data: [{{secretKey: {key}}}]}}\n"
     )
+}
+
+/// A Flux Kustomization that deploys `path`. `more` is appended to the fields of its spec.
+fn flux(name: &str, path: &str, more: &str) -> String {
+    format!(
+        "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: {{name: {name}, namespace: flux-system}}\n\
+         spec: {{path: ./{path}, sourceRef: {{kind: GitRepository, name: flux-system}}{more}}}\n"
+    )
+}
+
+/// Makes a manifest of [`deployment`] or [`external`] state its namespace.
+fn in_namespace(namespace: &str, manifest: &str) -> String {
+    manifest.replacen("metadata: {", &format!("metadata: {{namespace: {namespace}, "), 1)
 }

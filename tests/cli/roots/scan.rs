@@ -76,7 +76,7 @@ fn another_namespace_is_not_suggested_if_a_maker_has_no_namespace() {
     repository.kustomization("other", "namespace: other\n", &[("mail.yaml", &external("mail", "token"))]);
     assert_eq!(repository.scan(&[]), expected(0, "warning SimilarSecret web/web.yaml:10 [web]"));
     repository.kustomization("secrets", "", &[("mail.yaml", &external("mail", "token"))]);
-    assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
+    assert_eq!(repository.scan(&[]), expected(0, ""));
 }
 
 #[test]
@@ -305,9 +305,9 @@ fn a_root_with_a_remote_base_gets_no_suggestion_from_other_roots() {
     repository.file("README.md", "").commit();
     repository.kustomization("spoke", "namespace: spoke\n", &[("a.yaml", &external("mail", "a"))]);
     repository.kustomization("hub", more, &[("b.yaml", &deployment("web", "mail", "a"))]);
-    for flags in [&[][..], &["--base", "HEAD"]] {
-        assert_eq!(repository.scan(flags), expected(0, "note NotFollowed; note MakerUnknown"));
-    }
+    assert_eq!(repository.scan(&[]), expected(0, "note NotFollowed; note MakerUnknown"));
+    let notes = "note MakerUnknown hub/b.yaml:10 [hub]; note NotFollowed";
+    assert_eq!(repository.scan(&["--base", "HEAD"]), expected(0, notes));
 }
 
 #[test]

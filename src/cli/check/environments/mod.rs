@@ -212,6 +212,7 @@ impl Environments {
 
     fn holdings(&self, root: &Root) -> Holdings {
         let mut holdings = Holdings::default();
+        root.variant_of.iter().for_each(|chart| holdings.insert_variant_of(chart));
         root.objects().for_each(|object| holdings.insert(&object.value, &self.namespace, &root.hashed_names));
         holdings
     }

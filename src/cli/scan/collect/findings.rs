@@ -7,7 +7,7 @@ use crate::cli::input::object::Place;
 use crate::cli::report::{Entry, Finding};
 use crate::cli::scan::indexer::Sources;
 use crate::rules::scan::roots::{Evaluated, Role, Root};
-use crate::rules::scan::{self, ObjectRef, ScanReason};
+use crate::rules::scan::{self, ObjectRef, ScanReason, SecretName};
 
 /// Accumulates the findings of all overlays, merging duplicates.
 pub struct MergedFindings<'a> {
@@ -18,6 +18,10 @@ pub struct MergedFindings<'a> {
     indices: HashMap<Key<'a>, usize>,
     /// The objects that use Secrets and have no finding, by ID. JUnit output lists each as a passed test.
     passed: BTreeMap<usize, ObjectRef>,
+    /// The index in `found` of the note about each Secret without a maker. There is one, however many roots use the Secret.
+    unmade: HashMap<SecretName, usize>,
+    /// The texts that findings give as their Secret, but that may be passwords.
+    unprintable: HashSet<SecretName>,
 }
 
 /// Detects the same finding in different overlays. The fields are (reason, file position, key in the Secret,
@@ -36,7 +40,14 @@ enum Similarity<'a> {
 
 impl<'a> MergedFindings<'a> {
     pub fn new(sources: &'a Sources) -> Self {
-        Self { sources, found: Vec::new(), indices: HashMap::new(), passed: BTreeMap::new() }
+        Self {
+            sources,
+            found: Vec::new(),
+            indices: HashMap::new(),
+            passed: BTreeMap::new(),
+            unmade: HashMap::new(),
+            unprintable: HashSet::new(),
+        }
     }
 
     pub fn len(&self) -> usize {
@@ -54,7 +65,10 @@ impl<'a> MergedFindings<'a> {
         }
     }
 
-    pub fn add(&mut self, root: &'a Root, finding: &scan::Finding) {
+    pub fn add(&mut self, root: &'a Root, evaluated: &Evaluated<'_>, finding: &scan::Finding) {
+        if evaluated.is_about_weak_reference(finding) {
+            self.unprintable.extend(finding.secret.clone());
+        }
         let keys = self.keys(finding).into_iter().flatten().collect::<Vec<_>>();
         let is_of_others = |index: &&usize| {
             self.found
@@ -62,7 +76,10 @@ impl<'a> MergedFindings<'a> {
                 .is_some_and(|(_, roots)| roots.last().is_none_or(|last| !std::ptr::eq(*last, root)))
         };
         let index = keys.iter().find_map(|key| self.indices.get(key).filter(is_of_others)).copied();
-        let index = index.unwrap_or(self.found.len());
+        let mut index = index.unwrap_or(self.found.len());
+        if let Some(secret) = finding.secret.as_ref().filter(|_| finding.reason == ScanReason::MakerUnknown) {
+            index = *self.unmade.entry(secret.clone()).or_insert(index);
+        }
         if let Some((first, roots)) = self.found.get_mut(index) {
             roots.push(root);
             if finding.severity < first.severity {
@@ -140,7 +157,8 @@ impl<'a> MergedFindings<'a> {
             Some(source) => finding.in_place(source.place_of(found.secret.as_ref(), found.key.as_deref())),
             None => finding,
         };
-        let place = found.secret.as_ref().map(|secret| format!("{}/{}", secret.namespace, secret.name));
+        let secret = found.secret.as_ref().filter(|secret| !self.unprintable.contains(secret));
+        let place = secret.map(|secret| format!("{}/{}", secret.namespace, secret.name));
         Finding { key: found.key.clone(), place, hint, ..finding }
     }
 }

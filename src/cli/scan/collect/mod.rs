@@ -17,7 +17,7 @@ use super::side::Side;
 use crate::cli::config::Config;
 use crate::cli::gaps::{self, Effect, Gaps};
 use crate::cli::report::{self as shared, API_VERSION, Entry};
-use crate::cli::repository::{Problem, ProblemKind};
+use crate::cli::repository::ProblemKind;
 use crate::rules::finding::Severity;
 use crate::rules::scan::Tally;
 use crate::rules::scan::roots::{Baseline, Roots};
@@ -65,12 +65,12 @@ impl Scan {
             let accepted = ignore_list.extract(&mut evaluated.findings);
             secrets.add(root, &evaluated);
             for finding in &accepted {
-                ignored.add(root, finding);
+                ignored.add(root, &evaluated, finding);
                 secrets.mark_ignored(finding);
             }
             findings.add_users(&evaluated);
-            evaluated.findings.iter().for_each(|finding| findings.add(root, finding));
-            evaluated.older.iter().for_each(|finding| older.add(root, finding));
+            evaluated.findings.iter().for_each(|finding| findings.add(root, &evaluated, finding));
+            evaluated.older.iter().for_each(|finding| older.add(root, &evaluated, finding));
         }
         let ignored = ignored.len();
         let (mut older, mut entries) = (older.len(), findings.into_entries());
@@ -100,7 +100,7 @@ impl Scan {
             notes.extend(files::untracked_note(&self.side, base, names_all));
         }
         notes.extend(files::sparse_note(&self.side.outside_checkout));
-        notes.extend(notes::unchecked(&secrets));
+        notes.extend(notes::unchecked(&secrets, self.base.is_some()));
         // Skip the "no Pod template" finding if some input is unreadable. The Pod templates may be in that input, which
         // already has an error.
         if pod_templates == 0
@@ -141,12 +141,10 @@ impl Scan {
 
     /// Collects the build problems that are new since the `--base` revision. Errors that are not new are counted in `older`.
     fn gaps(&self, older: &mut usize) -> Gaps {
-        let key =
-            |problem: &Problem| (problem.kind, problem.place.file.clone(), problem.message.summary.clone());
         let base = self.base.iter().map(|base| &base.side);
         let of_roots = base.clone().flat_map(|side| &side.roots).flat_map(|root| &root.problems);
         let known: HashSet<_> =
-            of_roots.chain(base.clone().flat_map(|side| &side.problems)).map(|(_, it)| key(it)).collect();
+            of_roots.chain(base.clone().flat_map(|side| &side.problems)).map(|(_, it)| it.cause()).collect();
         let digests: HashMap<_, _> =
             base.clone().flat_map(|side| &side.roots).map(|root| (&root.id, root.digest)).collect();
         let built: HashSet<_> =
@@ -163,18 +161,36 @@ impl Scan {
                 && (*effect != Effect::NotFollowed || problem.kind == ProblemKind::Patch);
             let name = root.map(|root| root.name.as_str());
             if is_newly_broken {
-                new.insert(Effect::NewlyBroken.min(*effect), problem, name);
+                let is_stray = root.is_some_and(|root| root.is_stray);
+                let broken = if is_stray { Effect::NewlyBrokenStray } else { Effect::NewlyBroken };
+                new.insert(broken.min(*effect), problem, name);
             } else {
                 // If the overlay changed, report its skipped build steps, even those that the `--base` revision also skips.
                 // The user needs to know that the change was only partly checked.
-                let hides_change = matches!(effect, Effect::NotFollowed | Effect::NotRendered)
-                    && root.is_some_and(|root| digests.get(&root.id) != Some(&root.digest));
-                if known.contains(&key(problem)) && !hides_change { &mut old } else { &mut new }
+                let hides_change =
+                    matches!(effect, Effect::NotFollowed | Effect::NotRendered | Effect::Broken)
+                        && root.is_some_and(|root| digests.get(&root.id) != Some(&root.digest));
+                if known.contains(&problem.cause()) && !hides_change { &mut old } else { &mut new }
                     .insert(*effect, problem, name);
             }
         }
         *older += old.errors().count();
+        self.add_unread_at_base(&mut new);
         new
+    }
+
+    /// Adds the problems that kept a root from being read at the `--base` revision, and that the root no longer has.
+    fn add_unread_at_base(&self, gaps: &mut Gaps) {
+        let current: HashMap<_, _> = self.side.roots.iter().map(|root| (&root.id, root)).collect();
+        for former in self.base.iter().flat_map(|base| &base.side.roots) {
+            let Some(root) = current.get(&former.id).filter(|root| root.builds) else { continue };
+            for (effect, problem) in &former.problems {
+                let hid_objects = *effect <= Effect::Broken || problem.kind == ProblemKind::Encrypted;
+                if hid_objects && root.problems.iter().all(|(_, other)| other.cause() != problem.cause()) {
+                    gaps.insert(Effect::UnreadAtBase, problem, Some(&root.name));
+                }
+            }
+        }
     }
 
     /// Returns the entries for unreadable objects and files, without duplicates. Those that were already unreadable at the

@@ -17,7 +17,9 @@ pub fn charts(charts: Vec<&String>) -> Option<Finding> {
 
 /// Returns up to two notes about Secrets that could not be checked. One note covers the Secrets that the input does not
 /// create. The other covers the Secrets that the user has no permission to read.
-pub fn unchecked(secrets: &[Secret]) -> Vec<Finding> {
+///
+/// With `--base` the first is left out, because each new Secret without a maker has a note of its own.
+pub fn unchecked(secrets: &[Secret], has_base: bool) -> Vec<Finding> {
     let note =
         |reason: ScanReason, text: &str, remedy| Finding::new(Severity::Note, reason.as_str(), text, remedy);
     let named = |outcome| {
@@ -28,7 +30,7 @@ pub fn unchecked(secrets: &[Secret]) -> Vec<Finding> {
             more => format!("Secret {first} and {more} more"),
         })
     };
-    let no_maker = named(Outcome::NoMaker).map(|secrets| {
+    let no_maker = named(Outcome::NoMaker).filter(|_| !has_base).map(|secrets| {
         let remedy = "--made-elsewhere declares what something else makes; --server looks in your cluster";
         note(ScanReason::MakerUnknown, &format!("nothing in the input makes {secrets}"), remedy)
     });

@@ -6,6 +6,7 @@ use crate::cli::scan::indexer::Sources;
 use crate::cli::scan::report::{JsonObject, Outcome, Secret};
 use crate::rules::finding::Severity;
 use crate::rules::scan::roots::{Evaluated, Role, Root};
+use crate::rules::scan::unknown::is_unknown;
 use crate::rules::scan::{Declaration, Evaluation, Finding, ObjectRef, Row, SecretName};
 
 /// Accumulates the Secrets that the overlays use.
@@ -100,7 +101,7 @@ impl<'a> MergedSecrets<'a> {
             namespace: row.secret.namespace.clone(),
             name: row.secret.name.clone(),
             result,
-            keys: row.keys.clone().map(Vec::from_iter),
+            keys: row.keys.clone().filter(|keys| !keys.iter().any(|key| is_unknown(key))).map(Vec::from_iter),
             made_by: row.made_by().into_iter().map(object).collect(),
             made_elsewhere: row.is_made_elsewhere,
             used_by: row.users.iter().map(|(user, _)| object(&user.object)).collect(),

@@ -7,6 +7,7 @@ use super::keys::{self, Key, step};
 use super::{Grade, Mentions, Reference};
 use crate::format::{dns_label, dns_subdomain};
 use crate::rules::scan::makers::{self, Maker};
+use crate::rules::scan::unknown::is_unknown;
 use crate::rules::scan::users::controller;
 use crate::rules::scan::{ObjectRef, SecretName, word, word_at};
 
@@ -270,7 +271,7 @@ impl<'a> Walk<'a> {
 
     fn add_output(&mut self, maker: Maker, namespace: &str, scope: Scope<'_>) {
         let secret = expand_release_name(&maker.secret, scope);
-        if dns_subdomain(&secret).is_empty() {
+        if dns_subdomain(&secret).is_empty() || is_unknown(&secret) {
             let maker = Maker { secret, is_byproduct: true, ..maker };
             self.found.outputs.push(maker.in_namespace(namespace));
         }

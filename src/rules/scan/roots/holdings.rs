@@ -8,6 +8,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use serde_json::Value;
 
 use crate::rules::scan::ObjectRef;
+use crate::rules::scan::unknown::is_unknown;
 
 /// The objects that one set of manifests, such as an overlay, defines. Each object is stored as a hash of its group, kind,
 /// namespace and name.
@@ -18,16 +19,30 @@ impl Holdings {
     /// Adds an object, with `namespace` as its default namespace. `hashed_names` is used to strip kustomize's hash suffix
     /// from generated names, because the suffix differs between overlays.
     pub fn insert(&mut self, object: &Value, namespace: &str, hashed_names: &BTreeMap<String, String>) {
-        let reference = ObjectRef::new(object, namespace, 0);
+        let mut reference = ObjectRef::new(object, namespace, 0);
         // Skip Namespace objects. Two sets of manifests that share an object are assumed to be for different clusters. But
         // sharing a Namespace is common within one cluster.
-        if object.pointer("/metadata/name").is_some() && !matches!(reference.kind.as_str(), "" | "Namespace")
-        {
-            let name = hashed_names.get(&reference.name).unwrap_or(&reference.name);
-            let mut hasher = DefaultHasher::new();
-            [reference.group(), &reference.kind, &reference.namespace, name].hash(&mut hasher);
-            self.0.insert(hasher.finish());
+        let is_named = object.pointer("/metadata/name").is_some() && !is_unknown(&reference.name);
+        if is_named && !matches!(reference.kind.as_str(), "" | "Namespace") {
+            if let Some(name) = hashed_names.get(&reference.name) {
+                reference.name.clone_from(name);
+            }
+            self.0.insert(digest(&reference));
         }
+    }
+
+    /// Records that the manifests are one of several renders of `chart`. Such renders are alternatives, whatever they hold.
+    pub fn insert_variant_of(&mut self, chart: &str) {
+        self.0.insert(digest(&ObjectRef { name: chart.to_owned(), ..ObjectRef::default() }));
+    }
+
+    /// Whether the manifests define `object`, whose name must have no hash suffix.
+    pub(super) fn contains(&self, object: &ObjectRef) -> bool {
+        self.0.contains(&digest(object))
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     /// Whether the two sets of manifests are for different clusters, like staging and production. The scan assumes so if
@@ -49,4 +64,10 @@ impl Holdings {
         }
         roots.map(|root| root.0.iter().any(|object| holders.get(object) > Some(&1))).collect()
     }
+}
+
+fn digest(object: &ObjectRef) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    [object.group(), &object.kind, &object.namespace, &object.name].hash(&mut hasher);
+    hasher.finish()
 }

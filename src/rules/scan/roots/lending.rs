@@ -17,6 +17,8 @@ pub(super) struct Foreign {
     /// The index of the root that defines the object.
     pub root: usize,
     pub object: ObjectRef,
+    /// If several environments deploy the user's root, the name of one that gets no maker of the Secret.
+    pub unserved: Option<String>,
 }
 
 /// Maps a Secret's namespace and name to the indices of the roots that may create it or add keys to it. This avoids
@@ -34,7 +36,7 @@ pub(super) struct Lenders<'a> {
 impl<'a> Lenders<'a> {
     pub fn new(roots: &'a [Root]) -> Self {
         let (mut creating, mut merging) = (Index::new(), Index::new());
-        for (number, root) in roots.iter().enumerate() {
+        for (number, root) in roots.iter().enumerate().filter(|(_, root)| !root.may_be_deployed_unseen) {
             for maker in root.estate.makers.iter() {
                 let index = if maker.role == Role::Merges { &mut merging } else { &mut creating };
                 for slot in [maker.slot(), SecretName::new(SecretName::ANY_NAMESPACE, &maker.secret)] {
@@ -54,7 +56,9 @@ impl<'a> Lenders<'a> {
     /// Secret.
     pub fn lend_to(&self, root: &Root) -> (BTreeMap<SecretName, Borrowed>, BTreeMap<SecretName, Foreign>) {
         let (mut all, mut foreign) = (BTreeMap::new(), BTreeMap::new());
-        for secret in root.estate.referenced() {
+        // A placeholder may stand for another text in each root.
+        let is_known = |secret: &&SecretName| !root.estate.is_unknown(secret) && !root.may_be_deployed_unseen;
+        for secret in root.estate.referenced().into_iter().filter(is_known) {
             let mut borrowed = Borrowed { makers: Vec::new(), keys: Some(BTreeSet::new()) };
             if root.estate.own_makers(secret).is_empty() {
                 foreign
@@ -80,6 +84,7 @@ impl<'a> Lenders<'a> {
     /// Also adds all such preferred objects to `borrowed`.
     fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<Foreign> {
         let (mut in_reach, mut out_of_reach) = (None, None);
+        let mut unserved: Vec<_> = root.environments.iter().collect();
         for (number, holder) in self.holders(&self.creating, secret) {
             let is_lender = root.borrows_from(holder);
             if !is_lender && out_of_reach.is_some() {
@@ -88,13 +93,19 @@ impl<'a> Lenders<'a> {
             let makers = holder.estate.own_makers(secret);
             let Some(first) = makers.first() else { continue };
             let found = if is_lender { &mut in_reach } else { &mut out_of_reach };
-            found.get_or_insert_with(|| Foreign { root: number, object: first.object.clone() });
+            found.get_or_insert_with(|| Foreign {
+                root: number,
+                object: first.object.clone(),
+                unserved: None,
+            });
             if is_lender {
+                unserved.retain(|environment| !environment.admits(holder));
                 add_keys(borrowed, holder.estate.own_keys(secret));
                 borrowed.makers.extend(makers.into_iter().cloned());
             }
         }
-        in_reach.or(out_of_reach)
+        let unserved = unserved.first().map(|environment| environment.name.clone());
+        in_reach.map(|maker| Foreign { unserved, ..maker }).or(out_of_reach)
     }
 
     /// Looks up `secret` in `index`, including the wildcard entries. Returns the matching roots with their indices.

@@ -3,22 +3,33 @@
 //! merges keys into it, such as an ExternalSecret.
 //!
 //! Each root is evaluated separately. If it uses a Secret that it does not create, it *borrows* the makers from the other
-//! roots that can be in the same cluster. That excludes roots that define the same objects (see `holdings`) and *stray*
-//! roots, which do not seem to be applied anywhere. `baseline` compares the findings with those of an earlier revision.
+//! roots that can be in the same cluster. That excludes roots that define the same objects (see `holdings`), roots of
+//! another `environment`, and *stray* roots, which do not seem to be applied anywhere. `baseline` and `changes` compare the
+//! findings with those of an earlier revision.
 
 mod baseline;
+mod changes;
+mod environment;
 mod holdings;
+mod left_out;
 mod lending;
+mod near_miss;
+mod possible;
+mod sight;
 mod spare;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::rc::Rc;
 
 pub use self::baseline::Baseline;
+use self::changes::Changes;
+use self::environment::Environment;
 pub use self::holdings::Holdings;
 use self::lending::{Foreign, Lenders, lend_contracts};
 use super::evaluate::consequence;
-use super::makers::{self, Maker, Reach};
+use super::makers::Maker;
 use super::missing::needed;
+use super::unknown::{Unknown, Unknowns};
 use super::{Estate, Finding, ObjectRef, Presence, Row, ScanReason, SecretName};
 use crate::rules::finding::Severity;
 
@@ -32,11 +43,22 @@ pub struct Root {
     /// Whether these manifests are known to be applied. This decides which other sets of manifests may rely on their
     /// Secrets.
     pub role: Role,
-    /// The steps that Covenant skipped when it built these manifests. If there are any, the scanned objects may differ from
-    /// the deployed ones.
-    pub skipped: Skipped,
+    /// What the scan does not know about the objects, because it skipped a file or a step here or in a root that deploys
+    /// this one. Empty with `--complete`.
+    pub unknowns: Unknowns,
+    /// Whether the namespace of an object that states none is only assumed.
+    pub assumes_namespace: bool,
     /// The objects in these manifests that use or create Secrets.
     pub estate: Estate,
+    /// If the root does not build, the objects that were read nevertheless. They are not evaluated.
+    pub unbuilt: Option<Box<Estate>>,
+    /// The ids of the topmost roots that deploy this one. A topmost root that deploys others lists itself.
+    pub entries: Vec<String>,
+    /// The environments that `entries` start. [`Roots::new`] fills them in.
+    pub(crate) environments: Vec<Rc<Environment>>,
+    /// Whether nothing is known to deploy the root, but a file that was not read may. Its environment is then unknown.
+    /// [`Roots::new`] sets it.
+    pub(crate) may_be_deployed_unseen: bool,
     /// The identities of all objects in these manifests, used to detect whether another set of manifests defines the same
     /// object.
     pub holdings: Holdings,
@@ -61,41 +83,23 @@ pub enum Role {
     Named,
 }
 
-/// What Covenant had to skip when it built a set of manifests. The more it skipped, the more lenient the scan is: each
-/// variant also has the effects of the variants above it. `--complete` turns off this leniency.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Skipped {
-    /// No build step was skipped.
-    #[default]
-    Nothing,
-    /// A build step was skipped, so errors are downgraded to warnings.
-    Step,
-    /// Some manifests could not be loaded. A Secret that seems to be missing could be defined in them, so the scan does not
-    /// report `MakerLeftOut`.
-    Manifests,
-    /// Kustomize replacements were skipped. They may change any name, so `SimilarSecret` is not reported.
-    Replacements,
-}
-
 impl Root {
-    fn has_skipped(&self, skipped: Skipped) -> bool {
-        self.skipped >= skipped && !self.estate.is_complete()
-    }
-
-    /// Whether a program in these manifests may create `secret` at run time, so that no manifest has to. `holder` is the
-    /// same application, configured for another cluster. There, a manifest does create the Secret.
-    ///
-    /// For example, an operator issues its own certificate in this overlay, but uses cert-manager in `holder`.
-    fn may_create_instead_of(&self, holder: &Self, secret: &SecretName) -> bool {
-        !self.estate.is_complete()
-            && self.holdings.is_alternative_to(&holder.holdings)
-            && self.estate.presumptions.has_extra_creator(&holder.estate.presumptions, &secret.namespace)
-    }
-
     fn borrows_from(&self, lender: &Self) -> bool {
         !std::ptr::eq(self, lender)
             && (lender.role != Role::Stray || self.role != Role::Applied)
+            && self.shares_environment_with(lender)
             && !self.holdings.is_alternative_to(&lender.holdings)
+    }
+
+    /// False if only alternatives deploy the two roots.
+    fn shares_environment_with(&self, other: &Self) -> bool {
+        self.environments.is_empty() || self.environments.iter().any(|it| it.admits(other))
+    }
+
+    /// Strips kustomize's hash suffix from an object's name.
+    fn unhashed_object(&self, object: &ObjectRef) -> ObjectRef {
+        let name = self.hashed_names.get(&object.name).unwrap_or(&object.name);
+        ObjectRef { name: name.clone(), ..object.clone() }
     }
 
     /// Strips kustomize's hash suffix from a Secret's name. The suffix changes whenever a value changes.
@@ -111,8 +115,11 @@ pub struct Roots {
     /// Records where each root could get the Secrets that it does not create. `foreign[i]` belongs to `all[i]`. It maps each
     /// such Secret to an object in another root that creates the Secret.
     foreign: Vec<BTreeMap<SecretName, Foreign>>,
-    /// The Secrets that one set of manifests provides and another uses, as (id of the providing object, Secret name).
+    /// The Secrets that one set of manifests provides and another uses, or that a reference with an unknown part may mean.
+    /// Each is stored as (id of the providing object, Secret name).
     lent: HashSet<(usize, String)>,
+    /// The indices of the roots that have a file which was not read.
+    with_unread_files: Vec<usize>,
 }
 
 /// The scan result for one set of manifests, such as an overlay.
@@ -128,24 +135,39 @@ pub struct Evaluated<'a> {
     pub unchanged: BTreeSet<&'a SecretName>,
 }
 
+impl Evaluated<'_> {
+    /// Whether the finding's `secret` is the text of a field that may hold a password. It then only locates the finding, and
+    /// must not be printed.
+    pub fn is_about_weak_reference(&self, finding: &Finding) -> bool {
+        let is_unlisted = finding.secret.as_ref().is_some_and(|secret| row_of(&self.rows, secret).is_none());
+        finding.reason == ScanReason::SimilarSecret && is_unlisted
+    }
+}
+
 impl Roots {
     /// Links the roots, so that each can use the Secrets and SecretContracts of the others in the same cluster.
     pub fn new(mut roots: Vec<Root>) -> Self {
+        environment::assign(&mut roots);
         lend_contracts(&mut roots);
         let lenders = Lenders::new(&roots);
         let (borrowed, foreign): (Vec<_>, Vec<_>) = roots.iter().map(|root| lenders.lend_to(root)).unzip();
         let makers = borrowed.iter().flat_map(BTreeMap::values).flat_map(|borrowed| &borrowed.makers);
-        let lent = makers.map(|maker| (maker.object.id, maker.secret.clone())).collect();
+        let mut lent: HashSet<_> = makers.map(|maker| (maker.object.id, maker.secret.clone())).collect();
         for (root, borrowed) in roots.iter_mut().zip(borrowed) {
             root.estate.borrowed = borrowed;
         }
+        lent.extend(possible::assign(&mut roots));
         spare::offer(&mut roots, &lent);
-        Self { all: roots, foreign, lent }
+        let unread = roots.iter().enumerate().filter(|(_, root)| root.unknowns.has(&[Unknown::File]));
+        let with_unread_files = unread.map(|(index, _)| index).collect();
+        Self { all: roots, foreign, lent, with_unread_files }
     }
 
     /// Wraps a single set of manifests, which is evaluated in isolation.
     pub fn single(root: Root) -> Self {
-        Self { all: vec![root], foreign: vec![BTreeMap::new()], lent: HashSet::new() }
+        let mut all = vec![root];
+        let lent = possible::assign(&mut all);
+        Self { all, foreign: vec![BTreeMap::new()], lent, with_unread_files: Vec::new() }
     }
 
     /// Iterates over the roots in their original order.
@@ -155,14 +177,16 @@ impl Roots {
 
     /// Evaluates each root in turn. Findings that also exist in `baseline` are moved to `Evaluated::older`.
     pub fn evaluate<'a>(&'a self, baseline: Option<&'a Baseline>) -> impl Iterator<Item = Evaluated<'a>> {
-        let changes = baseline.map(|baseline| baseline.changes(self));
+        let changes = baseline.map(|baseline| Changes::new(baseline, self));
         self.all.iter().zip(&self.foreign).map(move |(root, foreign)| {
             let mut evaluation = self.evaluate_root(root, foreign);
             if let Some(changes) = &changes {
                 changes.apply(root, &mut evaluation);
             }
-            if root.has_skipped(Skipped::Step) {
-                evaluation.findings.iter_mut().for_each(downgrade_to_warning);
+            for finding in &mut evaluation.findings {
+                if self.may_be_changed(root, foreign, finding) {
+                    lower(finding);
+                }
             }
             evaluation
         })
@@ -176,31 +200,54 @@ impl Roots {
         let lent: HashSet<usize> =
             root.estate.makers.iter().filter(|it| self.is_lent(it)).map(|it| it.object.id).collect();
         findings.retain(|finding| {
-            finding.reason != ScanReason::SimilarSecret
-                || !root.has_skipped(Skipped::Replacements)
-                    && finding.related.as_ref().is_none_or(|maker| !lent.contains(&maker.id))
+            let suggests_lent = finding.related.as_ref().is_some_and(|maker| lent.contains(&maker.id));
+            finding.reason != ScanReason::SimilarSecret || !suggests_lent && !self.may_hide_names(root)
         });
-        let may_be_made =
-            |row: &Row<'_>| root.has_skipped(Skipped::Manifests) || root.estate.is_presumed(row.secret);
-        for row in rows.iter().filter(|row| lacks_maker(row) && !may_be_made(row)) {
-            let in_other_root = || {
-                let maker = foreign.get(row.secret)?;
-                let holder = self
-                    .all
-                    .get(maker.root)
-                    .filter(|holder| !root.may_create_instead_of(holder, row.secret))?;
-                left_out(row, &maker.object, holder, root.estate.is_complete())
-            };
-            if let Some(finding) = not_listed(row, root).or_else(in_other_root) {
+        for row in rows.iter().filter(|_| !root.unknowns.may_hide_makers()) {
+            let foreign = foreign.get(row.secret).and_then(|maker| Some((maker, self.all.get(maker.root)?)));
+            if let Some(finding) =
+                left_out::finding(root, row, foreign).filter(|_| !self.may_hide_names(root))
+            {
                 replace(&mut findings, finding);
             }
         }
         Evaluated { rows, findings, older: Vec::new(), unchanged: BTreeSet::new() }
     }
 
+    /// Whether the repository may make or use any Secret in the environment of `root` without the scan seeing it. If so, it
+    /// cannot be said that a name is wrong.
+    fn may_hide_names(&self, root: &Root) -> bool {
+        let mut unread = self.with_unread_files.iter().filter_map(|index| self.all.get(*index));
+        root.unknowns.has(&[Unknown::File, Unknown::Names]) || unread.any(|other| root.borrows_from(other))
+    }
+
+    /// Whether a skipped file or step could change what a finding of `root` says.
+    fn may_be_changed(
+        &self,
+        root: &Root,
+        foreign: &BTreeMap<SecretName, Foreign>,
+        finding: &Finding,
+    ) -> bool {
+        if root.unknowns.may_change_secrets() {
+            return true;
+        }
+        let Some(secret) = finding.secret.as_ref().filter(|it| root.estate.own_makers(it).is_empty()) else {
+            return false;
+        };
+        // The root does not define the Secret, unless it does so in a file that was not read.
+        let lender = foreign.get(secret).and_then(|maker| self.all.get(maker.root));
+        let lender = lender.filter(|lender| root.borrows_from(lender));
+        !root.unknowns.is_empty() || lender.is_some_and(|lender| lender.unknowns.may_change_objects())
+    }
+
     fn is_lent(&self, maker: &Maker) -> bool {
         self.lent.contains(&(maker.object.id, maker.secret.clone()))
     }
+}
+
+/// Looks up a Secret in `rows`, which are sorted.
+fn row_of<'a, 'b>(rows: &'a [Row<'b>], secret: &SecretName) -> Option<&'a Row<'b>> {
+    rows.get(rows.binary_search_by(|row| row.secret.cmp(secret)).ok()?)
 }
 
 fn lacks_maker(row: &Row<'_>) -> bool {
@@ -223,53 +270,6 @@ fn unmade(row: &Row<'_>, reason: ScanReason, start: &str, remedy: &str) -> Optio
     Some(finding.about(row.secret, None).with_severity(severity))
 }
 
-/// Whether the Secret is used only by Flux itself, for example to clone the repository. Flux needs such a Secret before it
-/// can apply anything. So a script usually creates the Secret, and no kustomization has to include it.
-fn is_only_for_flux(row: &Row<'_>) -> bool {
-    let is_of_flux =
-        |user: &ObjectRef| user.group().ends_with(".toolkit.fluxcd.io") && user.kind != "HelmRelease";
-    row.users.iter().all(|(user, _)| is_of_flux(&user.object))
-}
-
-/// Reports a missing Secret whose defining manifest exists, but is not listed in any kustomization.
-fn not_listed(row: &Row<'_>, root: &Root) -> Option<Finding> {
-    let is_complete = root.estate.is_complete();
-    let (maker, file) = root.unlisted.iter().find(|(maker, _)| {
-        maker.secret == row.secret.name
-            && maker.reach == Reach::Namespace
-            && maker.role != makers::Role::Merges
-            && maker
-                .namespace
-                .as_ref()
-                .is_none_or(|it| *it == row.secret.namespace || row.secret.is_anywhere())
-            && (is_complete || !is_only_for_flux(row))
-    })?;
-    let remedy = format!(
-        "{} would make it, but no kustomization lists {file}: list it, or declare the Secret with --made-elsewhere",
-        maker.object
-    );
-    let reason = if is_complete { ScanReason::SecretNotMade } else { ScanReason::MakerLeftOut };
-    Some(unmade(row, reason, "nothing in this environment makes", &remedy)?.related_to(Some(&maker.object)))
-}
-
-/// Reports a Secret that is created in the wrong place. `holder` is the set of manifests that creates the Secret. It is not
-/// applied to the cluster that needs the Secret.
-fn left_out(row: &Row<'_>, maker: &ObjectRef, holder: &Root, is_complete: bool) -> Option<Finding> {
-    if holder.role == Role::Stray && !is_complete && is_only_for_flux(row) {
-        return None;
-    }
-    let place = match holder.role {
-        Role::Stray => "a folder that no kustomization, Flux or Argo CD includes",
-        _ => "another environment",
-    };
-    let remedy = format!(
-        "{maker} makes it only in {}, {place}: include it here too, or declare the Secret with --made-elsewhere",
-        holder.name
-    );
-    let reason = if is_complete { ScanReason::SecretNotMade } else { ScanReason::MakerLeftOut };
-    Some(unmade(row, reason, "nothing in this environment makes", &remedy)?.related_to(Some(maker)))
-}
-
 /// Whether the finding reports that nothing creates its Secret. A set of manifests has at most one such finding per Secret.
 fn is_about_maker(finding: &Finding) -> bool {
     use ScanReason::{MakerLeftOut, MakerRemoved, SecretNotMade, SimilarSecret};
@@ -283,7 +283,7 @@ fn replace(findings: &mut Vec<Finding>, finding: Finding) {
 }
 
 /// Downgrades an error to a warning, because a build step that Covenant skipped may have caused it.
-fn downgrade_to_warning(finding: &mut Finding) {
+fn lower(finding: &mut Finding) {
     if finding.severity == Severity::Error {
         finding.severity = Severity::Warning;
         finding.text.summary += " (unless a build step that is not followed changes this)";

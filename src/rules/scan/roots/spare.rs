@@ -1,52 +1,60 @@
 //! Finds unused Secrets in other roots (sets of manifests that are applied as one unit). They are suggested as the intended
 //! target when a root references a Secret that nothing creates.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use super::{Role, Root, Skipped};
+use super::{Role, Root};
 use crate::rules::scan::SecretName;
 use crate::rules::scan::makers::{Maker, Reach};
+use crate::rules::scan::similar::{Candidate, Candidates};
 
 /// Collects "did you mean" candidates for the missing Secrets of each root, in `estate.spare`. A candidate is an unused
-/// Secret in another root. It must share its namespace or name with a missing Secret. The Secrets in `lent` count as used.
+/// Secret in another root whose name resembles that of a missing Secret. The Secrets in `lent` count as used.
 pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
-    let mut index: HashMap<SecretName, Vec<(&Root, &Maker)>> = HashMap::new();
-    // The names of the Secrets that are defined without a namespace. They may be applied to the namespace that needs them.
-    let mut without_namespace = HashSet::new();
-    for root in roots.iter().filter(|root| root.role != Role::Stray) {
-        let used: HashSet<_> = root.estate.referenced().into_iter().map(|secret| &secret.name).collect();
-        for maker in root.estate.makers.iter().filter(|it| it.reach == Reach::Namespace && !it.is_byproduct) {
-            let is_used =
-                used.contains(&maker.secret) || lent.contains(&(maker.object.id, maker.secret.clone()));
-            if maker.namespace.is_none() {
-                without_namespace.insert(&maker.secret);
-            } else if !is_used {
-                for key in keys(&maker.target()) {
-                    index.entry(key).or_default().push((root, maker));
-                }
-            }
-        }
+    let unused = unused(roots, lent);
+    let missing: Vec<_> = roots.iter().map(missing).collect();
+    // All roots share one index. Giving each root all unused Secrets of its namespaces would take quadratic memory.
+    let mut candidates = Candidates::for_secrets(missing.iter().flatten().copied());
+    for secret in unused.keys() {
+        candidates.insert(secret, Candidate { has_namespace: true, ..Candidate::default() });
     }
-    let spare = |root: &Root| -> BTreeMap<_, _> {
-        if root.has_skipped(Skipped::Manifests) {
-            // Suggest nothing: the missing Secret is probably created by the manifests that could not be loaded.
-            return BTreeMap::new();
-        }
-        let estate = &root.estate;
-        let lacking = estate.referenced().into_iter().filter(|secret| estate.makers_of(secret).0.is_empty());
-        let lacking = lacking.filter(|secret| !without_namespace.contains(&secret.name));
-        let keys: BTreeSet<_> = lacking.flat_map(keys).collect();
-        let makers = keys.iter().filter_map(|key| index.get(key)).flatten();
-        let in_reach = makers.filter(|(holder, _)| root.borrows_from(holder));
-        in_reach.map(|(_, maker)| (maker.target(), (*maker).clone())).collect()
+    let spare = |(root, missing): (&Root, &Vec<&SecretName>)| -> BTreeMap<_, _> {
+        let similar = missing.iter().flat_map(|secret| candidates.similar(secret, &BTreeSet::new(), true));
+        let in_reach = |secret: SecretName| {
+            let (_, maker) = unused.get(&secret)?.iter().find(|(holder, _)| root.borrows_from(holder))?;
+            Some((secret, Maker::clone(maker)))
+        };
+        similar.filter_map(in_reach).collect()
     };
-    let offered: Vec<_> = roots.iter().map(spare).collect();
+    let offered: Vec<_> = roots.iter().zip(&missing).map(spare).collect();
     for (root, spare) in roots.iter_mut().zip(offered) {
         root.estate.spare = spare;
     }
 }
 
-/// The two index keys of a Secret: one with only its namespace, and one with only its name.
-fn keys(secret: &SecretName) -> [SecretName; 2] {
-    [SecretName::new(&secret.namespace, ""), SecretName::new("", &secret.name)]
+/// The Secrets that nothing uses and whose namespace and name are known, each with its makers.
+fn unused<'a>(
+    roots: &'a [Root],
+    lent: &HashSet<(usize, String)>,
+) -> BTreeMap<SecretName, Vec<(&'a Root, &'a Maker)>> {
+    let mut unused = BTreeMap::<_, Vec<_>>::new();
+    for root in roots.iter().filter(|root| root.role != Role::Stray) {
+        let used: HashSet<_> = root.estate.referenced().into_iter().map(|secret| &secret.name).collect();
+        for maker in root.estate.makers.iter().filter(|it| it.reach == Reach::Namespace && !it.is_byproduct) {
+            let is_used =
+                used.contains(&maker.secret) || lent.contains(&(maker.object.id, maker.secret.clone()));
+            if !is_used && maker.namespace.is_some() && !maker.target().is_unknown() {
+                unused.entry(maker.target()).or_default().push((root, maker));
+            }
+        }
+    }
+    unused
+}
+
+/// The Secrets that `root` uses and that nothing creates. Empty if the root itself may create them unseen.
+fn missing(root: &Root) -> Vec<&SecretName> {
+    if root.unknowns.may_hide_makers() {
+        return Vec::new();
+    }
+    root.estate.referenced().into_iter().filter(|it| root.estate.makers_of(it).0.is_empty()).collect()
 }

@@ -1,0 +1,74 @@
+//! Passes on what a root inherits from the roots that deploy it: their unknowns and their environment.
+
+use std::collections::{BTreeSet, HashMap};
+
+use super::graph::sources_first;
+use super::root::Root;
+use crate::rules::scan::unknown::Unknowns;
+
+/// A root's place among the builds of a repository. The numbers are those that `roots` gives to its units.
+#[derive(Default)]
+pub struct Lineage {
+    /// The builds that the root consists of.
+    pub units: Vec<usize>,
+    /// The builds that the root's Flux and Argo CD objects deploy.
+    pub deploys: Vec<usize>,
+}
+
+/// Fills in `unknowns` and `entries` of each root.
+pub fn inherit(roots: &mut [Root]) {
+    let children = children(roots);
+    let mut unknowns: Vec<_> = roots.iter().map(own_unknowns).collect();
+    let mut entries = vec![BTreeSet::new(); roots.len()];
+    let order = sources_first(&children);
+    let mut is_settled = false;
+    // One round is enough, unless roots deploy each other in a circle.
+    while !is_settled {
+        is_settled = true;
+        for parent in order.iter().copied() {
+            let (Some(root), Some(deployed)) = (roots.get(parent), children.get(parent)) else { continue };
+            let Some(own) = entries.get_mut(parent) else { continue };
+            if own.is_empty() && (!deployed.is_empty() || root.variant_of.is_some()) {
+                own.insert(root.id.clone());
+            }
+            let passed_entries = own.clone();
+            let passed = unknowns.get(parent).map(Unknowns::inherited).unwrap_or_default();
+            for child in deployed {
+                let (Some(unknowns), Some(entries)) = (unknowns.get_mut(*child), entries.get_mut(*child))
+                else {
+                    continue;
+                };
+                is_settled &= passed.without(unknowns).is_empty() && passed_entries.is_subset(entries);
+                unknowns.extend(&passed);
+                entries.extend(passed_entries.iter().cloned());
+            }
+        }
+    }
+    for (root, (unknowns, entries)) in roots.iter_mut().zip(unknowns.into_iter().zip(entries)) {
+        root.unknowns = unknowns;
+        root.entries = entries.into_iter().collect();
+    }
+}
+
+/// For each root, the indices of the other roots that it deploys.
+fn children(roots: &[Root]) -> Vec<Vec<usize>> {
+    let mut by_unit = HashMap::new();
+    for (index, root) in roots.iter().enumerate() {
+        by_unit.extend(root.lineage.units.iter().map(|unit| (*unit, index)));
+    }
+    let of_root = |(index, root): (usize, &Root)| {
+        let deployed = root.lineage.deploys.iter().filter_map(|unit| by_unit.get(unit).copied());
+        deployed.filter(|child| *child != index).collect()
+    };
+    roots.iter().enumerate().map(of_root).collect()
+}
+
+fn own_unknowns(root: &Root) -> Unknowns {
+    let mut unknowns = Unknowns::default();
+    for problem in &root.problems {
+        for unknown in problem.kind.unknown(root.is_kustomized, root.is_broken) {
+            unknowns.insert(*unknown, &problem.cause());
+        }
+    }
+    unknowns
+}

@@ -1,0 +1,97 @@
+//! Carries unknowns across `--base`: what the scan sees in only one of the two revisions is not thereby added or removed.
+
+use std::collections::HashMap;
+
+use super::baseline::BaseRoot;
+use super::possible::Index;
+use super::{Root, Roots, is_about_maker};
+use crate::rules::scan::unknown::{Unknown, Unknowns};
+use crate::rules::scan::{Finding, ObjectRef, Row, ScanReason};
+
+/// How the unknowns of the two revisions differ.
+pub(super) struct Sight<'a> {
+    /// The roots with unknowns that the base revision did not have, with those unknowns.
+    lost: Vec<(&'a Root, Unknowns)>,
+    /// The roots that had unknowns or placeholders in the base revision which are gone, by id, with those unknowns.
+    gained: HashMap<&'a str, (&'a Root, Unknowns)>,
+    /// The makers that the base revision did not have, or with another target.
+    new_makers: Index<'a>,
+}
+
+impl<'a> Sight<'a> {
+    /// `formers` has the base version of each root, by the root's id.
+    pub fn new(roots: &'a Roots, formers: &HashMap<&str, &BaseRoot>) -> Self {
+        let none = BaseRoot::default();
+        let (mut lost, mut gained, mut new_makers) = (Vec::new(), HashMap::new(), Vec::new());
+        for root in roots.iter().filter(|root| !root.estate.is_literal()) {
+            let former = formers.get(root.id.as_str()).copied().unwrap_or(&none);
+            let new = root.unknowns.without(&former.unknowns);
+            if !new.is_empty() {
+                lost.push((root, new));
+            }
+            let gone = former.unknowns.without(&root.unknowns);
+            if !gone.is_empty() || !former.placeholders.is_subset(&root.estate.placeholders()) {
+                gained.insert(root.id.as_str(), (root, gone));
+            }
+            let makers = root.held_makers();
+            new_makers.extend(makers.filter(|held| !former.targets.contains(&root.unhashed(&held.target))));
+        }
+        Self { lost, gained, new_makers: Index::new(new_makers.into_iter()) }
+    }
+
+    /// Whether the maker that a Secret of `root` had in the base revision may only have gone out of sight. `holder` is the
+    /// root that had the maker, or `None` if that root is gone.
+    pub fn may_hide_maker(&self, root: &Root, row: &Row<'_>, holder: Option<&Root>) -> bool {
+        let hides = |(other, new): &(&Root, Unknowns)| {
+            if std::ptr::eq(*other, root) || holder.is_some_and(|holder| std::ptr::eq(*other, holder)) {
+                return new.may_hide_makers() || new.has(&[Unknown::Chart]);
+            }
+            // A root is gone, too, if the root that deploys it can no longer be read or built.
+            let may_deploy_holder = holder.is_none() && new.may_hide_makers();
+            may_deploy_holder || new.has(&[Unknown::File]) && root.borrows_from(other)
+        };
+        let mut sought =
+            row.users.iter().flat_map(|(user, uses)| uses.iter().map(|it| root.sought(user, it)));
+        self.lost.iter().any(hides)
+            || sought.any(|sought| self.new_makers.makers_for(root, row.secret, &sought).next().is_some())
+    }
+
+    /// Whether the base revision may have had objects of `root`, or names in them, that the scan could not see.
+    pub fn was_hidden(&self, root: &Root) -> bool {
+        self.gained.contains_key(root.id.as_str())
+    }
+
+    /// Whether a finding that the base revision did not show may have been hidden there by something unknown.
+    pub fn may_be_older(
+        &self,
+        root: &Root,
+        former: &BaseRoot,
+        finding: &Finding,
+        row: Option<&Row<'_>>,
+    ) -> bool {
+        let own = self.gained.get(root.id.as_str()).map(|(_, gone)| gone);
+        if self.gained.is_empty() || finding.reason == ScanReason::MakerRemoved {
+            return false;
+        }
+        if own.is_some_and(Unknowns::may_change_objects) {
+            return true;
+        }
+        let mut others = self.gained.values();
+        let was_hidden_nearby = own.is_some() || others.any(|(other, _)| root.borrows_from(other));
+        // The scan of the base revision missed a root altogether if it could not read the object that deploys it.
+        let is_new_root = former.holdings.is_empty();
+        let was_unread = |(_, gone): &(&Root, Unknowns)| gone.has(&[Unknown::File, Unknown::Names]);
+        let was_unseen = own.is_some() || is_new_root && self.gained.values().any(was_unread);
+        let secret = finding.secret.as_ref().map(|secret| root.unhashed(secret));
+        let was_not_evaluated = |object: &ObjectRef| match (former.references_of(object), &secret) {
+            (Some(references), Some(secret)) => {
+                was_hidden_nearby && references.iter().any(|it| !it.is_evaluated && it.secret.may_be(secret))
+            }
+            _ => was_unseen,
+        };
+        match row.filter(|_| is_about_maker(finding)) {
+            Some(row) => row.users.iter().any(|(user, _)| was_not_evaluated(&user.object)),
+            None => was_not_evaluated(&finding.object),
+        }
+    }
+}

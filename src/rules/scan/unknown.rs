@@ -1,0 +1,160 @@
+//! Represents what the scan does not know, so that no rule takes it for a fact.
+//!
+//! A name, a namespace or a key is unknown where it holds a *placeholder*, such as `${ENV}` or `{{ .name }}`. Within one
+//! root, the same placeholder stands for the same text. A root's objects are unknown as far as its [`Unknowns`] say.
+//!
+//! A finding that rests on something unknown is not made, and the reference counts as not evaluated. A finding between two
+//! known ends stays, as a warning if a skipped step could change it.
+
+use std::collections::BTreeSet;
+use std::hash::{DefaultHasher, Hash, Hasher as _};
+
+use super::SecretName;
+
+/// A text of which nothing is known. `what` tells it from other unknown texts.
+pub fn placeholder(what: &str) -> String {
+    format!("${{{what}}}")
+}
+
+/// Whether a name, a namespace or a key holds a placeholder. No valid one does.
+pub fn is_unknown(text: &str) -> bool {
+    known_ends(text).is_some()
+}
+
+/// Whether two texts can be equal once their placeholders are replaced.
+pub fn may_be(text: &str, other: &str) -> bool {
+    let fits = |(start, end): (&str, &str), known: &str| {
+        known.strip_prefix(start).is_some_and(|rest| rest.ends_with(end))
+    };
+    match (known_ends(text), known_ends(other)) {
+        (None, None) => text == other,
+        (Some(ends), None) => fits(ends, other),
+        (None, Some(ends)) => fits(ends, text),
+        (Some((start, end)), Some((other_start, other_end))) => {
+            let starts_alike = start.starts_with(other_start) || other_start.starts_with(start);
+            starts_alike && (end.ends_with(other_end) || other_end.ends_with(end))
+        }
+    }
+}
+
+/// The text before the first placeholder and after the last one. `None` if there is no placeholder.
+fn known_ends(text: &str) -> Option<(&str, &str)> {
+    let opening = [text.find(['$', '{', '<']), text.find("ENC[")].into_iter().flatten().min()?;
+    let (start, rest) = text.split_at_checked(opening)?;
+    let end = rest.rsplit_once(['}', ')', '>', ']']).map_or("", |(_, end)| end);
+    // `$NAME` has no closing mark, so it is not known where it ends.
+    Some((start, if end.contains('$') { "" } else { end }))
+}
+
+impl SecretName {
+    /// Whether the namespace or the name holds a placeholder.
+    pub(super) fn is_unknown(&self) -> bool {
+        is_unknown(&self.namespace) || is_unknown(&self.name)
+    }
+
+    /// Whether both can name the same Secret.
+    pub(super) fn may_be(&self, other: &Self) -> bool {
+        may_be(&self.name, &other.name) && may_be(&self.namespace, &other.namespace)
+    }
+}
+
+/// What a skipped file or build step leaves unknown about a root's objects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Unknown {
+    /// The objects of a Helm chart. A chart may add to a Secret, but rarely makes one that its values ask for.
+    Chart,
+    /// Objects from elsewhere, such as those of a remote base. They may make any Secret that the root needs.
+    Objects,
+    /// The objects in a file of the repository. They may make or use any Secret of the environment, but they do not change
+    /// the objects that were read.
+    File,
+    /// The fields of the objects that were read.
+    Fields,
+    /// The fields of the objects that were read, including their names and namespaces.
+    Names,
+}
+
+impl Unknown {
+    /// Whether this also holds for the roots that the root deploys. A step that can change a Flux Kustomization or an Argo
+    /// CD Application changes what that object deploys. A step that only adds other objects does not.
+    const fn is_inherited(self) -> bool {
+        matches!(self, Self::File | Self::Fields | Self::Names)
+    }
+}
+
+/// All that is unknown about a root's objects. Each entry remembers its cause, so that two revisions can be compared.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Unknowns(BTreeSet<(Unknown, u64)>);
+
+impl Unknowns {
+    /// Adds an entry. `cause` must be the same in every revision that skips the same file or step.
+    pub fn insert(&mut self, unknown: Unknown, cause: &impl Hash) {
+        let mut hasher = DefaultHasher::new();
+        cause.hash(&mut hasher);
+        self.0.insert((unknown, hasher.finish()));
+    }
+
+    /// Adds all entries of `other`.
+    pub fn extend(&mut self, other: &Self) {
+        self.0.extend(&other.0);
+    }
+
+    /// The entries that also hold for the roots that this root deploys.
+    pub fn inherited(&self) -> Self {
+        Self(self.0.iter().filter(|(unknown, _)| unknown.is_inherited()).copied().collect())
+    }
+
+    /// The entries that `other` does not have.
+    pub fn without(&self, other: &Self) -> Self {
+        Self(self.0.difference(&other.0).copied().collect())
+    }
+
+    /// Whether all objects are known.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether any entry is of one of these kinds.
+    pub(super) fn has(&self, kinds: &[Unknown]) -> bool {
+        kinds.iter().any(|kind| self.0.range((*kind, 0)..=(*kind, u64::MAX)).next().is_some())
+    }
+
+    /// Whether an object that was read may be applied with other fields.
+    pub fn may_change_objects(&self) -> bool {
+        self.has(&[Unknown::Fields, Unknown::Names])
+    }
+
+    /// Whether a Secret that the root defines may get other keys or values.
+    pub fn may_change_secrets(&self) -> bool {
+        self.may_change_objects() || self.has(&[Unknown::Chart, Unknown::Objects])
+    }
+
+    /// Whether the root may make a Secret although no maker was seen.
+    pub(super) fn may_hide_makers(&self) -> bool {
+        self.has(&[Unknown::Objects, Unknown::File, Unknown::Names])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_placeholder_of_a_text_is_unknown() {
+        for text in ["${ENV}-db", "{{ .env }}-db", "$(ENV)-db", "<env>-db", "prod-$APP", "p${A}-${B:=x}b"] {
+            assert!(is_unknown(text), "{text}");
+            assert!(may_be(text, "prod-db") && may_be("prod-db", text), "{text}");
+            assert!(!may_be(text, "mail"), "{text}");
+        }
+        assert!(may_be("ENC[AES256_GCM,data:x]", "mail"));
+        assert!(!is_unknown("prod-db") && !may_be("prod-db", "prod"));
+        assert!(!may_be("db-${A}-db", "db-db"), "the two ends do not overlap");
+    }
+
+    #[test]
+    fn two_unknown_texts_differ_if_their_known_ends_do() {
+        assert!(may_be("${A}-db", "prod-${B}"));
+        assert!(!may_be("${A}-db", "${A}-mail"));
+        assert!(!may_be("dev-${A}", "prod-${A}"));
+    }
+}

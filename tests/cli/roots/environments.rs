@@ -1,0 +1,65 @@
+//! Tests that roots which only alternatives deploy, such as those of two clusters, do not lend each other makers.
+
+use super::{Repository, deployment, expected, external, flux};
+
+/// Writes a cluster's entry, which deploys `folders`. Its first Kustomization has the same name in every cluster.
+fn cluster(repository: &Repository, name: &str, folders: &[&str]) {
+    let objects: Vec<_> =
+        folders.iter().zip(1..).map(|(path, at)| flux(&format!("part-{at}"), path, "")).collect();
+    repository.kustomization(&format!("clusters/{name}"), "", &[("parts.yaml", &objects.join("---\n"))]);
+}
+
+#[test]
+fn a_maker_of_one_cluster_does_not_serve_another() {
+    let repository = Repository::new("clusters");
+    repository.kustomization(
+        "web",
+        "namespace: shop\n",
+        &[("web.yaml", &deployment("web", "mail", "token"))],
+    );
+    repository.kustomization("secrets", "namespace: shop\n", &[("mail.yaml", &external("mail", "token"))]);
+    cluster(&repository, "dev", &["secrets"]);
+    cluster(&repository, "prod", &["web"]);
+    assert_eq!(repository.scan(&[]), expected(0, "warning MakerLeftOut web/web.yaml:10 [web]"));
+    cluster(&repository, "prod", &["web", "secrets"]);
+    assert_eq!(repository.scan(&["--complete"]), expected(0, ""));
+}
+
+#[test]
+fn a_root_of_two_clusters_needs_a_maker_in_both() {
+    let repository = Repository::new("shared-root");
+    repository.kustomization(
+        "web",
+        "namespace: shop\n",
+        &[("web.yaml", &deployment("web", "mail", "token"))],
+    );
+    for name in ["dev", "prod"] {
+        let folder = format!("secrets/{name}");
+        repository.kustomization(&folder, "namespace: shop\n", &[("mail.yaml", &external("mail", "token"))]);
+        cluster(&repository, name, &["web", &folder]);
+    }
+    assert_eq!(repository.commit().scan(&[]), expected(0, ""));
+    repository.git(&["rm", "-rq", "secrets/prod"]);
+    cluster(&repository, "prod", &["web"]);
+    assert_eq!(
+        repository.scan(&["--base", "HEAD"]),
+        expected(0, "warning MakerLeftOut web/web.yaml:10 [web]")
+    );
+    let text = repository.run(&["scan", "."]).out;
+    assert!(text.contains("clusters/prod deploys makes Secret \"mail\""), "{text}");
+}
+
+#[test]
+fn two_entries_of_one_cluster_lend_each_other_makers() {
+    let repository = Repository::new("two-entries");
+    repository.kustomization(
+        "web",
+        "namespace: shop\n",
+        &[("web.yaml", &deployment("web", "mail", "token"))],
+    );
+    repository.kustomization("secrets", "namespace: shop\n", &[("mail.yaml", &external("mail", "token"))]);
+    for folder in ["web", "secrets"] {
+        repository.kustomization(&format!("entries/{folder}"), "", &[("a.yaml", &flux(folder, folder, ""))]);
+    }
+    assert_eq!(repository.scan(&["--complete"]), expected(0, ""));
+}

@@ -1,0 +1,132 @@
+//! Tests that `scan` does not take a placeholder, a namespace that nothing states, or a skipped file for a fact.
+
+use super::{Repository, deployment, expected, external, flux, in_namespace};
+
+const BASE: [&str; 2] = ["--base", "HEAD"];
+const ENCRYPTED: &str = "\0GITCRYPT\0CANARY";
+const REPLACEMENTS: &str =
+    "replacements: [{source: {kind: Namespace}, targets: [{select: {kind: Kustomization}}]}]\n";
+
+fn results(repository: &Repository) -> Vec<String> {
+    let report = repository.run(&["scan", ".", "-o", "json"]).json();
+    let secrets = report["secrets"].as_array().unwrap();
+    secrets.iter().map(|secret| secret["result"].as_str().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn a_key_with_a_placeholder_is_not_missing_and_not_fine() {
+    let repository = Repository::new("unknown-key");
+    let write = |made: &str, taken: &str| {
+        let web = deployment("web", "mail", "token").replace("key: token", &format!("key: '{taken}'"));
+        repository.kustomization("app", "", &[("web.yaml", &web), ("mail.yaml", &external("mail", made))])
+    };
+    for (made, taken) in [("prod-token", "${ENV}-token"), ("'${ENV}-token'", "prod-token")] {
+        assert_eq!(write(made, taken).scan(&[]), expected(0, ""));
+        assert_eq!(results(&repository), ["KeysUnknown"]);
+        assert_eq!(repository.scan(&["--complete"]).0, 1);
+    }
+    assert_eq!(results(write("'${ENV}-token'", "${ENV}-token")), ["Ok"]);
+    // No value of the variable makes these two equal.
+    assert_eq!(
+        write("'${ENV}-token'", "login").scan(&[]),
+        expected(1, "error KeyNotMade app/web.yaml:10 [app]")
+    );
+}
+
+#[test]
+fn a_placeholder_is_the_same_text_only_within_one_root() {
+    let repository = Repository::new("unknown-namespace");
+    let (web, mail) = (deployment("web", "mail", "token"), external("mail", "login"));
+    let namespace = "namespace: ${TEAM}\n";
+    repository.kustomization("app", namespace, &[("web.yaml", &web), ("mail.yaml", &mail)]);
+    assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade app/web.yaml:10 [app]"));
+    repository.git(&["clean", "-fdq"]);
+    repository.kustomization("app", namespace, &[("web.yaml", &web)]);
+    repository.kustomization("secrets", namespace, &[("mail.yaml", &mail)]);
+    assert_eq!(repository.scan(&[]), expected(0, ""));
+    assert_eq!(results(&repository), ["MakerPresumed"]);
+}
+
+#[test]
+fn a_namespace_that_nothing_states_is_not_the_wrong_one() {
+    let repository = Repository::new("unstated");
+    repository.file("README.md", "").commit();
+    let web = in_namespace("shop", &deployment("web", "mail", "token"));
+    repository.kustomization("app", "", &[("web.yaml", &web), ("mail.yaml", &external("mail", "token"))]);
+    assert_eq!(repository.scan(&BASE), expected(0, ""));
+    assert_eq!(results(&repository), ["MakerPresumed"]);
+    let stated = repository.scan(&["--base", "HEAD", "-n", "billing"]);
+    assert_eq!(stated, expected(0, "warning SimilarSecret app/web.yaml:10 [app]"));
+}
+
+#[test]
+fn a_step_that_can_change_a_deployer_is_unknown_in_what_it_deploys() {
+    let repository = Repository::new("inherited");
+    let web = deployment("web", "mail", "token");
+    repository.kustomization("app", "", &[("web.yaml", &web), ("mail.yaml", &external("mail", "login"))]);
+    let deploy = |more| repository.kustomization("cluster", more, &[("app.yaml", &flux("app", "app", ""))]);
+    let finding = "KeyNotMade app/web.yaml:10 [app]; note NotFollowed";
+    assert_eq!(deploy(REPLACEMENTS).scan(&[]), expected(0, &format!("warning {finding}")));
+    // A remote base only adds objects beside the deployer.
+    let remote = "- https://git.example.com/shop//base\n";
+    assert_eq!(deploy(remote).scan(&[]), expected(1, &format!("error {finding}")));
+}
+
+#[test]
+fn a_maker_whose_namespace_a_skipped_step_sets_is_not_removed() {
+    let repository = Repository::new("replaced-namespace");
+    let web = in_namespace("shop", &deployment("web", "mail", "token"));
+    repository.kustomization("web", "", &[("web.yaml", &web)]);
+    repository.file("secrets/mail.yaml", &external("mail", "token"));
+    let stated = flux("secrets", "secrets", ", targetNamespace: shop");
+    repository.kustomization("cluster", "", &[("secrets.yaml", &stated)]).commit();
+    repository.kustomization("cluster", REPLACEMENTS, &[("secrets.yaml", &flux("secrets", "secrets", ""))]);
+    assert_eq!(repository.scan(&BASE), expected(0, "note NotFollowed"));
+}
+
+#[test]
+fn the_makers_of_a_root_that_does_not_build_are_not_removed() {
+    let repository = Repository::with_overlays("unbuilt", &[]);
+    let mail = external("mail", "token");
+    repository.kustomization("secrets", "", &[("mail.yaml", &mail)]).commit();
+    repository.kustomization("secrets", "- nowhere.yaml\n", &[("mail.yaml", &mail)]);
+    assert_eq!(
+        repository.scan(&BASE),
+        expected(1, "error RootBroken secrets/kustomization.yaml:3 [secrets]")
+    );
+    assert_eq!(results(&repository), ["MakerPresumed"]);
+}
+
+#[test]
+fn a_root_that_does_not_build_at_the_base_is_named() {
+    let repository = Repository::with_overlays("unbuilt-base", &[]);
+    repository.overlay("prod", "- nowhere.yaml\n", &[("mail.yaml", &external("mail", "login"))]).commit();
+    repository.overlay("prod", "", &[("mail.yaml", &external("mail", "login"))]);
+    assert_eq!(
+        repository.scan(&BASE),
+        expected(0, "note KeyNotMade base/web.yaml:10 [prod]; note RootBroken")
+    );
+    let text = repository.run(&["scan", ".", "--base", "HEAD"]).out;
+    assert!(text.contains("perhaps not new") && text.contains("removed makers may go unnoticed"), "{text}");
+}
+
+#[test]
+fn a_skipped_file_in_a_plain_folder_lowers_no_error_about_its_secrets() {
+    let repository = Repository::new("plain-skipped");
+    repository.file("app/web.yaml", &deployment("web", "mail", "token"));
+    repository.file("app/mail.yaml", &external("mail", "login")).file("app/other.yaml", ENCRYPTED);
+    assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade app/web.yaml:10 [app]; note NotFollowed"));
+}
+
+#[test]
+fn check_does_not_miss_a_key_that_a_placeholder_may_stand_for() {
+    let repository = Repository::new("unknown-check");
+    let contract = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: mail}\n\
+                    spec: {secretRef: {name: mail}, requiredKeys: [{name: prod-token}]}\n";
+    for (key, code) in [("dev-token", 1), ("${ENV}-token", 0)] {
+        let secret =
+            format!("apiVersion: v1\nkind: Secret\nmetadata: {{name: mail}}\nstringData:\n  {key}: CANARY\n");
+        repository.kustomization("app", "", &[("contract.yaml", contract), ("mail.yaml", &secret)]);
+        assert_eq!(repository.run(&["check", "."]).code, code, "{key}");
+    }
+}
