@@ -42,7 +42,7 @@ fn main() -> ExitCode {
         (scan(&small, &["--complete"]), scan(&large, &["--complete"]));
     let (compared, peak_compared) = scan(&small, &["--complete", "--base", "HEAD"]);
     let ((few, peak_few), (many, peak_many)) =
-        (scan(&lacking(LACKING), &[]), scan(&lacking(10 * LACKING), &[]));
+        (short_scan(&lacking(LACKING)), short_scan(&lacking(10 * LACKING)));
     let roots = applications * ENVIRONMENTS.len();
     let figures = [
         (
@@ -172,6 +172,16 @@ fn patch(environment: &str) -> String {
 fn run(folder: &Path, program: &str, arguments: &[&str]) {
     let status = Command::new(program).args(arguments).current_dir(folder).stdout(Stdio::null()).status();
     assert!(status.expect("it starts").success(), "{program} {arguments:?}");
+}
+
+/// Like [`scan`], for a scan that is too short for the clock of the CPU time. Returns the mean of many runs.
+fn short_scan(folder: &Path) -> (f64, f64) {
+    const RUNS: u32 = 30;
+    let before = seconds_of_children();
+    for _ in 0..RUNS {
+        run(folder, env!("CARGO_BIN_EXE_covenant"), &["scan", "."]);
+    }
+    ((seconds_of_children() - before) / f64::from(RUNS), scan(folder, &[]).1)
 }
 
 /// Runs `covenant scan` several times. Returns the lowest CPU time in seconds, including `git` subprocesses, and the peak

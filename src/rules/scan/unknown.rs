@@ -39,8 +39,10 @@ pub fn may_be(text: &str, other: &str) -> bool {
 
 /// The text before the first placeholder and after the last one. `None` if there is no placeholder.
 fn known_ends(text: &str) -> Option<(&str, &str)> {
-    let opening = [text.find(['$', '{', '<']), text.find("ENC[")].into_iter().flatten().min()?;
-    let (start, rest) = text.split_at_checked(opening)?;
+    let is_valid = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '.' | '_');
+    let (start, rest) = text.split_at_checked(text.find(|letter| !is_valid(letter))?)?;
+    // SOPS replaces a text with `ENC[…]`.
+    let start = if rest.starts_with(['$', '{', '<']) { start } else { start.strip_suffix("ENC")? };
     let end = rest.rsplit_once(['}', ')', '>', ']']).map_or("", |(_, end)| end);
     // `$NAME` has no closing mark, so it is not known where it ends.
     Some((start, if end.contains('$') { "" } else { end }))

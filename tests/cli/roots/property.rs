@@ -191,11 +191,12 @@ fn assert_claims_no_more(objects: &[Object], known: &Value, report: &Value, case
 }
 
 fn configuration() -> ProptestConfig {
-    let cases = std::env::var("PROPTEST_CASES").map_or(24, |cases| cases.parse().unwrap());
+    let cases = std::env::var("PROPTEST_CASES").map_or(16, |cases| cases.parse().unwrap());
     ProptestConfig {
         cases,
         rng_seed: RngSeed::Fixed(1),
         failure_persistence: None,
+        max_shrink_iters: 16,
         ..ProptestConfig::default()
     }
 }

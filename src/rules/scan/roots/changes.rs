@@ -61,13 +61,13 @@ impl<'a> Changes<'a> {
         let none = BaseRoot::default();
         let former = self.formers.get(root.id.as_str()).copied().unwrap_or(&none);
         let Evaluated { rows, findings, older, unchanged } = evaluation;
-        for row in rows.iter() {
-            if lacks_maker(row) {
-                self.explain_missing(root, former, row, findings);
-            }
-            findings.extend(self.near_misses.of_keys(root, row));
+        for row in rows.iter().filter(|row| lacks_maker(row)) {
+            self.explain_missing(root, former, row, findings);
         }
-        findings.extend(self.near_misses.of_weak_references(root));
+        if !self.sight.has_grown() {
+            findings.extend(rows.iter().flat_map(|row| self.near_misses.of_keys(root, row)));
+            findings.extend(self.near_misses.of_weak_references(root));
+        }
         (*older, *findings) = std::mem::take(findings).into_iter().partition(|it| former.had(root, it, rows));
         for finding in findings.iter_mut().filter(|it| it.severity != Severity::Note) {
             let row = finding.secret.as_ref().and_then(|secret| row_of(rows, secret));
@@ -76,8 +76,9 @@ impl<'a> Changes<'a> {
                 finding.text.summary += " (perhaps not new: the base revision could not be evaluated here)";
             }
         }
-        let [reported, known]: [BTreeSet<_>; 2] = [&*findings, &*older]
-            .map(|findings| findings.iter().filter_map(|it| it.secret.as_ref()).collect());
+        let (unsure, new): (Vec<_>, Vec<_>) = findings.iter().partition(|it| it.severity == Severity::Note);
+        let reported: BTreeSet<_> = new.into_iter().filter_map(|it| it.secret.as_ref()).collect();
+        let known: BTreeSet<_> = older.iter().chain(unsure).filter_map(|it| it.secret.as_ref()).collect();
         let mut notes = Vec::new();
         for row in rows.iter().filter(|row| !reported.contains(row.secret)) {
             let secret = root.unhashed(row.secret);
@@ -112,6 +113,7 @@ impl<'a> Changes<'a> {
             && !root.estate.is_presumed(row.secret)
             && !root.estate.is_unknown_text(&row.secret.name)
             && !self.roots.may_hide_names(root)
+            && !self.sight.has_grown()
     }
 
     /// Reports a Secret that is still used although the change removed the object that created it.
@@ -146,7 +148,6 @@ impl<'a> Changes<'a> {
             let is_in_reach = !root.unknowns.may_hide_makers() && root.shares_environment_with(holder);
             (std::ptr::eq(root, *holder) || is_in_reach)
                 && row.is_served_by(maker.keys.as_ref(), maker.type_.as_deref())
-                && !self.sight.was_hidden(holder)
         })?;
         let made = if maker.secret == *name {
             format!("it in namespace {}", quote_bounded(&maker.target().namespace))

@@ -56,9 +56,9 @@ impl<'a> Sight<'a> {
             || sought.any(|sought| self.new_makers.makers_for(root, row.secret, &sought).next().is_some())
     }
 
-    /// Whether the base revision may have had objects of `root`, or names in them, that the scan could not see.
-    pub fn was_hidden(&self, root: &Root) -> bool {
-        self.gained.contains_key(root.id.as_str())
+    /// Whether the base revision may have had a name or a key that the scan sees only now. If so, none is known to be new.
+    pub fn has_grown(&self) -> bool {
+        !self.gained.is_empty()
     }
 
     /// Whether a finding that the base revision did not show may have been hidden there by something unknown.
