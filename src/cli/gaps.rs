@@ -30,7 +30,8 @@ pub enum Effect {
     Broken,
     /// A root could not be built or read whole at the `--base` revision, so it is not known what the change removes.
     UnreadAtBase,
-    /// The build succeeds, but skips a step such as a remote base or a plugin.
+    /// The build succeeds, but skips a step such as a remote base or a plugin. Or Flux or Argo CD deploys something that
+    /// is not read.
     NotFollowed,
     /// A Helm chart of the repository is not rendered, or only in part.
     NotRendered,
@@ -47,8 +48,7 @@ impl Effect {
         match (problem.kind, root) {
             (ChartInput | Render, _) if is_strict => Self::Unreadable,
             (kind, _) if kind.is_of_chart() => Self::NotRendered,
-            (Remote | Chart | Plugin | Replacements, Some(_)) => Self::NotFollowed,
-            (Remote | Chart | Plugin | Replacements, None) => Self::Skipped,
+            (Remote | Chart | Plugin | Replacements, _) => Self::NotFollowed,
             _ if is_strict => Self::Unreadable,
             (_, None) => Self::Skipped,
             (Syntax, _) => Self::Unreadable,
@@ -112,6 +112,10 @@ impl Gaps {
                 Effect::Broken => {
                     (ScanReason::RootBroken, format!("{roots} cannot be built, so nothing there is scanned"))
                 }
+                Effect::NotFollowed if problems.values().all(Vec::is_empty) => (
+                    ScanReason::NotFollowed,
+                    "not everything that Flux or Argo CD deploys is read".to_owned(),
+                ),
                 Effect::NotFollowed => {
                     let lowered =
                         if is_lowered { ", so errors that they could change are only warnings" } else { "" };

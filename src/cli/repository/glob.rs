@@ -46,6 +46,13 @@ impl Pattern {
         Self::regex(&expression)
     }
 
+    /// Compiles a glob in which `*` also matches a `/`, as in Argo CD's `include` and in Git's pathspecs.
+    pub fn glob_across_folders(glob: &str) -> Option<Self> {
+        let parts: Vec<_> =
+            glob.split("**/").map(|part| part.replace("**", "*").replace('*', "***")).collect();
+        Self::glob(&parts.join("**/"))
+    }
+
     pub fn matches(&self, text: &str) -> bool {
         self.0.is_match(text.as_bytes(), &mut Budget::default()).unwrap_or(false)
     }

@@ -11,9 +11,9 @@
 //! | `segments`, `paths`, `glob` | resolves `..` and links without leaving the repository; walks folders; `--exclude` |
 //! | `loader`, `resource` | parses each file once; tracks an object's names during a build |
 //! | `kustomize`, `chart` | builds one kustomization; builds the releases of Helm charts |
-//! | `flux`, `variables`, `argo`, `deployment` | finds the folder that a Kustomization or an Application deploys, and its settings |
+//! | `flux`, `argo`, `deployment` | reads which folders and charts an object of Flux or Argo CD deploys, and builds them |
 //! | `survey`, `plain`, `graph`, `unlisted` | finds and classifies the kustomizations and files that nothing includes |
-//! | `root`, `roots`, `naming`, `lineage` | selects the roots, names them, and passes on what a deployed root inherits |
+//! | `root`, `roots`, `lineage` | follows the deployments, selects and names the roots, and passes on what a deployed root inherits |
 
 mod argo;
 mod chart;
@@ -28,7 +28,6 @@ mod kustomize;
 mod lineage;
 mod loader;
 mod location;
-mod naming;
 mod paths;
 mod plain;
 mod problem;
@@ -38,7 +37,6 @@ mod roots;
 mod segments;
 mod survey;
 mod unlisted;
-mod variables;
 
 use std::rc::Rc;
 

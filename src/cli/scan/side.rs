@@ -154,7 +154,10 @@ impl<'a> SideReader<'a> {
         let Repository { roots, problems, charts, unused_excludes, .. } = repository;
         let is_strict = self.settings.is_complete;
         self.side.problems.extend(problems.into_iter().map(|it| (Effect::of(&it, None, is_strict), it)));
-        self.side.charts.extend(charts.iter().map(|chart| builds::argument(Path::new(chart))));
+        // A chart that is a root has a note already, from the problems of that root.
+        let folders: HashSet<_> = roots.iter().map(|root| &root.folder).collect();
+        let charts = charts.iter().filter(|chart| !folders.contains(chart));
+        self.side.charts.extend(charts.map(|chart| builds::argument(Path::new(chart))));
         self.side.unused_excludes.push(unused_excludes);
         for root in roots {
             // Skip an overlay that was already read through another path on the command line.

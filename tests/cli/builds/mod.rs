@@ -1,8 +1,9 @@
 //! Tests how the library finds and builds the roots of a repository. A "root" is a set of objects that are applied together,
 //! such as a kustomize overlay or a folder of plain manifests.
 
+mod argo;
 mod bad_input;
-mod deployments;
+mod flux;
 #[cfg(feature = "demo")]
 mod kubectl;
 mod positions;

@@ -97,7 +97,10 @@ kind: {{ .Values.kind }}
 ",
     );
     let repository = fixture.read();
-    assert_eq!(fixture.outline(&repository), ["chart/templates stray: plain"]);
+    assert_eq!(
+        fixture.outline(&repository),
+        ["chart (defaults): plain, release-name, NotRendered at chart/Chart.yaml:1"]
+    );
     assert_eq!(repository.charts, [fixture.path("chart").to_str().unwrap()]);
 }
 

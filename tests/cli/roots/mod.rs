@@ -6,6 +6,7 @@
 mod base;
 mod check;
 mod config;
+mod deployers;
 mod environments;
 mod files;
 mod generators;

@@ -70,6 +70,11 @@ impl Node {
         Self::written(Some(Arc::new(Origin { file: file.into(), document: 1 })), 1, 0)
     }
 
+    /// Creates a null node for the whole text of a file. YAML that is embedded in it keeps its lines.
+    pub(crate) fn for_content_of(file: impl Into<Arc<str>>) -> Self {
+        Self { block_line: 1, ..Self::in_file(file) }
+    }
+
     /// Returns a copy with the file and line of `position`. Nested nodes keep their own.
     pub(crate) fn moved_to(&self, position: &Self) -> Self {
         Self { line: position.line, block_line: 0, origin: position.origin.clone(), ..self.clone() }
@@ -322,6 +327,31 @@ impl Node {
     /// Returns a copy of this map without `key`.
     pub(crate) fn without(&self, key: &str) -> Self {
         self.with_entries(self.entries().iter().filter(|(other, _)| **other != *key).cloned())
+    }
+
+    /// Replaces each string and each key for which `change` returns `Some`, at any depth. `convert` makes the new node from
+    /// the old node and its new text. Returns `None` if nothing was replaced.
+    pub(crate) fn with_strings(
+        &self,
+        change: &mut dyn FnMut(&str) -> Option<String>,
+        convert: &dyn Fn(&Self, &str) -> Self,
+    ) -> Option<Self> {
+        if let Some(text) = self.text() {
+            return change(text).map(|text| convert(self, &text));
+        }
+        let changed = self.with_children(|child| child.with_strings(change, convert));
+        let keys: Vec<_> = self.entries().iter().map(|(key, _)| change(key)).collect();
+        if keys.iter().all(Option::is_none) {
+            return changed;
+        }
+        let entries = changed.as_ref().unwrap_or(self).entries().iter().zip(keys);
+        Some(
+            self.with_entries(
+                entries.map(|((old, value), new)| {
+                    (new.map_or_else(|| Arc::clone(old), Arc::from), value.clone())
+                }),
+            ),
+        )
     }
 
     /// Replaces each child for which `change` returns `Some`. Returns `None` if no child was replaced.

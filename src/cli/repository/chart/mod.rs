@@ -26,7 +26,7 @@ mod unrendered;
 mod values;
 
 pub use load::is_chart;
-pub use release::{DEFAULT_NAME, Release, Values};
+pub use release::{DEFAULT_NAME, DEFAULTS, Release, Values};
 pub use render::{build, prefetch};
 pub use undeployed::{is_part, may_deploy, top_level, undeployed};
 pub use values::merged_values;

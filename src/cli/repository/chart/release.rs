@@ -7,6 +7,9 @@ use crate::cli::input::yaml::Node;
 /// The name that `helm template` gives a release that has none.
 pub const DEFAULT_NAME: &str = "release-name";
 
+/// The [`Release::variant`] that has only the chart's own `values.yaml`.
+pub const DEFAULTS: &str = "defaults";
+
 #[derive(Clone, Default)]
 pub struct Release {
     /// The folder that has the `Chart.yaml`.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use super::load;
-use super::release::{DEFAULT_NAME, Release, Values};
+use super::release::{DEFAULT_NAME, DEFAULTS, Release, Values};
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::segments::{ancestors, below, join};
@@ -48,7 +48,7 @@ pub fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
         at: Node::in_file(loader.paths.location.display(&join(folder, "Chart.yaml"))),
         // A release that is named after its chart would hide mistakes in the names of objects.
         name: DEFAULT_NAME.to_owned(),
-        variant: Some("defaults".to_owned()),
+        variant: Some(DEFAULTS.to_owned()),
         ..Release::default()
     };
     let mut variants: Vec<_> = chart.files.iter().filter(|(path, _)| is_variant(path)).collect();

@@ -36,6 +36,8 @@ struct Pair<'a> {
     key: String,
     value: Vec<u8>,
     entry: &'a Node,
+    /// The position of the value, if it is a whole file. A ConfigMap's file may hold the values of a HelmRelease.
+    file: Option<Node>,
 }
 
 impl Builder<'_> {
@@ -67,8 +69,12 @@ impl Builder<'_> {
         let mut unknown_keys = None;
         for entry in generator.items_at(&["envs"]).iter().chain(generator.get("env")) {
             if self.is_kept_out(build, folder, entry) {
-                unknown_keys =
-                    Some(Pair { key: UNKNOWN_KEYS.to_owned(), value: UNKNOWN_VALUE.into(), entry });
+                unknown_keys = Some(Pair {
+                    key: UNKNOWN_KEYS.to_owned(),
+                    value: UNKNOWN_VALUE.into(),
+                    entry,
+                    file: None,
+                });
                 continue;
             }
             let content = self.content(build, folder, entry)?;
@@ -79,7 +85,7 @@ impl Builder<'_> {
             {
                 let (key, value) = line.split_once('=').unwrap_or((line, ""));
                 if !key.is_empty() && !key.starts_with('#') {
-                    pairs.push(Pair { key: key.to_owned(), value: value.into(), entry });
+                    pairs.push(Pair { key: key.to_owned(), value: value.into(), entry, file: None });
                 }
             }
         }
@@ -90,7 +96,7 @@ impl Builder<'_> {
         for entry in generator.items_at(&["literals"]) {
             if let Some((key, value)) = entry.text().and_then(|literal| literal.split_once('=')) {
                 build.steps.spend(1 + value.len() / 1024, entry)?;
-                pairs.push(Pair { key: key.to_owned(), value: unquoted(value).into(), entry });
+                pairs.push(Pair { key: key.to_owned(), value: unquoted(value).into(), entry, file: None });
             } else {
                 build.report(ProblemKind::Invalid, entry, INVALID_LITERAL);
                 is_complete = false;
@@ -105,13 +111,12 @@ impl Builder<'_> {
                 self.content(build, folder, &path)?
             };
             is_complete &= content.is_some();
-            pairs.extend(content.map(|value| Pair { key: key.to_owned(), value, entry }));
+            let file = self.loader.paths.resolve(folder, path.text_at(&[])).ok();
+            let file = file.map(|(file, _)| Node::for_content_of(self.loader.paths.location.display(&file)));
+            pairs.extend(content.map(|value| Pair { key: key.to_owned(), value, entry, file }));
         }
         pairs.sort_by(|left, right| left.key.cmp(&right.key));
         // Do not quote an invalid key in the report: it is probably secret content, such as a line of a certificate.
-        let is_key = |key: &str| {
-            !key.is_empty() && key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
-        };
         if let Some(pair) = pairs.iter().find(|pair| !is_key(&pair.key)) {
             build.report(ProblemKind::Invalid, pair.entry, INVALID_KEY);
             is_complete = false;
@@ -167,6 +172,15 @@ fn encoded(value: &[u8]) -> String {
     text.as_bytes().chunks(LINE).flat_map(|line| line.iter().copied().map(char::from).chain(['\n'])).collect()
 }
 
+/// Whether `key` is valid in a Secret or `ConfigMap`, once Flux has substituted the variables in it.
+fn is_key(key: &str) -> bool {
+    let mut parts = key.split("${");
+    let start = parts.next();
+    let after_variables = parts.map(|part| part.split_once('}').map_or("$", |(_, rest)| rest));
+    let mut fixed = start.into_iter().chain(after_variables).flat_map(str::bytes);
+    !key.is_empty() && fixed.all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
+}
+
 /// Builds the generated Secret or `ConfigMap`. `options` holds the kustomization's `generatorOptions` and the generator's
 /// `options`.
 fn object(kind: &str, generator: &Node, pairs: &[Pair<'_>], options: [Option<&Node>; 2]) -> Resource {
@@ -186,10 +200,10 @@ fn object(kind: &str, generator: &Node, pairs: &[Pair<'_>], options: [Option<&No
         node = node.with("immutable", generator.with_value(json!(true)));
     }
     let (mut data, mut binary) = (Vec::new(), Vec::new());
-    for Pair { key, value, entry } in pairs {
+    for Pair { key, value, entry, file } in pairs {
         match (kind, str::from_utf8(value)) {
             ("Secret", _) => data.push((key.as_str().into(), entry.with_text(&encoded(value)))),
-            (_, Ok(text)) => data.push((key.as_str().into(), entry.with_text(text))),
+            (_, Ok(text)) => data.push((key.as_str().into(), file.as_ref().unwrap_or(entry).with_text(text))),
             (_, Err(_)) => binary.push((key.as_str().into(), entry.with_text(&encoded(value)))),
         }
     }

@@ -25,6 +25,7 @@ use std::rc::Rc;
 
 pub use build::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
 pub use kustomization::Kustomization;
+pub use merge::merge;
 pub use names::finish;
 
 use super::files::FileKind;

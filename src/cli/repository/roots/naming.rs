@@ -1,22 +1,26 @@
 //! Assigns ids and names to roots, the sets of objects that are applied together. A folder's path is not always enough: a
 //! folder that is deployed with different settings gives several roots.
 
-use super::root::Root;
+use crate::cli::repository::root::Root;
 
 /// A build that still needs a unique name. One folder can be built several times, so the name may have to include `by` and
 /// `reached_from`.
 pub struct Draft {
     pub root: Root,
-    /// The Flux or Argo CD object that deploys the folder. Empty if there is none.
+    /// The Flux or Argo CD object that deploys the folder, or the release or variant of a chart. Empty if there is none.
     pub by: String,
     /// The folder from which Flux or Argo CD reaches the built folder, directly or through other folders. For example, this
     /// is `clusters/production` if a Flux Kustomization there deploys the built folder.
     pub reached_from: String,
+    /// Whether the root is the release of a chart. Its name always includes `by`.
+    pub is_release: bool,
+    /// Whether the root is reached from a variant of a chart. Its id always includes `reached_from`, the environment.
+    pub is_in_variant: bool,
 }
 
 impl Draft {
     pub fn new(root: Root) -> Self {
-        Self { root, by: String::new(), reached_from: String::new() }
+        Self { root, by: String::new(), reached_from: String::new(), is_release: false, is_in_variant: false }
     }
 }
 
@@ -29,15 +33,17 @@ pub fn named(mut drafts: Vec<Draft>) -> Vec<Root> {
         for of_deployer in of_folder.chunk_by_mut(|left, right| left.by == right.by) {
             let is_ambiguous = of_deployer.len() > 1;
             for same in of_deployer.chunk_by_mut(|left, right| left.reached_from == right.reached_from) {
-                for (Draft { root, by, reached_from }, number) in same.iter_mut().zip(1..) {
-                    root.id = match (by.is_empty(), is_ambiguous, number) {
+                for (Draft { root, by, reached_from, is_release, is_in_variant }, number) in
+                    same.iter_mut().zip(1..)
+                {
+                    root.id = match (by.is_empty(), is_ambiguous || *is_in_variant, number) {
                         (true, _, 1) => root.folder.clone(),
                         (true, ..) => format!("{} ({number})", root.folder),
                         (false, false, _) => format!("{} ({by})", root.folder),
                         (false, true, 1) => format!("{} ({by} in {reached_from})", root.folder),
                         (false, true, _) => format!("{} ({by} in {reached_from}, {number})", root.folder),
                     };
-                    root.name.clone_from(if is_only_one { &root.folder } else { &root.id });
+                    root.name.clone_from(if is_only_one && !*is_release { &root.folder } else { &root.id });
                 }
             }
         }

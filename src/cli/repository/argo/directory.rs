@@ -1,0 +1,76 @@
+//! Reads a folder of plain manifests as Argo CD does.
+
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::deployment::{Output, fields};
+use crate::cli::repository::glob::Pattern;
+use crate::cli::repository::kustomize::Builder;
+use crate::cli::repository::paths::Found;
+use crate::cli::repository::problem::Problem;
+use crate::cli::repository::segments::{below, join};
+
+/// Argo CD skips a file that contains this text.
+const SKIP_MARKER: &str = "+argocd:skip-file-rendering";
+
+/// An Application's `source.directory`, which selects the files to apply.
+pub struct Directory {
+    pub key: String,
+    is_recursive: bool,
+    include: Option<Pattern>,
+    exclude: Option<Pattern>,
+}
+
+impl Directory {
+    pub fn new(source: &Node) -> Self {
+        let pattern = |field| match source.text_at(&["directory", field]) {
+            "" => None,
+            // Here `**/` needs a folder, unlike in Git.
+            glob => Pattern::glob_across_folders(&glob.replace("**", "*")),
+        };
+        Self {
+            key: source
+                .get("directory")
+                .map(|directory| directory.to_value().to_string())
+                .unwrap_or_default(),
+            is_recursive: source.field(&["directory", "recurse"]).is_some_and(Node::is_true),
+            include: pattern("include"),
+            exclude: pattern("exclude"),
+        }
+    }
+
+    pub fn build(&self, builder: &mut Builder<'_>, top: &str) -> Output {
+        let mut folders = vec![top.to_owned()];
+        let found = builder.loader.paths.walk(top, |path, is_folder| {
+            if is_folder && self.is_recursive {
+                folders.push(path.to_owned());
+            }
+            if is_folder { self.is_recursive } else { self.applies(path, top) }
+        });
+        let mut output = Output::default();
+        for Found { file, .. } in found {
+            if !builder.loader.text(&file).is_ok_and(|text| text.contains(SKIP_MARKER)) {
+                output.add_plain(builder, file);
+            }
+        }
+        let paths = &mut builder.loader.paths;
+        for folder in folders {
+            // A link is not listed, because it may lead out of the repository.
+            if !paths.resolve("", &folder).is_ok_and(|(real, _)| real == folder) {
+                continue;
+            }
+            for file in paths.list(&folder).iter().map(|(name, _)| join(&folder, name)) {
+                if file.ends_with(".jsonnet") && self.applies(&file, top) {
+                    let problem = fields::not_followed(&Node::default(), "jsonnet");
+                    output.build.problems.insert(Problem { place: paths.place(&file, 1), ..problem });
+                }
+            }
+        }
+        output
+    }
+
+    /// Whether `include` and `exclude` select `file`. They are relative to the Application's folder, `top`.
+    fn applies(&self, file: &str, top: &str) -> bool {
+        let path = below(file, top).unwrap_or(file);
+        self.include.as_ref().is_none_or(|include| include.matches(path))
+            && !self.exclude.as_ref().is_some_and(|exclude| exclude.matches(path))
+    }
+}

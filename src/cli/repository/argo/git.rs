@@ -1,0 +1,127 @@
+//! The Git generators of an ApplicationSet, which match folders or files of the repository.
+
+use std::collections::BTreeSet;
+
+use super::set::Expanded;
+use super::template::{Parameters, Syntax, normalize};
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::deployment::fields;
+use crate::cli::repository::files::FileKind;
+use crate::cli::repository::glob::Pattern;
+use crate::cli::repository::loader::Loader;
+use crate::cli::repository::paths::Paths;
+use crate::cli::repository::problem::Problem;
+use crate::cli::repository::segments::{below, file_name, join, parent};
+
+/// A folder, or one set of parameters in a file, that a generator matches.
+pub struct Match {
+    /// The folder, or the file's folder, relative to the top of the repository.
+    folder: String,
+    /// The name and the content of the file.
+    file: Option<(String, Node)>,
+}
+
+impl Match {
+    /// Returns the parameters that Argo CD provides. `prefix` is the generator's `pathParamPrefix`.
+    pub fn parameters(&self, prefix: &str, syntax: Syntax) -> Parameters {
+        let path = if prefix.is_empty() { "path".to_owned() } else { format!("{prefix}.path") };
+        let folder = if self.folder.is_empty() { "." } else { &self.folder };
+        let mut row = Parameters::default();
+        let mut names = vec![("basename", file_name(folder))];
+        if let Some((name, content)) = &self.file {
+            row.insert_all("", content);
+            names.push(("filename", name));
+        }
+        for (field, name) in names {
+            row.insert(format!("{path}.{field}"), name);
+            row.insert(format!("{path}.{field}Normalized"), &normalize(name));
+        }
+        for (index, segment) in folder.split('/').enumerate() {
+            match syntax {
+                Syntax::Plain => row.insert(format!("{path}[{index}]"), segment),
+                Syntax::Go => row.insert(format!("{path}.segments.{index}"), segment),
+            }
+        }
+        row.insert(if syntax == Syntax::Go { format!("{path}.path") } else { path }, folder);
+        row
+    }
+}
+
+/// Returns what the `directories` and `files` of `generator` match. Records the files in `result`.
+pub fn matches(loader: &mut Loader<'_>, generator: &Node, result: &mut Expanded) -> Vec<Match> {
+    let top = loader.paths.location.source_root();
+    let folders = selected(generator.items_at(&["directories"]), |glob| folders(&mut loader.paths, glob));
+    let mut found: Vec<_> = folders.into_iter().map(|folder| Match { folder, file: None }).collect();
+    for path in selected(generator.items_at(&["files"]), |glob| files(&mut loader.paths, glob)) {
+        let Ok((file, FileKind::File)) = loader.paths.resolve(top, &path) else { continue };
+        let parsed = loader.parse(&file);
+        if let Some(problem) = parsed.problems.first() {
+            let unreadable = fields::not_followed(generator, "an unreadable file of a git generator");
+            result.unfollowed.insert(Problem { place: problem.place.clone(), ..unreadable });
+            continue;
+        }
+        result.files.push(file);
+        let content = parsed.documents.first().map(|tree| tree.node.clone()).unwrap_or_default();
+        let elements = if content.is_list() { content.items() } else { std::slice::from_ref(&content) };
+        found.extend(elements.iter().map(|element| Match {
+            folder: parent(&path).unwrap_or_default().to_owned(),
+            file: Some((file_name(&path).to_owned(), element.clone())),
+        }));
+    }
+    found
+}
+
+/// Returns the paths that an item matches, without those that an item with `exclude` matches.
+fn selected(items: &[Node], mut find: impl FnMut(&str) -> Vec<String>) -> Vec<String> {
+    let (mut included, mut excluded) = (BTreeSet::new(), BTreeSet::new());
+    for item in items {
+        let is_excluded = item.get("exclude").is_some_and(Node::is_true);
+        if is_excluded { &mut excluded } else { &mut included }.extend(find(item.text_at(&["path"])));
+    }
+    included.difference(&excluded).cloned().collect()
+}
+
+pub fn is_folder(paths: &mut Paths<'_>, path: &str) -> bool {
+    matches!(paths.resolve(paths.location.source_root(), path), Ok((_, FileKind::Folder)))
+}
+
+/// Returns the names of the folders in `path`. Like Argo CD, this skips hidden folders.
+pub fn subfolders(paths: &mut Paths<'_>, path: &str) -> Vec<String> {
+    let Ok((folder, FileKind::Folder)) = paths.resolve(paths.location.source_root(), path) else {
+        return Vec::new();
+    };
+    let entries = paths.list(&folder).into_iter();
+    let visible = entries.filter(|(name, kind)| *kind == FileKind::Folder && !name.starts_with('.'));
+    visible.map(|(name, _)| name).collect()
+}
+
+/// Returns the folders that `glob` matches. Here `*` does not match a slash.
+fn folders(paths: &mut Paths<'_>, glob: &str) -> Vec<String> {
+    let mut found = vec![String::new()];
+    for step in glob.split('/').filter(|step| !matches!(*step, "" | ".")) {
+        let Some(pattern) = Pattern::glob(step) else { return Vec::new() };
+        for folder in std::mem::take(&mut found) {
+            let names = subfolders(paths, &folder).into_iter().filter(|name| pattern.matches(name));
+            found.extend(names.map(|name| join(&folder, &name)));
+        }
+    }
+    found.retain(|folder| !folder.is_empty());
+    found
+}
+
+/// Returns the YAML and JSON files that `glob` matches. Argo CD passes it to `git ls-files`, so `*` also matches a slash.
+fn files(paths: &mut Paths<'_>, glob: &str) -> Vec<String> {
+    let top = paths.location.source_root();
+    let glob = glob.trim_start_matches("./");
+    let Some(pattern) = Pattern::glob_across_folders(glob) else { return Vec::new() };
+    let fixed = glob.split(['*', '?', '[', '{']).next().and_then(parent).unwrap_or_default();
+    let Ok((start, FileKind::Folder)) = paths.resolve(top, fixed) else { return Vec::new() };
+    let mut found = Vec::new();
+    paths.walk(&start, |path, is_folder| {
+        if let Some(path) = below(path, top).filter(|path| !is_folder && pattern.matches(path)) {
+            found.push(path.to_owned());
+        }
+        is_folder
+    });
+    found
+}

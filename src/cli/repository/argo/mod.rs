@@ -1,0 +1,226 @@
+//! Reads what an Argo CD Application deploys. `set` turns an ApplicationSet into Applications first.
+
+mod directory;
+mod git;
+mod helm;
+mod set;
+mod template;
+
+use serde_json::json;
+
+pub use directory::Directory;
+pub use set::expand;
+
+use super::chart;
+use super::deployment::{Method, Origin, Reader, Source, fields, stated};
+use super::files::FileKind;
+use super::kustomize::merge;
+use super::resource::Resource;
+use crate::cli::input::source::KUSTOMIZATION_NAMES;
+use crate::cli::input::yaml::Node;
+
+const SPEC: &[&str] = &[
+    "destination",
+    "source",
+    "sources",
+    // These do not change what is applied.
+    "ignoreDifferences",
+    "info",
+    "project",
+    "revisionHistoryLimit",
+    "syncPolicy",
+];
+/// The work tree stands for every `targetRevision`.
+const SOURCE: &[&str] = &[
+    "chart",
+    "directory",
+    "helm",
+    "kustomize",
+    "name",
+    "path",
+    "plugin",
+    "ref",
+    "repoURL",
+    "tagPrefix",
+    "targetRevision",
+];
+/// `jsonnet` only matters for Jsonnet files, and each of those is reported.
+const DIRECTORY: &[&str] = &["exclude", "include", "jsonnet", "recurse"];
+const KUSTOMIZE: &[&str] = &[
+    "commonAnnotations",
+    "commonLabels",
+    "components",
+    "ignoreMissingComponents",
+    "labelIncludeTemplates",
+    "labelWithoutSelector",
+    "namePrefix",
+    "nameSuffix",
+    "namespace",
+    "patches",
+    // These do not change the objects that use or make Secrets.
+    "commonAnnotationsEnvsubst",
+    "forceCommonAnnotations",
+    "forceCommonLabels",
+    "images",
+    "replicas",
+    "version",
+];
+/// Maps each field of an Application's `source.kustomize` to the kustomization field that it sets.
+const EDITS: [(&str, &str); 7] = [
+    ("namespace", "namespace"),
+    ("namePrefix", "namePrefix"),
+    ("nameSuffix", "nameSuffix"),
+    ("components", "components"),
+    ("patches", "patches"),
+    ("commonLabels", "commonLabels"),
+    ("commonAnnotations", "commonAnnotations"),
+];
+
+pub fn is_application(object: &Resource) -> bool {
+    object.kind() == "Application" && object.group_and_version().0 == "argoproj.io"
+}
+
+pub fn is_set(object: &Resource) -> bool {
+    object.kind() == "ApplicationSet" && object.group_and_version().0 == "argoproj.io"
+}
+
+/// Argo CD ignores `source` if there are `sources`.
+fn sources(spec: &Node) -> &[Node] {
+    match spec.items_at(&["sources"]) {
+        [] => spec.get("source").map(std::slice::from_ref).unwrap_or_default(),
+        sources => sources,
+    }
+}
+
+fn origin(source: &Node) -> Origin {
+    Origin::of_url(source.text_at(&["repoURL"]))
+}
+
+/// The `path` of a source that takes a folder from Git.
+fn git_path(source: &Node) -> Option<&Node> {
+    stated(source, &["path"]).filter(|_| stated(source, &["chart"]).is_none())
+}
+
+/// Splits a path such as `$values/web/values.yaml` into the repository of the source with that `ref`, and the path there.
+fn referenced_file<'a>(application: &Resource, written: &'a str) -> Option<(Origin, &'a str)> {
+    let (name, path) = written.strip_prefix('$')?.split_once('/')?;
+    let source = sources(application.node.get("spec")?).iter().find(|it| it.text_at(&["ref"]) == name)?;
+    Some((origin(source), path))
+}
+
+/// Returns the folders and the values files that an Application names, each with its repository.
+pub fn paths(application: &Resource) -> Vec<(Origin, String)> {
+    let mut paths = Vec::new();
+    for source in sources(application.node.nearest(["spec"])) {
+        paths.extend(git_path(source).and_then(Node::text).map(|path| (origin(source), path)));
+        if !source.field(&["helm", "ignoreMissingValueFiles"]).is_some_and(Node::is_true) {
+            let files = source.items_at(&["helm", "valueFiles"]).iter().filter_map(Node::text);
+            paths.extend(files.filter_map(|file| referenced_file(application, file)));
+        }
+    }
+    paths.into_iter().map(|(origin, path)| (origin, path.to_owned())).collect()
+}
+
+/// Returns the Application with the values that the scan rules should see, if they differ.
+pub fn read(reader: &mut Reader<'_, '_>, application: &Resource) -> Option<Node> {
+    let spec = application.node.get("spec")?;
+    reader.skip_unknown(Some(spec), "spec", SPEC);
+    let rewritten: Vec<_> =
+        sources(spec).iter().map(|source| read_source(reader, application, source)).collect();
+    let (field, value) = match rewritten.as_slice() {
+        _ if sources(spec).iter().all(|source| source.get("helm").is_none()) => return None,
+        [source] if spec.items_at(&["sources"]).is_empty() => ("source", source.clone()),
+        _ => ("sources", spec.nearest(["sources"]).with_items(rewritten)),
+    };
+    Some(application.node.with_field(&["spec", field], value))
+}
+
+pub fn has_inline_values(application: &Node) -> bool {
+    let sources = sources(application.nearest(["spec"]));
+    sources.iter().any(|source| !source.entries_at(&["helm", "valuesObject"]).is_empty())
+}
+
+/// Adds one source to the deployment. Returns the source as the scan rules should see it.
+fn read_source(reader: &mut Reader<'_, '_>, application: &Resource, written: &Node) -> Node {
+    let path = git_path(written);
+    let folder = path.and_then(|path| reader.folder(&origin(written), path.text_at(&[]), path));
+    let (Some(path), Some(folder)) = (path, folder) else { return read_remote(reader, application, written) };
+    let source = with_overrides(reader, written, &folder, application.name());
+    reader.skip_unknown(Some(&source), "source", SOURCE);
+    reader.skip_unknown(source.get("directory"), "source.directory", DIRECTORY);
+    reader.skip_unknown(source.get("kustomize"), "source.kustomize", KUSTOMIZE);
+    reader.skip_unknown(source.get("helm"), "source.helm", helm::FIELDS);
+    // An empty `plugin` counts too: it tells Argo CD to find a plugin that fits the folder.
+    if let Some(plugin) = source.get("plugin").filter(|plugin| !plugin.is_null()) {
+        reader.deployment.skipped.insert(fields::not_followed(plugin, "source.plugin"));
+    }
+    let method = method(reader, application, &source, &folder);
+    let is_chart = matches!(method, Method::Chart(_));
+    let default_namespace = stated(&application.node, &["spec", "destination", "namespace"]).cloned();
+    reader.deployment.sources.push(Source { default_namespace, ..Source::new(path, folder, method) });
+    if is_chart { written.without("helm") } else { written.clone() }
+}
+
+/// Handles a source that is not in this repository. Only the values of its chart can be read.
+fn read_remote(reader: &mut Reader<'_, '_>, application: &Resource, source: &Node) -> Node {
+    reader.deployment.unfollowed.extend(fields::unknown(source, "source", SOURCE));
+    let Some(settings) = source.get("helm").filter(|settings| settings.is_map()) else {
+        return source.clone();
+    };
+    reader.deployment.unfollowed.extend(fields::unknown(settings, "source.helm", helm::FIELDS));
+    let values = helm::values(reader, application, settings, None);
+    let mut merged = settings.with_entries([("valuesObject".into(), reader.remote_values(&values))]);
+    if let Some(name) = settings.get("releaseName") {
+        merged = merged.with("releaseName", name.clone());
+    }
+    source.with("helm", merged)
+}
+
+/// Merges the `.argocd-source` files of `folder` into `source`.
+fn with_overrides(reader: &mut Reader<'_, '_>, source: &Node, folder: &str, application: &str) -> Node {
+    let mut source = source.clone();
+    for name in [".argocd-source.yaml".to_owned(), format!(".argocd-source-{application}.yaml")] {
+        let Ok((file, FileKind::File)) = reader.loader.paths.resolve(folder, &name) else { continue };
+        let parsed = reader.loader.parse(&file);
+        reader.holder.mark_read(reader.loader.paths.location.display(&file));
+        let merged = match parsed.documents.first() {
+            _ if !parsed.problems.is_empty() => None,
+            Some(overrides) => merge(&source, &overrides.node, None).ok().flatten(),
+            None => continue,
+        };
+        match merged {
+            Some(merged) => source = merged,
+            None => drop(reader.deployment.skipped.insert(fields::not_followed(&source, &name))),
+        }
+    }
+    source
+}
+
+/// Chooses the tool as Argo CD does: by the source's settings, or else by the files in `folder`.
+fn method(reader: &mut Reader<'_, '_>, application: &Resource, source: &Node, folder: &str) -> Method {
+    let has_settings = |tool| source.get(tool).is_some_and(fields::is_set);
+    let paths = &mut reader.loader.paths;
+    let has_kustomization = KUSTOMIZATION_NAMES.iter().any(|name| paths.resolve(folder, name).is_ok());
+    let is_chart = chart::is_chart(paths, folder);
+    if has_settings("directory") {
+        Method::Directory(Directory::new(source))
+    } else if is_chart && (has_settings("helm") || !has_kustomization) {
+        Method::Chart(helm::release(reader, application, source, folder))
+    } else if has_kustomization {
+        Method::Kustomize {
+            edits: edits(reader, &source.get("kustomize").cloned().unwrap_or_default(), folder),
+        }
+    } else {
+        Method::Directory(Directory::new(source))
+    }
+}
+
+fn edits(reader: &mut Reader<'_, '_>, settings: &Node, folder: &str) -> Node {
+    let edits = reader.edits(settings, &EDITS, folder);
+    let is_set = |option| settings.get(option).is_some_and(Node::is_true);
+    let Some(labels) = edits.get("commonLabels").filter(|_| is_set("labelWithoutSelector")) else {
+        return edits;
+    };
+    let entry = labels.with_value(json!({"includeTemplates": is_set("labelIncludeTemplates")}));
+    edits.without("commonLabels").with("labels", labels.with_items([entry.with("pairs", labels.clone())]))
+}

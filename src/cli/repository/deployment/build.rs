@@ -1,0 +1,207 @@
+//! Builds the sources of a deployment the way Flux or Argo CD would before applying them.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use super::{Deployment, Method, Source};
+use crate::api::Message;
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::flux::Ignore;
+use crate::cli::repository::kustomize::{Build, Builder, Kustomization, Stop, finish};
+use crate::cli::repository::paths::Found;
+use crate::cli::repository::plain::{self, Plain};
+use crate::cli::repository::problem::{PATH_MISSING, Problem, ProblemKind};
+use crate::cli::repository::resource::Resource;
+use crate::cli::repository::segments::{ancestors, below};
+
+const IGNORED: Message =
+    Message::new("Flux ignores the manifests that this matches, so they are not scanned", "");
+
+/// The result of building a folder.
+#[derive(Default)]
+pub struct Output {
+    pub build: Build,
+    /// Errors in manifests that were read directly, not through a kustomization. Such an error does not fail the build.
+    pub plain_problems: BTreeSet<Problem>,
+    /// The paths of the manifests that were read directly, not through a kustomization.
+    pub files: Vec<String>,
+    /// The folders whose kustomizations were built directly, not as a base of another kustomization.
+    pub kustomizations: Vec<String>,
+    /// The manifests and kustomizations in the folder that Flux ignores, each with the line that says so.
+    pub ignored: BTreeMap<String, Problem>,
+    pub is_kustomized: bool,
+    /// Maps each generated name with a hash suffix to the name without the suffix.
+    pub hashed_names: BTreeMap<String, String>,
+}
+
+impl Output {
+    /// Wraps the build of a kustomization, and runs the last steps of kustomize on it.
+    pub fn of_kustomization(build: Build) -> Self {
+        let mut output = Self { build, is_kustomized: true, ..Self::default() };
+        if let Err(stop) = finish(&mut output.build, &mut output.hashed_names) {
+            output.build.stop(stop);
+        }
+        output
+    }
+
+    pub fn of_chart(build: Build) -> Self {
+        Self { build, is_kustomized: true, ..Self::default() }
+    }
+
+    pub fn add_plain(&mut self, builder: &mut Builder<'_>, file: String) {
+        if self.files.last() != Some(&file)
+            && let Plain::Manifest { objects, problems } = plain::read(&mut builder.loader, &file)
+        {
+            self.build.resources.extend(objects);
+            self.plain_problems.extend(problems);
+            self.files.push(file);
+        }
+    }
+
+    /// Adds the output of a later source of the same Application. Its objects replace those with the same identity.
+    fn override_with(&mut self, later: Self, path: &Node) {
+        let identities: HashSet<_> =
+            later.build.resources.iter().map(|it| (it.group_and_version().0, it.id())).collect();
+        self.build.resources.retain(|object| {
+            object.name().is_empty() || !identities.contains(&(object.group_and_version().0, object.id()))
+        });
+        if let Err(stop) = self.build.include(&later.build, path) {
+            self.build.stop(stop);
+        }
+        self.plain_problems.extend(later.plain_problems);
+        self.files.extend(later.files);
+        self.kustomizations.extend(later.kustomizations);
+        self.hashed_names.extend(later.hashed_names);
+        self.is_kustomized |= later.is_kustomized;
+    }
+}
+
+impl Deployment {
+    /// Builds all sources. `renders` yields the build of each of [`Deployment::releases`].
+    pub fn build(&self, builder: &mut Builder<'_>, renders: &mut impl Iterator<Item = Build>) -> Output {
+        let mut all: Option<Output> = None;
+        for source in &self.sources {
+            let mut output = source.build(builder, renders);
+            if let Err(stop) = source.post_process(&mut output.build) {
+                output.build.stop(stop);
+            }
+            match &mut all {
+                Some(all) => all.override_with(output, &source.path),
+                None => all = Some(output),
+            }
+        }
+        let mut output = all.unwrap_or_default();
+        let build = &mut output.build;
+        build.problems.extend(self.skipped.iter().cloned());
+        // Flux and Argo CD have only what is in Git, unless a plugin provides more.
+        if !build.problems.iter().any(|problem| problem.kind == ProblemKind::Plugin) {
+            build.problems.append(&mut build.kept_out);
+        }
+        output
+    }
+}
+
+impl Source {
+    fn build(&self, builder: &mut Builder<'_>, renders: &mut impl Iterator<Item = Build>) -> Output {
+        match &self.method {
+            Method::Missing => {
+                let mut output = Output::default();
+                output.build.report(ProblemKind::Missing, &self.path, PATH_MISSING);
+                output
+            }
+            Method::Flux { edits, ignore, .. } => self
+                .build_kustomization(builder, edits)
+                .unwrap_or_else(|| self.build_as_flux(builder, edits, ignore.as_ref())),
+            Method::Kustomize { edits } => self.build_kustomization(builder, edits).unwrap_or_default(),
+            Method::Directory(directory) => directory.build(builder, &self.folder),
+            Method::Chart(_) => Output::of_chart(renders.next().unwrap_or_default()),
+        }
+    }
+
+    /// Returns `None` if the folder has no kustomization.
+    fn build_kustomization(&self, builder: &mut Builder<'_>, edits: &Node) -> Option<Output> {
+        let kustomization = builder.kustomization(&self.folder)?;
+        let build = if edits.entries().is_empty() {
+            Build::clone(&builder.build(&kustomization))
+        } else {
+            builder.build_on(Build::default(), &kustomization.edited(edits))
+        };
+        Some(Output { kustomizations: vec![self.folder.clone()], ..Output::of_kustomization(build) })
+    }
+
+    /// Builds a folder that has no kustomization. Like Flux, this generates one that lists all YAML files below the folder. A
+    /// subfolder with a kustomization is included as a base instead of file by file.
+    fn build_as_flux(&self, builder: &mut Builder<'_>, edits: &Node, ignore: Option<&Node>) -> Output {
+        let top = self.folder.as_str();
+        let mut ignore = Ignore::new(ignore, builder.loader.paths.location.source_root());
+        let mut plain = Output::default();
+        let mut bases = BTreeSet::new();
+        for Found { folder, file } in
+            builder.loader.paths.walk(top, |path, is_folder| is_folder || !is_json(path))
+        {
+            let inside = ancestors(&folder).take_while(|folder| below(top, folder).is_none());
+            let base = inside.filter_map(|folder| builder.kustomization(folder)).last();
+            let cause = ignore.cause(&mut builder.loader, base.as_ref().map_or(&file, |base| &base.file));
+            match (base, cause) {
+                (base, Some(place)) => {
+                    let path = base.map_or(file, |base| base.folder.clone());
+                    plain
+                        .ignored
+                        .insert(path, Problem { kind: ProblemKind::Remote, place, message: IGNORED });
+                }
+                (Some(base), None) if !base.is_component() => drop(bases.insert(base.folder.clone())),
+                (Some(_), None) => {}
+                (None, None) => plain.add_plain(builder, file),
+            }
+        }
+        let mut build = std::mem::take(&mut plain.build);
+        let include = |base: &String| match builder.kustomization(base) {
+            Some(base) => build.include(&builder.build(&base), &self.path),
+            None => Ok(()),
+        };
+        if let Err(stop) = bases.iter().try_for_each(include) {
+            build.stop(stop);
+        }
+        if bases.is_empty() && edits.entries().is_empty() {
+            return Output { build, ..plain };
+        }
+        let generated =
+            Kustomization { folder: top.to_owned(), fields: edits.clone(), ..Kustomization::default() };
+        let Output { build, hashed_names, .. } =
+            Output::of_kustomization(builder.build_on(build, &generated));
+        Output {
+            build,
+            hashed_names,
+            is_kustomized: true,
+            kustomizations: bases.into_iter().collect(),
+            ..plain
+        }
+    }
+
+    /// Applies the steps that follow kustomize or Helm.
+    fn post_process(&self, build: &mut Build) -> Result<(), Stop> {
+        if let Method::Flux { variables: Some(variables), .. } = &self.method {
+            variables.substitute(build, &self.path)?;
+        }
+        if let Some(namespace) = &self.default_namespace {
+            let lacks_namespace =
+                |object: &&mut Resource| object.namespace().is_empty() && !object.is_cluster_scoped();
+            for object in build.resources.iter_mut().filter(lacks_namespace) {
+                object.node = object.node.with_field(&["metadata", "namespace"], namespace.clone());
+            }
+        }
+        for map in ["labels", "annotations"] {
+            let Some(common) = self.common_metadata.get(map) else { continue };
+            build.visit_all(common.entries().len(), common)?;
+            for object in &mut build.resources {
+                let own = object.node.entries_at(&["metadata", map]);
+                let merged = common.with_entries(own.iter().chain(common.entries()).cloned());
+                object.node = object.node.with_field(&["metadata", map], merged);
+            }
+        }
+        Ok(())
+    }
+}
+
+fn is_json(path: &str) -> bool {
+    path.rsplit_once('.').is_some_and(|(_, ending)| ending.eq_ignore_ascii_case("json"))
+}

@@ -1,0 +1,152 @@
+//! Reads what a Flux Kustomization, a HelmRelease or a FluxInstance of the Flux Operator deploys.
+
+mod envsubst;
+mod ignore;
+mod release;
+mod variables;
+
+pub use ignore::Ignore;
+pub use variables::Variables;
+
+use super::deployment::{Method, Origin, Origins, Reader, Source, fields};
+use super::resource::Resource;
+use crate::cli::input::yaml::Node;
+
+const SPEC: &[&str] = &[
+    "commonMetadata",
+    "components",
+    "ignoreMissingComponents",
+    "namePrefix",
+    "nameSuffix",
+    "patches",
+    "path",
+    "postBuild",
+    "sourceRef",
+    "targetNamespace",
+    // These do not change the objects that use or make Secrets.
+    "buildMetadata",
+    "decryption",
+    "deletionPolicy",
+    "dependsOn",
+    "force",
+    "healthCheckExprs",
+    "healthChecks",
+    "ignore",
+    "images",
+    "interval",
+    "kubeConfig",
+    "prune",
+    "retryInterval",
+    "serviceAccountName",
+    "suspend",
+    "timeout",
+    "validation",
+    "wait",
+];
+const POST_BUILD: &[&str] = &["substitute", "substituteFrom", "substituteStrategy"];
+/// Maps each field of a Flux Kustomization's spec to the field of `kustomization.yaml` that it sets.
+const EDITS: [(&str, &str); 5] = [
+    ("targetNamespace", "namespace"),
+    ("namePrefix", "namePrefix"),
+    ("nameSuffix", "nameSuffix"),
+    ("components", "components"),
+    ("patches", "patches"),
+];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Kustomization,
+    HelmRelease,
+    FluxInstance,
+    ResourceSet,
+}
+
+impl Kind {
+    fn of(object: &Resource) -> Option<Self> {
+        match (object.group_and_version().0, object.kind()) {
+            ("kustomize.toolkit.fluxcd.io", "Kustomization") => Some(Self::Kustomization),
+            ("helm.toolkit.fluxcd.io", "HelmRelease") => Some(Self::HelmRelease),
+            ("fluxcd.controlplane.io", "FluxInstance") => Some(Self::FluxInstance),
+            ("fluxcd.controlplane.io", "ResourceSet") => Some(Self::ResourceSet),
+            _ => None,
+        }
+    }
+}
+
+pub fn is_deployer(object: &Resource) -> bool {
+    Kind::of(object).is_some()
+}
+
+/// Whether `object` deploys a folder, and is of a kind that people often apply by hand to bootstrap a cluster.
+pub fn may_bootstrap(object: &Resource) -> bool {
+    matches!(Kind::of(object), Some(Kind::Kustomization | Kind::FluxInstance))
+}
+
+/// Returns the path that `object` names, with its repository. `None` for a remote chart, or for a patch without a source.
+pub fn path(object: &Resource, origins: &Origins) -> Option<(Origin, String)> {
+    let spec = object.node.get("spec")?;
+    let path_in = |settings: &Node| settings.get("path").map(within_source).unwrap_or_default();
+    match Kind::of(object)? {
+        Kind::Kustomization => Some((origins.of_reference(spec.get("sourceRef")?), path_in(spec))),
+        Kind::HelmRelease => {
+            let (reference, path) = release::chart_in_git(spec)?;
+            Some((origins.of_reference(reference), within_source(path)))
+        }
+        Kind::FluxInstance => Some((Origin::Bootstrap, path_in(spec.get("sync")?))),
+        Kind::ResourceSet => None,
+    }
+}
+
+/// Returns a HelmRelease with the values that the scan rules should see, if they differ.
+pub fn read(reader: &mut Reader<'_, '_>, object: &Resource) -> Option<Node> {
+    let spec = object.node.get("spec")?;
+    match Kind::of(object)? {
+        Kind::Kustomization => read_kustomization(reader, object, spec),
+        Kind::HelmRelease => return release::read(reader, object, spec),
+        Kind::FluxInstance => {
+            // The operator creates a Kustomization that has only this path.
+            let settings = spec.with_entries([("path".into(), spec.nearest(["sync", "path"]).clone())]);
+            read_kustomization(reader, object, &settings);
+        }
+        Kind::ResourceSet => {
+            reader.deployment.unfollowed.insert(fields::not_followed(&object.node, "a ResourceSet"));
+        }
+    }
+    None
+}
+
+fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: &Node) {
+    let Some((origin, written)) = path(object, reader.origins) else { return };
+    let path = settings.nearest(["path"]);
+    let Some(folder) = reader.folder(&origin, &written, path) else { return };
+    reader.skip_unknown(Some(settings), "spec", SPEC);
+    reader.skip_unknown(settings.get("postBuild"), "spec.postBuild", POST_BUILD);
+    let method = Method::Flux {
+        edits: reader.edits(settings, &EDITS, &folder),
+        variables: settings
+            .get("postBuild")
+            .and_then(|post_build| Variables::new(post_build, object, &reader.holder.resources)),
+        ignore: settings.get("sourceRef").and_then(|reference| reader.origins.ignore_of(reference)),
+    };
+    let common_metadata = settings.get("commonMetadata").cloned().unwrap_or_default();
+    reader.deployment.sources.push(Source { common_metadata, ..Source::new(path, folder, method) });
+}
+
+/// Normalizes a path as Flux does. It cannot leave the source, so `../apps` means `apps`.
+fn within_source(path: &Node) -> String {
+    let mut steps = Vec::new();
+    for step in path.text_at(&[]).split('/') {
+        match step {
+            "" | "." => {}
+            ".." => drop(steps.pop()),
+            _ => steps.push(step),
+        }
+    }
+    steps.join("/")
+}
+
+/// Finds the ConfigMap or Secret that an entry of `owner`'s `substituteFrom` or `valuesFrom` refers to.
+fn sibling<'a>(reference: &Node, owner: &Resource, siblings: &'a [Resource]) -> Option<&'a Resource> {
+    let wanted = (reference.text_at(&["kind"]), owner.namespace(), reference.text_at(&["name"]));
+    siblings.iter().find(|other| (other.kind(), other.namespace(), other.name()) == wanted)
+}

@@ -1,0 +1,133 @@
+//! Reads a Flux HelmRelease: its chart, if that is in this repository, and its values.
+
+use super::{sibling, within_source};
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::chart::{self, Release, Values};
+use crate::cli::repository::deployment::{Method, Reader, Source, fields, stated};
+use crate::cli::repository::resource::Resource;
+
+const SPEC: &[&str] = &[
+    "chart",
+    "chartRef",
+    "commonMetadata",
+    "releaseName",
+    "targetNamespace",
+    "values",
+    "valuesFrom",
+    // These do not change what is applied.
+    "dependsOn",
+    "driftDetection",
+    "healthCheckExprs",
+    "install",
+    "interval",
+    "kubeConfig",
+    "maxHistory",
+    "persistentClient",
+    "postRenderStrategy",
+    "rollback",
+    "serviceAccountName",
+    "storageNamespace",
+    "suspend",
+    "test",
+    "timeout",
+    "uninstall",
+    "upgrade",
+    "waitStrategy",
+];
+const CHART: &[&str] = &[
+    "chart",
+    "ignoreMissingValuesFiles",
+    "sourceRef",
+    "valuesFiles",
+    // These do not change what is applied.
+    "interval",
+    "reconcileStrategy",
+    "verify",
+    "version",
+];
+
+/// Returns the `sourceRef` and the path of a chart that comes from Git.
+pub fn chart_in_git(spec: &Node) -> Option<(&Node, &Node)> {
+    let chart = spec.field(&["chart", "spec"])?;
+    let reference = chart.get("sourceRef").filter(|it| it.text_at(&["kind"]) == "GitRepository")?;
+    Some((reference, chart.get("chart")?))
+}
+
+/// Returns the HelmRelease with the values that the scan rules should see, if they differ.
+pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Option<Node> {
+    let folder = chart_in_git(spec).and_then(|(reference, path)| {
+        let folder = reader.folder(&reader.origins.of_reference(reference), &within_source(path), path)?;
+        Some((path, folder))
+    });
+    reader.skip_unknown(Some(spec), "spec", SPEC);
+    reader.skip_unknown(spec.field(&["chart", "spec"]), "spec.chart.spec", CHART);
+    let settings = spec.field(&["chart", "spec"]).cloned().unwrap_or_default();
+    let siblings = &reader.holder.resources;
+    let mut values: Vec<_> = spec
+        .items_at(&["valuesFrom"])
+        .iter()
+        .map(|reference| values_from(reference, object, siblings))
+        .collect();
+    values.extend(spec.get("values").filter(|inline| inline.is_map()).cloned().map(Values::Inline));
+
+    let Some((path, folder)) = folder.filter(|(_, folder)| chart::is_chart(&mut reader.loader.paths, folder))
+    else {
+        let files = fields::if_set(&settings, "valuesFiles", "valuesFiles of a remote chart");
+        reader.deployment.unfollowed.extend(files);
+        if spec.items_at(&["valuesFrom"]).is_empty() {
+            return None;
+        }
+        return Some(object.node.with_field(&["spec", "values"], reader.remote_values(&values)));
+    };
+    let file = |entry: &Node| Values::File {
+        folder: reader.loader.paths.location.source_root().to_owned(),
+        path: entry.with_text(&within_source(entry)),
+        is_optional: settings.get("ignoreMissingValuesFiles").is_some_and(Node::is_true),
+    };
+    let namespace =
+        stated(spec, &["targetNamespace"]).or_else(|| stated(&object.node, &["metadata", "namespace"]));
+    let release = Release {
+        chart: folder.clone(),
+        at: path.clone(),
+        name: release_name(object, spec),
+        namespace: namespace.cloned(),
+        values: settings.items_at(&["valuesFiles"]).iter().map(file).chain(values).collect(),
+        ..Release::default()
+    };
+    let common_metadata = spec.get("commonMetadata").cloned().unwrap_or_default();
+    reader
+        .deployment
+        .sources
+        .push(Source { common_metadata, ..Source::new(path, folder, Method::Chart(release)) });
+    Some(object.node.with("spec", spec.without("values")))
+}
+
+fn release_name(object: &Resource, spec: &Node) -> String {
+    match (spec.text_at(&["releaseName"]), spec.text_at(&["targetNamespace"])) {
+        ("", "") => object.name().to_owned(),
+        ("", namespace) => format!("{namespace}-{}", object.name()),
+        (name, _) => name.to_owned(),
+    }
+}
+
+/// Reads one entry of `valuesFrom`. The values in a Secret are never read, because a template could put them into a name.
+fn values_from(reference: &Node, owner: &Resource, siblings: &[Resource]) -> Values {
+    let key = stated(reference, &["valuesKey"]).and_then(Node::text).unwrap_or("values.yaml");
+    let source = sibling(reference, owner, siblings);
+    let source = source.filter(|source| source.kind() == "ConfigMap" && source.node.get("sops").is_none());
+    let content = source.and_then(|source| source.node.field(&["data", key]));
+    let name = reference.text_at(&["targetPath"]).to_owned();
+    match content {
+        None if name.is_empty() => Values::Unknown(reference.clone()),
+        Some(content) if name.is_empty() => Values::Inline(content.clone()),
+        // Only this one value is unknown.
+        None => Values::Set { value: reference.with_text(&format!("${{{key}}}")), name, is_string: true },
+        Some(content) => {
+            let text = content.scalar().unwrap_or_default();
+            let is_literal = reference.get("literal").is_some_and(Node::is_true);
+            let quoted = ['"', '\''].iter().find_map(|quote| text.strip_prefix(*quote)?.strip_suffix(*quote));
+            let value = content.with_text(quoted.filter(|_| !is_literal).unwrap_or(&text));
+            Values::Set { name, value, is_string: is_literal || quoted.is_some() }
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! Substitutes the variables of a Flux Kustomization's `spec.postBuild` into the objects of a build.
+
+use std::collections::BTreeMap;
+
+use super::envsubst::{self, Variable};
+use super::sibling;
+use crate::cli::input::yaml::{self, Node};
+use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
+use crate::cli::repository::resource::Resource;
+
+const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
+
+/// The variables that a Flux Kustomization substitutes, from its `spec.postBuild`.
+pub struct Variables {
+    /// The value is `None` for a variable that is set, but unknown.
+    values: BTreeMap<String, Option<String>>,
+    /// Whether the names of all variables are known. If not, `${name:=default}` does not fall back to its default.
+    is_complete: bool,
+}
+
+impl Variables {
+    /// Collects the variables from `substituteFrom` and `substitute`. A later source overrides an earlier one. Returns `None`
+    /// if Flux substitutes nothing.
+    ///
+    /// The values of Secrets are never read. One could become part of an object's name, and would then be printed in the report.
+    pub fn new(post_build: &Node, owner: &Resource, siblings: &[Resource]) -> Option<Self> {
+        let mut variables = Self { values: BTreeMap::new(), is_complete: true };
+        for reference in post_build.items_at(&["substituteFrom"]) {
+            match sibling(reference, owner, siblings) {
+                Some(source) if source.kind() == "ConfigMap" && source.node.get("sops").is_none() => {
+                    variables.set(source.node.entries_at(&["data"]));
+                }
+                Some(source) => {
+                    let entries =
+                        ["data", "stringData"].iter().flat_map(|map| source.node.entries_at(&[map]));
+                    variables.values.extend(entries.map(|(name, _)| (name.to_string(), None)));
+                }
+                // This source may override any variable of the sources before it.
+                None => variables = Self { values: BTreeMap::new(), is_complete: false },
+            }
+        }
+        variables.set(post_build.entries_at(&["substitute"]));
+        let has_none = variables.is_complete && variables.values.is_empty();
+        (!has_none || post_build.text_at(&["substituteStrategy"]) == "Always").then_some(variables)
+    }
+
+    fn set(&mut self, entries: &[yaml::Entry]) {
+        for (name, value) in entries {
+            // Flux removes the line breaks.
+            self.values.insert(name.to_string(), value.scalar().map(|text| text.replace('\n', "")));
+        }
+    }
+
+    fn get(&self, name: &str) -> Variable<'_> {
+        match self.values.get(name) {
+            Some(Some(value)) => Variable::Set(value),
+            None if self.is_complete => Variable::Unset,
+            _ => Variable::Unknown,
+        }
+    }
+
+    pub fn key(&self) -> String {
+        format!("{:?} {}", self.values, self.is_complete)
+    }
+
+    pub fn substitute(&self, build: &mut Build, cause: &Node) -> Result<(), Stop> {
+        let is_enabled = |object: &&mut Resource| {
+            ["labels", "annotations"]
+                .iter()
+                .all(|map| object.node.text_at(&["metadata", map, SUBSTITUTE]) != "disabled")
+        };
+        let mut growth = 0;
+        for object in build.resources.iter_mut().filter(is_enabled) {
+            let mut substitute = |text: &str| {
+                if growth > MAX_OBJECT_WEIGHT || !text.contains("${") {
+                    return None;
+                }
+                let result = envsubst::substitute(text, &|name| self.get(name));
+                growth += result.len().saturating_sub(text.len());
+                Some(result)
+            };
+            let changed = object.node.with_strings(&mut substitute, &parsed_again);
+            if growth > MAX_OBJECT_WEIGHT {
+                return Err(Stop::at(cause, OBJECT_TOO_LARGE));
+            }
+            if let Some(node) = changed {
+                check_size(&node, cause)?;
+                object.node = node;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns the value that the string `node` has after it became `text`.
+///
+/// Flux substitutes in the object's YAML, and then parses it. So a value that is just `${name}` loses the quotes of the
+/// variable, and may become a boolean, a list or a map. A number stays a string, which no rule tells apart.
+fn parsed_again(node: &Node, text: &str) -> Node {
+    let written = node.text().unwrap_or_default();
+    let is_whole = written.starts_with("${") && written.ends_with('}') && !written.contains('\n');
+    let has_type = text.starts_with(['"', '\'', '[', '{']) || matches!(text, "true" | "false");
+    if is_whole
+        && has_type
+        && !text.contains("${")
+        && let Some((_, Ok(tree))) = yaml::trees(text, None).next()
+    {
+        return node.with_value(tree.node.to_value());
+    }
+    node.with_text(text)
+}

@@ -1,0 +1,133 @@
+//! Builds what the Flux and Argo CD objects of the units deploy.
+//!
+//! A result may contain more such objects, so this works in waves. The charts of one wave are rendered together, on all cores.
+
+use std::ops::Range;
+
+use super::{Finder, Origin, Unit};
+use crate::api::Message;
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::deployment::{self, Deployer, Deployment, Output};
+use crate::cli::repository::problem::{Problem, ProblemKind};
+use crate::cli::repository::{chart, flux};
+
+/// How many times one folder may be built with different settings.
+const MAX_DEPLOYMENTS: usize = 1_000;
+const TOO_MANY_DEPLOYMENTS: Message =
+    Message::new("the folder is deployed in more than 1,000 different ways", LOOP);
+/// How many times a folder may occur in one chain of deployments. A folder that deploys itself with the same settings ends the
+/// chain. But variables and values can change the settings each time, endlessly.
+const MAX_REPETITIONS: usize = 5;
+const ENDLESS: Message =
+    Message::new("the folder deploys itself more than 5 times over, with different settings", LOOP);
+const LOOP: &str = "check whether Kustomizations or Applications create each other in a loop";
+
+impl Finder<'_> {
+    pub(super) fn follow_deployments(&mut self) {
+        while self.followed < self.units.len() {
+            let wave = self.followed..self.units.len();
+            self.followed = wave.end;
+            let mut pending = Vec::new();
+            for (parent, deployer) in self.deployers(wave) {
+                if let Some(deployment) = self.read(parent, deployer)
+                    && let Some(index) = self.reserve(parent, &deployment)
+                {
+                    pending.push((index, deployment));
+                }
+            }
+            self.build(&pending);
+        }
+    }
+
+    /// Returns the deployers of the units in `wave`, each with its unit. Records what they reveal about which repository this
+    /// is, before any of them is read, so that their order does not matter.
+    fn deployers(&mut self, wave: Range<usize>) -> Vec<(usize, Deployer)> {
+        let loader = &mut self.builder.loader;
+        let mut found = Vec::new();
+        for (index, unit) in self.units.iter_mut().enumerate().take(wave.end).skip(wave.start) {
+            let build = &mut unit.output.build;
+            if matches!(unit.origin, Origin::LeftOut) {
+                let deployers =
+                    Deployer::among(&build.resources).filter(|it| flux::may_bootstrap(&it.object));
+                found.extend(deployers.map(|deployer| (index, deployer)));
+            } else {
+                let deployers = deployment::deployers(loader, build, &mut unit.unfollowed);
+                found.extend(deployers.into_iter().map(|deployer| (index, deployer)));
+            }
+            for object in &build.resources {
+                self.origins.add_source(object);
+            }
+        }
+        for (_, deployer) in &found {
+            for (origin, path) in deployer.paths(&self.origins) {
+                self.origins.add_path(&mut loader.paths, origin, &path);
+            }
+        }
+        found
+    }
+
+    /// Reads a deployer of the unit `parent`, and updates that unit with the results that belong to it.
+    fn read(&mut self, parent: usize, deployer: Deployer) -> Option<Deployment> {
+        let unit = self.units.get_mut(parent)?;
+        let mut deployment = deployer.read(&mut self.builder.loader, &self.origins, &mut unit.output.build);
+        unit.unfollowed.append(&mut deployment.unfollowed);
+        let is_excluded =
+            |folder: &str| self.excludes.iter().any(|it| it.covers(folder, &self.location.folder));
+        let sources = std::mem::take(&mut deployment.sources).into_iter();
+        deployment.sources = sources.filter(|source| !is_excluded(&source.folder)).collect();
+        Some(deployment)
+    }
+
+    /// Links `parent` to the unit of `deployment`. If that unit is new, adds it without objects and returns its index.
+    fn reserve(&mut self, parent: usize, deployment: &Deployment) -> Option<usize> {
+        let first = deployment.sources.first()?;
+        let variant = self.units.get(parent)?.variant;
+        let key = (variant, first.folder.clone());
+        let settings = deployment.settings();
+        if let Some(index) = self.deployed.get(&key).and_then(|known| known.get(&settings)) {
+            self.units.get_mut(parent)?.deploys.push(*index);
+            return None;
+        }
+        let within_limits = self.check_limits(parent, &key, &first.path);
+        if let Err(problem) =
+            within_limits.and_then(|()| self.builder.loader.keep(&first.folder, settings.len()))
+        {
+            self.repository.problems.push(problem);
+            return None;
+        }
+        let index = self.units.len();
+        self.deployed.entry(key).or_default().insert(settings, index);
+        self.units.get_mut(parent)?.deploys.push(index);
+        let charts = deployment.releases().map(|release| release.chart.clone()).collect();
+        let origin = Origin::Deployed { by: deployment.name(), parent, charts };
+        self.units.push(Unit { variant, ..Unit::new(origin, &first.folder, Output::default()) });
+        Some(index)
+    }
+
+    fn check_limits(&self, parent: usize, key: &(Option<usize>, String), path: &Node) -> Result<(), Problem> {
+        let chain = std::iter::successors(self.units.get(parent), |unit| match unit.origin {
+            Origin::Deployed { parent, .. } => self.units.get(parent),
+            _ => None,
+        });
+        if chain.filter(|unit| unit.folder == key.1).count() > MAX_REPETITIONS {
+            Err(Problem::at(ProblemKind::Limit, path, ENDLESS))
+        } else if self.deployed.get(key).is_some_and(|known| known.len() >= MAX_DEPLOYMENTS) {
+            Err(Problem::at(ProblemKind::Limit, path, TOO_MANY_DEPLOYMENTS))
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Builds each deployment, and stores the result in the unit with its index.
+    fn build(&mut self, pending: &[(usize, Deployment)]) {
+        let releases: Vec<_> =
+            pending.iter().flat_map(|(_, deployment)| deployment.releases()).cloned().collect();
+        let mut renders = chart::build(&mut self.builder.loader, &releases).into_iter();
+        for (index, deployment) in pending {
+            let output = deployment.build(&mut self.builder, &mut renders);
+            if let Some(unit) = self.units.get_mut(*index) {
+                unit.output = output;
+            }
+        }
+    }
+}
