@@ -173,12 +173,7 @@ fn workloads_that_are_not_checked_are_reported() {
     folder.file("web.yaml", text(&[web(taking("db", &[]))]));
     assert_eq!(run(&["scan", "shop", "--complete"], &folder.0, "").code, 1);
     let mixed = run(&["scan", "shop", "web.yaml"], &folder.0, "");
-    assert_eq!(
-        (mixed.code, mixed.out.matches("helm template shop | covenant scan -").count()),
-        (0, 1),
-        "{}",
-        mixed.out
-    );
+    assert_eq!((mixed.code, mixed.out.matches("pass --helm to render it").count()), (0, 1), "{}", mixed.out);
     let wrong_path = run(&["scan", "nowhere"], &folder.0, "");
     assert!(wrong_path.code == 2 && !wrong_path.out.contains("no Pod template"), "{}", wrong_path.out);
 }

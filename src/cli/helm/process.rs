@@ -1,12 +1,13 @@
 //! Runs Helm once, with limits on its time, memory and output. Helm has no such limits of its own.
 
-use std::io;
 use std::process::{Output, Stdio};
 use std::time::Duration;
+use std::{fs, io};
 
 use rustix::process::Pid;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::Command;
+use tokio::time::sleep;
 
 use super::error::{Cause, RenderError};
 use super::workspace::{Running, Workspace};
@@ -14,15 +15,36 @@ use super::workspace::{Running, Workspace};
 /// The limit on elapsed time. It is generous, so that a busy machine does not change the result.
 const MAX_TIME: Duration = Duration::from_mins(2);
 const MAX_OUTPUT_BYTES: usize = 32 << 20;
+const MAX_MEMORY_BYTES: u64 = 1 << 30;
+const MEMORY_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 pub async fn run(mut command: Command, input: &[u8], workspace: &Workspace) -> Result<Output, RenderError> {
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut running = workspace.spawn(command).map_err(not_run)?;
     // Helm reads its values before it loads the chart, so the limits apply before any template runs.
     limit_resources(running.pid).map_err(not_run)?;
-    match tokio::time::timeout(MAX_TIME, communicate(&mut running, input)).await {
-        Ok(result) => result,
-        Err(_) => Err(Cause::TooSlow.into()),
+    let pid = running.pid;
+    tokio::select! {
+        biased;
+        output = communicate(&mut running, input) => output,
+        () = sleep(MAX_TIME) => Err(Cause::TooSlow.into()),
+        () = exceeds_memory(pid) => Err(Cause::TooMuchMemory.into()),
+    }
+}
+
+/// Returns when a process holds more than the limit. The kernel's limit is not enough: it lets Go make one allocation of
+/// any size. Without `/proc`, this never returns.
+async fn exceeds_memory(pid: Pid) {
+    let resident_kibibytes = || {
+        let status = fs::read_to_string(format!("/proc/{}/status", pid.as_raw_nonzero())).ok()?;
+        let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
+        line.trim().trim_end_matches(" kB").parse::<u64>().ok()
+    };
+    loop {
+        sleep(MEMORY_CHECK_INTERVAL).await;
+        if resident_kibibytes().is_some_and(|size| size > MAX_MEMORY_BYTES / 1024) {
+            return;
+        }
     }
 }
 
@@ -60,7 +82,6 @@ fn limit_resources(pid: Pid) -> io::Result<()> {
     use rustix::process::{Resource, Rlimit, getrlimit, prlimit};
 
     const MAX_CPU_SECONDS: u64 = 20;
-    const MAX_MEMORY_BYTES: u64 = 1 << 30;
 
     for (resource, limit) in
         [(Resource::Cpu, MAX_CPU_SECONDS), (Resource::Data, MAX_MEMORY_BYTES), (Resource::Core, 0)]

@@ -37,6 +37,8 @@ impl Program {
             .env("HELM_PLUGINS", &home)
             .env("TMPDIR", &home)
             .current_dir(&home);
+        // One Helm runs on each core. With a thread for each core as well, their stacks would count towards the memory limit.
+        command.env("GOMAXPROCS", "2");
         command
     }
 

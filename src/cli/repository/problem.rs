@@ -41,7 +41,7 @@ pub enum ProblemKind {
     /// The templates of a chart in the repository are skipped: `--helm` is not given, or nothing deploys the chart and it
     /// fails to render.
     NotRendered,
-    /// A chart is rendered without a dependency that is not in the repository.
+    /// All objects of a chart are read, except those of the dependencies that are not in the repository.
     Dependency,
     /// A deployed release needs values or named templates that Covenant cannot get.
     ChartInput,
@@ -54,7 +54,8 @@ impl ProblemKind {
     pub(super) const fn unknown(self, is_kustomized: bool, is_broken: bool) -> &'static [Unknown] {
         match self {
             Self::Chart => &[Unknown::Chart],
-            Self::Remote | Self::NotRendered => &[Unknown::Objects],
+            Self::Remote => &[Unknown::Objects],
+            Self::NotRendered => &[Unknown::Templates],
             Self::Dependency => &[],
             Self::Render => &[Unknown::File],
             Self::ChartInput => &[Unknown::File, Unknown::Fields],

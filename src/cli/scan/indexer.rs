@@ -105,16 +105,32 @@ impl Indexer {
         if (object.api_version(), object.kind()) == ("v1", "Secret") {
             self.add_secret(&object, &reference);
         }
+        self.index(&object, &reference);
+    }
+
+    /// Adds an object of a chart that nothing deploys. The values of its Secrets are meant to be replaced, so they may be
+    /// placeholders, or not even valid.
+    pub fn add_sample(&mut self, mut object: Object) {
+        parse_helm_values(&mut object);
+        let reference = self.reference(&object.value);
+        if (object.api_version(), object.kind()) == ("v1", "Secret")
+            && let Ok(values) = secret::parse(&object)
+        {
+            self.estate.add_sample_values(SecretName::new(&reference.namespace, &reference.name), values);
+        }
+        self.index(&object, &reference);
+    }
+
+    fn index(&mut self, object: &Object, reference: &ObjectRef) {
         let pod_templates = self.estate.pod_templates();
-        let is_relevant = self.estate.add(&object.value, &reference);
+        let is_relevant = self.estate.add(&object.value, reference);
         // Record the position of every object, even one that seems unrelated to Secrets. The scan may later guess that the
         // object creates a Secret, and then needs its position for the report.
-        self.sources
-            .insert(reference.id, Source::new(&object, self.estate.uses_of(&object.value, &reference)));
+        self.sources.insert(reference.id, Source::new(object, self.estate.uses_of(&object.value, reference)));
         if let Some(finding) =
-            misspelled_fact(&object).filter(|_| self.estate.pod_templates() == pod_templates)
+            misspelled_fact(object).filter(|_| self.estate.pod_templates() == pod_templates)
         {
-            self.report(&object, vec![finding]);
+            self.report(object, vec![finding]);
         } else if !is_relevant {
             self.skipped += 1;
         }

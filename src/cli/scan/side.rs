@@ -204,7 +204,11 @@ impl<'a> SideReader<'a> {
                     secret::encode_placeholders(&mut object);
                 }
                 holdings.insert(&object.value, &self.indexer.namespace, &root.hashed_names);
-                self.indexer.add(Item::Object(object));
+                if root.variant_of.is_some() {
+                    self.indexer.add_sample(object);
+                } else {
+                    self.indexer.add(Item::Object(object));
+                }
             }
         } else if self.joined_for.is_none() {
             root.objects()
@@ -220,6 +224,7 @@ impl<'a> SideReader<'a> {
         self.close(Root {
             id,
             name: root.name,
+            chart: root.variant_of,
             role: if root.is_stray { Role::Stray } else { Role::Applied },
             unknowns: if self.settings.is_complete { Unknowns::default() } else { root.unknowns },
             unbuilt,

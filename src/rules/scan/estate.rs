@@ -181,6 +181,12 @@ impl Estate {
         self.given.insert(name, Content::of_secret(secret, self.settings.contracts_at));
     }
 
+    /// Like [`add_values`](Self::add_values), for values that are meant to be replaced. They cause no finding.
+    pub(crate) fn add_sample_values(&mut self, name: SecretName, secret: SecretFacts) {
+        let content = Content::of_secret(secret, None);
+        self.given.insert(name, Content { suspicions: Vec::new(), ..content });
+    }
+
     /// Records the result of reading a Secret from the cluster.
     pub fn add_stored(&mut self, name: SecretName, secret: Lookup<SecretFacts>) {
         self.stored.insert(name, secret.map(|secret| Content::of_secret(secret, self.settings.contracts_at)));

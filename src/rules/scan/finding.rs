@@ -55,7 +55,8 @@ closed_words! {
         NotReadable,
         /// The input has no Pod template, so no workload was checked. With --complete, this is an error.
         NoPodTemplate,
-        /// The input contains unrendered templates of a Helm chart, which are skipped.
+        /// A Helm chart in the input is not rendered, or only in part: --helm is not given, the render fails, or a dependency or
+        /// some values are not in the repository.
         ChartNotRendered,
         /// A root, such as a kustomize overlay, cannot be built, so it is not scanned. With --base, this is an error if the
         /// change broke the build.

@@ -67,6 +67,8 @@ pub enum Unknown {
     Chart,
     /// Objects from elsewhere, such as those of a remote base. They may make any Secret that the root needs.
     Objects,
+    /// The objects of a chart's templates that were not rendered. They may make or use any Secret of the root.
+    Templates,
     /// The objects in a file of the repository. They may make or use any Secret of the environment, but they do not change
     /// the objects that were read.
     File,
@@ -128,12 +130,12 @@ impl Unknowns {
 
     /// Whether a Secret that the root defines may get other keys or values.
     pub fn may_change_secrets(&self) -> bool {
-        self.may_change_objects() || self.has(&[Unknown::Chart, Unknown::Objects])
+        self.may_change_objects() || self.has(&[Unknown::Chart, Unknown::Objects, Unknown::Templates])
     }
 
     /// Whether the root may make a Secret although no maker was seen.
     pub(super) fn may_hide_makers(&self) -> bool {
-        self.has(&[Unknown::Objects, Unknown::File, Unknown::Names])
+        self.has(&[Unknown::Objects, Unknown::Templates, Unknown::File, Unknown::Names])
     }
 }
 

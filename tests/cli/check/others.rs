@@ -68,7 +68,7 @@ fn templates_of_a_chart_are_left_to_helm() {
     let run = folder.check(&["."]);
     assert_eq!(run.code, 0, "{}", run.out);
     let output = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(output.contains("check what Helm builds: helm template ./web | covenant check -"), "{}", run.out);
+    assert!(output.contains("pass --helm to render it"), "{}", run.out);
     assert!(output.contains("1 object: 1 admitted") && !output.contains("service.yaml"), "{}", run.out);
     folder.file("deploy/contract.yaml", template);
     assert_eq!(folder.check(&["deploy"]).code, 2, "no chart, so nobody else fills it in");

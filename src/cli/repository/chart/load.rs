@@ -1,17 +1,14 @@
-//! Lists the files and dependencies of a chart, and collects them for the private copy.
+//! Lists the files and dependencies of a chart.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::rc::Rc;
 
 use super::guard;
 use super::model::{Chart, Dependency, Source};
 use super::values::merge;
 use crate::api::Message;
-use crate::cli::helm::ChartFiles;
-use crate::cli::input::source::MAX_BYTES;
 use crate::cli::input::yaml::Node;
-use crate::cli::repository::files::FileKind;
+use crate::cli::repository::files::{FileKind, WorkTree};
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::paths::Paths;
 use crate::cli::repository::problem::{Problem, ProblemKind};
@@ -25,7 +22,7 @@ const TOO_LARGE: Message =
 const CYCLE: Message =
     Message::new("charts depend on each other in a cycle, or more than 20 deep", "remove a dependency");
 /// The files that can declare dependencies. Charts for Helm 2 use the second.
-const DECLARATIONS: [&str; 2] = ["Chart.yaml", "requirements.yaml"];
+pub const DECLARATIONS: [&str; 2] = ["Chart.yaml", "requirements.yaml"];
 
 pub fn is_chart(paths: &mut Paths<'_>, folder: &str) -> bool {
     matches!(guard::resolve(paths, folder, "Chart.yaml"), Ok((_, FileKind::File)))
@@ -76,7 +73,7 @@ fn nested_chart(loader: &mut Loader<'_>, folder: &str, depth: usize) -> Rc<Chart
 }
 
 /// Parses one of the chart's files. Errors are left to Helm, which reads the file too.
-fn document(loader: &mut Loader<'_>, chart: &Chart, path: &str) -> Node {
+pub fn document(loader: &mut Loader<'_>, chart: &Chart, path: &str) -> Node {
     let Some(file) = chart.files.get(path) else { return Node::default().with_entries([]) };
     let parsed = loader.parse(file);
     let map = parsed.documents.iter().map(|tree| &tree.node).find(|node| node.is_map());
@@ -113,6 +110,7 @@ fn list_files(paths: &mut Paths<'_>, top: &str) -> BTreeMap<String, String> {
 /// Finds each declared dependency at its `file://` address or in `charts`. Helm also renders whatever else is in `charts`.
 fn dependencies(loader: &mut Loader<'_>, chart: &Chart, depth: usize) -> Vec<Dependency> {
     let vendored = vendored(loader, &chart.folder, depth);
+    let downloaded = downloaded(&loader.paths, &chart.folder);
     let mut dependencies = Vec::new();
     for declarations in DECLARATIONS {
         for entry in document(loader, chart, declarations).items_at(&["dependencies"]) {
@@ -123,7 +121,8 @@ fn dependencies(loader: &mut Loader<'_>, chart: &Chart, depth: usize) -> Vec<Dep
                     Source::Folder(nested_chart(loader, &folder, depth + 1))
                 }
                 _ => {
-                    vendored.iter().find(|it| it.name == name).map_or(Source::Absent, |it| it.source.clone())
+                    let found = vendored.iter().chain(&downloaded).find(|it| it.name == name);
+                    found.map_or(Source::Absent, |it| it.source.clone())
                 }
             };
             dependencies.push(Dependency { name: name.to_owned(), entry: entry.clone(), source });
@@ -137,30 +136,45 @@ fn dependencies(loader: &mut Loader<'_>, chart: &Chart, depth: usize) -> Vec<Dep
     dependencies
 }
 
-/// Lists the subcharts in a chart's `charts` folder.
+/// Lists the subcharts that the repository has in a chart's `charts` folder.
 fn vendored(loader: &mut Loader<'_>, chart: &str, depth: usize) -> Vec<Dependency> {
-    let Ok((folder, FileKind::Folder)) = loader.paths.resolve(chart, "charts") else { return Vec::new() };
-    let is_own_folder = folder == join(chart, "charts");
+    let Ok((folder, FileKind::Folder)) = guard::resolve(&mut loader.paths, chart, "charts") else {
+        return Vec::new();
+    };
     let mut found = Vec::new();
-    for (name, kind) in loader.paths.list(&folder) {
-        let target = match guard::resolve(&mut loader.paths, &folder, &name) {
-            _ if name.starts_with(['.', '_']) => continue,
-            Ok(target) => target,
-            // `helm dependency build` puts archives here, and Git usually ignores them.
-            Err(_) if is_own_folder && kind == FileKind::File => (join(&folder, &name), kind),
-            Err(_) => continue,
-        };
-        let (name, source) = match (target, name.strip_suffix(".tgz")) {
-            ((file, FileKind::File), Some(stem)) => (without_version(stem).to_owned(), Source::Archive(file)),
-            ((folder, FileKind::Folder), _) if is_chart(&mut loader.paths, &folder) => {
+    for (name, _) in loader.paths.list(&folder) {
+        match guard::resolve(&mut loader.paths, &folder, &name) {
+            _ if name.starts_with(['.', '_']) => {}
+            Ok((file, FileKind::File)) => found.extend(archive(file)),
+            Ok((folder, FileKind::Folder)) if is_chart(&mut loader.paths, &folder) => {
                 let subchart = nested_chart(loader, &folder, depth + 1);
-                (subchart.name().to_owned(), Source::Folder(subchart))
+                let name = subchart.name().to_owned();
+                found.push(Dependency { name, entry: Node::default(), source: Source::Folder(subchart) });
             }
-            _ => continue,
-        };
-        found.push(Dependency { name, entry: Node::default(), source });
+            _ => {}
+        }
     }
     found
+}
+
+/// Lists the archives that `helm dependency build` has put into `charts`, and that Git ignores. They are on disk only, so
+/// the base revision uses them too. Otherwise, all their objects would seem new.
+fn downloaded(paths: &Paths<'_>, chart: &str) -> Vec<Dependency> {
+    let disk = WorkTree::unfiltered(paths.location);
+    let mut on_disk = Paths::new(&disk, paths.location);
+    let folder = join(chart, "charts");
+    // A link could lead to any ignored archive.
+    if !on_disk.resolve("", &folder).is_ok_and(|(real, _)| real == folder) {
+        return Vec::new();
+    }
+    let files = on_disk.list(&folder).into_iter().filter(|(_, kind)| *kind == FileKind::File);
+    let ignored = files.map(|(name, _)| join(&folder, &name)).filter(|file| paths.files.is_ignored(file));
+    ignored.filter_map(archive).collect()
+}
+
+fn archive(file: String) -> Option<Dependency> {
+    let name = without_version(file_name(&file).strip_suffix(".tgz")?).to_owned();
+    Some(Dependency { name, entry: Node::default(), source: Source::Archive(file) })
 }
 
 /// Cuts the version from an archive's name, such as `cert-manager-v1.2.3-rc.1`.
@@ -171,70 +185,6 @@ fn without_version(stem: &str) -> &str {
     let mut splits =
         stem.match_indices('-').filter_map(|(at, _)| Some((stem.get(..at)?, stem.get(at + 1..)?)));
     splits.find(|(_, rest)| is_version(rest)).map_or(stem, |(name, _)| name)
-}
-
-/// Reads the files of the private copy: the chart, with its dependencies in `charts`.
-pub fn contents(loader: &mut Loader<'_>, chart: &Chart) -> io::Result<ChartFiles> {
-    let mut copy = Copy { loader, files: ChartFiles::new(), bytes: 0 };
-    copy.add_chart(chart, "")?;
-    Ok(copy.files)
-}
-
-struct Copy<'a, 'b> {
-    loader: &'a mut Loader<'b>,
-    files: ChartFiles,
-    bytes: usize,
-}
-
-impl Copy<'_, '_> {
-    fn add_chart(&mut self, chart: &Chart, folder: &str) -> io::Result<()> {
-        for (path, file) in &chart.files {
-            self.add_file(join(folder, path), file)?;
-        }
-        self.strike_absent_dependencies(chart, folder);
-        let subcharts = join(folder, "charts");
-        for (index, dependency) in chart.dependencies.iter().enumerate() {
-            // A chart that is declared under several aliases is copied once.
-            if chart.dependencies.iter().take(index).any(|earlier| earlier.name == dependency.name) {
-                continue;
-            }
-            match &dependency.source {
-                // Helm ignores the folder's name. A number cannot lead anywhere else, as a chart's name could.
-                Source::Folder(subchart) => {
-                    self.add_chart(subchart, &join(&subcharts, &index.to_string()))?
-                }
-                Source::Archive(file) => self.add_file(join(&subcharts, file_name(file)), file)?,
-                Source::Absent => {}
-            }
-        }
-        Ok(())
-    }
-
-    fn add_file(&mut self, path: String, file: &str) -> io::Result<()> {
-        let content = self.loader.paths.files.read(file)?;
-        self.bytes += content.len();
-        if self.bytes > MAX_BYTES {
-            return Err(io::ErrorKind::FileTooLarge.into());
-        }
-        self.files.insert(path, content);
-        Ok(())
-    }
-
-    /// Helm refuses a chart that lacks a declared dependency, even a disabled one.
-    fn strike_absent_dependencies(&mut self, chart: &Chart, folder: &str) {
-        let is_absent = |entry: &Node| {
-            chart.dependencies.iter().any(|it| matches!(it.source, Source::Absent) && it.entry == *entry)
-        };
-        for path in DECLARATIONS {
-            let declarations = document(self.loader, chart, path);
-            let entries = declarations.items_at(&["dependencies"]);
-            if entries.iter().any(is_absent) {
-                let present = declarations.with_items(entries.iter().filter(|it| !is_absent(it)).cloned());
-                let json = declarations.with("dependencies", present).to_value().to_string();
-                self.files.insert(join(folder, path), json.into_bytes());
-            }
-        }
-    }
 }
 
 #[cfg(test)]

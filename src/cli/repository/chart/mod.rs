@@ -6,12 +6,13 @@
 //! | Module | Job |
 //! |---|---|
 //! | `release`, `undeployed` | describes a release; makes up the releases of a chart that nothing deploys |
-//! | `guard` | decides which files Helm may see |
+//! | `guard`, `copy` | decides which files Helm may see; collects them |
 //! | `model`, `load`, `state` | lists a chart's files and dependencies, once for each chart |
 //! | `values`, `set` | merges values as Helm does |
 //! | `render`, `output`, `lines` | renders releases; parses the output; finds the line that each field comes from |
 //! | `unrendered` | reads a release, or a dependency that is not in the repository, without Helm |
 
+mod copy;
 mod guard;
 mod lines;
 mod load;
@@ -26,7 +27,7 @@ mod unrendered;
 mod values;
 
 pub use load::is_chart;
-pub use release::{DEFAULT_NAME, DEFAULTS, Release, Values};
+pub use release::{DEFAULTS, Release, Values};
 pub use render::{build, prefetch};
 pub use undeployed::{is_part, may_deploy, top_level, undeployed};
 pub use values::merged_values;

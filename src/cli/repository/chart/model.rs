@@ -73,6 +73,12 @@ impl Chart {
         charts
     }
 
+    /// The dependencies that are archives, at any depth.
+    pub fn archives(&self) -> impl Iterator<Item = &String> {
+        let dependencies = self.with_subcharts().into_iter().flat_map(|chart| &chart.dependencies);
+        dependencies.filter_map(|it| if let Source::Archive(file) = &it.source { Some(file) } else { None })
+    }
+
     /// Finds the file that Helm calls `path`, such as `web/charts/cache/templates/pod.yaml`. For a template in an archive,
     /// that is the archive.
     pub fn file_of(&self, path: &str) -> Option<&str> {

@@ -12,6 +12,7 @@ use crate::cli::repository::loader::Loader;
 use crate::cli::repository::problem::{Problem, ProblemKind};
 use crate::cli::repository::resource::Resource;
 use crate::cli::repository::segments::join;
+use crate::rules::scan::unknown::is_unknown;
 
 /// What Helm prints before each document, followed by the template's path.
 const HEADER: &str = "---\n# Source: ";
@@ -33,11 +34,11 @@ impl StandIns {
     }
 
     pub fn name(&self) -> &str {
-        if has_placeholder(&self.name) { UNKNOWN_NAME } else { &self.name }
+        if is_unknown(&self.name) { UNKNOWN_NAME } else { &self.name }
     }
 
     pub fn namespace(&self) -> Option<&str> {
-        self.namespace.as_deref().map(|it| if has_placeholder(it) { UNKNOWN_NAMESPACE } else { it })
+        self.namespace.as_deref().map(|it| if is_unknown(it) { UNKNOWN_NAMESPACE } else { it })
     }
 
     /// Returns `None` if `node` has no stand-in.
@@ -49,10 +50,6 @@ impl StandIns {
         let text = text.replace(UNKNOWN_NAMESPACE, self.namespace.as_deref().unwrap_or_default());
         Some(node.with_text(&text.replace(UNKNOWN_NAME, &self.name)))
     }
-}
-
-fn has_placeholder(text: &str) -> bool {
-    text.contains("{{") || text.contains("${")
 }
 
 /// Parses the output of `helm template`. `values` includes the chart's defaults.

@@ -4,9 +4,6 @@ use serde_json::{Value, json};
 
 use crate::cli::input::yaml::Node;
 
-/// The name that `helm template` gives a release that has none.
-pub const DEFAULT_NAME: &str = "release-name";
-
 /// The [`Release::variant`] that has only the chart's own `values.yaml`.
 pub const DEFAULTS: &str = "defaults";
 

@@ -9,7 +9,7 @@ use super::output::{self, StandIns};
 use super::release::{Release, Values};
 use super::state::Renderer;
 use super::values::{self, Overrides};
-use super::{load, unrendered};
+use super::{copy, load, unrendered};
 use crate::api::Message;
 use crate::cli::helm::{Cause, Job, RenderError, Rendered, StoredChart, is_release_name};
 use crate::cli::input::builds::argument;
@@ -22,7 +22,7 @@ use crate::cli::repository::segments::join;
 use crate::format::shell;
 use crate::go::quote::quote_bounded;
 
-const NOT_RENDERED: Message = Message::new("the chart's templates are skipped", "render them with --helm");
+const NOT_RENDERED: Message = Message::new("the chart is not rendered", "pass --helm to render it");
 const INVALID_NAME: Message = Message::new(
     "the name of the release is not valid",
     "use at most 53 lower-case letters, digits, '-' and '.'",
@@ -54,8 +54,10 @@ pub fn build(loader: &mut Loader<'_>, releases: &[Release]) -> Vec<Build> {
     } else {
         for (prepared, build) in prepared.iter().zip(&mut builds) {
             prepared.add_unrendered(loader, build);
+            let is_plain = unrendered::is_plain(loader, &prepared.chart);
+            let kind = if is_plain { ProblemKind::Dependency } else { ProblemKind::NotRendered };
             let place = loader.paths.place(&join(&prepared.chart.folder, "Chart.yaml"), 1);
-            build.problems.insert(Problem { kind: ProblemKind::NotRendered, place, message: NOT_RENDERED });
+            build.problems.insert(Problem { kind, place, message: NOT_RENDERED });
         }
     }
     for (prepared, build) in prepared.iter().zip(&mut builds) {
@@ -122,7 +124,7 @@ impl<'a> Prepared<'a> {
                 let absent = unrendered::absent_dependencies(&self.chart, &values);
                 unrendered::add_absent(build, self.release, &values, &absent);
                 let files = self.chart.with_subcharts().into_iter().flat_map(|chart| chart.files.values());
-                for file in files.chain(&self.overrides.files) {
+                for file in files.chain(self.chart.archives()).chain(&self.overrides.files) {
                     build.mark_read(loader.paths.location.display(file));
                 }
             }
@@ -232,7 +234,7 @@ fn stored(loader: &mut Loader<'_>, renderer: &Renderer, chart: &Chart) -> Result
     if let Some(known) = loader.charts.stored.get(&chart.folder) {
         return known.clone();
     }
-    let stored = load::contents(loader, chart).and_then(|files| renderer.helm.store(&files));
+    let stored = copy::contents(loader, chart).and_then(|files| renderer.helm.store(&files));
     let stored = stored.map_err(|error| Cause::NotRun(error.kind()));
     loader.charts.stored.insert(chart.folder.clone(), stored.clone());
     stored

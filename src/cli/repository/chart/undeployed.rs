@@ -3,10 +3,11 @@
 use std::collections::{BTreeSet, HashSet};
 
 use super::load;
-use super::release::{DEFAULT_NAME, DEFAULTS, Release, Values};
+use super::release::{DEFAULTS, Release, Values};
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::segments::{ancestors, below, join};
+use crate::rules::scan::roots::DEFAULT_RELEASE;
 
 /// The kinds of Argo CD and Flux that deploy something.
 const DEPLOYERS: [&str; 3] = ["kind: Application", "kind: HelmRelease", "kustomize.toolkit.fluxcd.io/"];
@@ -47,7 +48,7 @@ pub fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
         chart: folder.to_owned(),
         at: Node::in_file(loader.paths.location.display(&join(folder, "Chart.yaml"))),
         // A release that is named after its chart would hide mistakes in the names of objects.
-        name: DEFAULT_NAME.to_owned(),
+        name: DEFAULT_RELEASE.to_owned(),
         variant: Some(DEFAULTS.to_owned()),
         ..Release::default()
     };

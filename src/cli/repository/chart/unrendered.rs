@@ -60,10 +60,20 @@ pub fn add_absent(build: &mut Build, release: &Release, values: &Node, absent: &
     }
 }
 
+/// Whether all objects of the chart can be read without Helm, apart from those of absent dependencies.
+pub fn is_plain(loader: &Loader<'_>, chart: &Chart) -> bool {
+    chart.dependencies.iter().all(|it| matches!(it.source, Source::Absent))
+        && chart.templates().all(|file| is_plain_template(loader, file))
+}
+
+fn is_plain_template(loader: &Loader<'_>, file: &str) -> bool {
+    loader.text(file).is_ok_and(|text| !text.contains("{{"))
+}
+
 /// Adds all values of a release, and the objects of those templates that are plain YAML.
 pub fn add_all(loader: &mut Loader<'_>, build: &mut Build, release: &Release, chart: &Chart, values: &Node) {
     for file in chart.templates() {
-        if loader.text(file).is_ok_and(|text| !text.contains("{{")) {
+        if is_plain_template(loader, file) {
             let (objects, problems) = loader.parse(file).objects();
             build.resources.extend(objects);
             if problems.is_empty() {

@@ -9,6 +9,7 @@ use crate::cli::repository::kustomize::Build;
 use crate::cli::repository::loader::{Loader, Parsed};
 use crate::cli::repository::paths::Unresolved;
 use crate::cli::repository::problem::{PATH_MISSING, Problem, ProblemKind};
+use crate::cli::repository::segments::joined_lexically;
 
 const NOT_IN_REPOSITORY: Message =
     Message::new("these values are not in the repository, so they are left out", "");
@@ -104,9 +105,15 @@ fn find(loader: &mut Loader<'_>, folder: &str, path: &Node) -> Result<String, Pr
     let written = path.text().unwrap_or_default();
     // Helm would download a URL, or start a plugin for a scheme such as `secrets://`. A placeholder hides the real name.
     let is_local = !["://", "{{", "$", "*"].iter().any(|mark| written.contains(mark));
+    let files = loader.paths.files;
+    // A file that is kept out of Git, or out of this checkout, may well exist where the release is deployed.
+    let is_elsewhere = || {
+        joined_lexically(folder, written)
+            .is_some_and(|it| files.is_ignored(&it) || files.is_outside_checkout(&it))
+    };
     match guard::resolve(&mut loader.paths, folder, written) {
         Ok((file, FileKind::File)) => Ok(file),
-        Ok(_) | Err(Unresolved::Missing) if is_local => {
+        Ok(_) | Err(Unresolved::Missing) if is_local && !is_elsewhere() => {
             Err(Problem::at(ProblemKind::Render, path, PATH_MISSING))
         }
         _ => Err(Problem::at(ProblemKind::ChartInput, path, NOT_IN_REPOSITORY)),

@@ -20,6 +20,7 @@ use crate::cli::repository::loader::Parsed;
 use crate::cli::repository::paths::Paths;
 use crate::cli::repository::problem::ProblemKind;
 use crate::cli::repository::resource::Resource;
+use crate::rules::scan::roots::DEFAULT_RELEASE;
 
 const KIND: &str = "HelmChartInflationGenerator";
 const CHART: Message = Message::new("a Helm chart that is not in the repository is not rendered", "");
@@ -166,7 +167,7 @@ fn release(paths: &mut Paths<'_>, kustomization: &Kustomization, entry: &Node) -
     let additional = entry.items_at(&["additionalValuesFiles"]).iter().map(read).collect();
     Some(Release {
         at: entry.clone(),
-        name: text("releaseName").unwrap_or_else(|| chart::DEFAULT_NAME.to_owned()),
+        name: text("releaseName").unwrap_or_else(|| DEFAULT_RELEASE.to_owned()),
         namespace: entry.get("namespace").or_else(|| fields.get("namespace")).cloned(),
         values: by_precedence(entry, file, inline, additional),
         api_versions: entry.items_at(&["apiVersions"]).iter().filter_map(Node::scalar).collect(),

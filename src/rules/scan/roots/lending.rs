@@ -85,7 +85,8 @@ impl<'a> Lenders<'a> {
     fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<Foreign> {
         let (mut in_reach, mut out_of_reach) = (None, None);
         let mut unserved: Vec<_> = root.environments.iter().collect();
-        for (number, holder) in self.holders(&self.creating, secret) {
+        let holders = self.holders(&self.creating, secret);
+        for (number, holder) in holders.filter(|(_, holder)| root.shares_name_with(holder, secret)) {
             let is_lender = root.borrows_from(holder);
             if !is_lender && out_of_reach.is_some() {
                 continue;

@@ -33,6 +33,9 @@ use super::unknown::{Unknown, Unknowns};
 use super::{Estate, Finding, ObjectRef, Presence, Row, ScanReason, SecretName};
 use crate::rules::finding::Severity;
 
+/// The name that `helm template` gives a release that has none.
+pub const DEFAULT_RELEASE: &str = "release-name";
+
 /// A set of manifests that is applied as one unit, such as an overlay or an Argo CD Application.
 #[derive(Debug, Default)]
 pub struct Root {
@@ -43,6 +46,8 @@ pub struct Root {
     /// Whether these manifests are known to be applied. This decides which other sets of manifests may rely on their
     /// Secrets.
     pub role: Role,
+    /// If the root is a chart that nothing deploys, the chart's folder.
+    pub chart: Option<String>,
     /// What the scan does not know about the objects, because it skipped a file or a step here or in a root that deploys
     /// this one. Empty with `--complete`.
     pub unknowns: Unknowns,
@@ -85,10 +90,19 @@ pub enum Role {
 
 impl Root {
     fn borrows_from(&self, lender: &Self) -> bool {
+        // A folder that deploys this root is applied wherever this root is.
+        let may_be_example = lender.role == Role::Stray && !self.entries.contains(&lender.id);
+        let is_applied = self.role == Role::Applied && self.chart.is_none();
         !std::ptr::eq(self, lender)
-            && (lender.role != Role::Stray || self.role != Role::Applied)
+            && !(may_be_example && is_applied)
             && self.shares_environment_with(lender)
             && !self.holdings.is_alternative_to(&lender.holdings)
+    }
+
+    /// Whether `secret` can be the same Secret in `other`. All charts that nothing deploys are rendered as the same release,
+    /// so a name that derives from it means something else in each chart.
+    fn shares_name_with(&self, other: &Self, secret: &SecretName) -> bool {
+        other.chart.is_none() || other.chart == self.chart || !secret.name.contains(DEFAULT_RELEASE)
     }
 
     /// False if only alternatives deploy the two roots.
@@ -218,7 +232,8 @@ impl Roots {
     /// cannot be said that a name is wrong.
     fn may_hide_names(&self, root: &Root) -> bool {
         let mut unread = self.with_unread_files.iter().filter_map(|index| self.all.get(*index));
-        root.unknowns.has(&[Unknown::File, Unknown::Names]) || unread.any(|other| root.borrows_from(other))
+        root.unknowns.has(&[Unknown::Templates, Unknown::File, Unknown::Names])
+            || unread.any(|other| root.borrows_from(other))
     }
 
     /// Whether a skipped file or step could change what a finding of `root` says.
