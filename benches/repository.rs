@@ -11,10 +11,15 @@
     reason = "a program for people who measure"
 )]
 
+#[path = "support/usage.rs"]
+mod usage;
+
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
+
+use usage::{peak_of, seconds_of_children};
 
 /// The default number of applications. With six overlays each, the total matches the largest public repositories.
 const APPLICATIONS: usize = 106;
@@ -201,19 +206,4 @@ fn scan(folder: &Path, flags: &[&str]) -> (f64, f64) {
         least = least.min(seconds_of_children() - before);
     }
     (least, peak)
-}
-
-fn peak_of(process: u32) -> Option<f64> {
-    let status = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
-    Some(line.trim().trim_end_matches(" kB").parse::<f64>().ok()? / 1024.0)
-}
-
-/// Returns the total CPU time of all finished child processes, in seconds. It adds the fields `cutime` and `cstime` of
-/// `/proc/self/stat`, which are in hundredths of a second.
-fn seconds_of_children() -> f64 {
-    let stat = std::fs::read_to_string("/proc/self/stat").expect("Linux");
-    let (_, fields) = stat.rsplit_once(") ").expect("a name");
-    fields.split(' ').skip(13).take(2).map(|ticks| ticks.parse::<f64>().expect("a number")).sum::<f64>()
-        / 100.0
 }
