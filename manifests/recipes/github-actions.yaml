@@ -18,14 +18,15 @@ jobs:
           # GitHub checks out a merge commit. Its first parent, HEAD^1, is the target branch.
           fetch-depth: 2
       # Put covenant on the PATH here: out of its image (see the README beside this file), or with cargo install.
+      # --helm renders your own charts with the helm on the PATH. Remove the flag if you have none.
       - name: Scan references to Secrets
         # In a workflow the default output is annotations.
-        run: covenant scan . --base HEAD^1
+        run: covenant scan . --helm --base HEAD^1
       - name: Results of the scan for code scanning
         if: always()
         # If covenant cannot start its work, it prints nothing, and GitHub refuses an empty file.
         run: |
-          covenant scan . --base HEAD^1 -o sarif > covenant-scan.sarif || true
+          covenant scan . --helm --base HEAD^1 -o sarif > covenant-scan.sarif || true
           test -s covenant-scan.sarif || rm covenant-scan.sarif
       - if: always() && hashFiles('covenant-scan.sarif') != ''
         uses: github/codeql-action/upload-sarif@v4

@@ -10,6 +10,7 @@ mod program;
 mod registered_metrics;
 
 mod builds;
+mod charts;
 mod check;
 mod claims;
 mod demo;

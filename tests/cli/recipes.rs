@@ -10,6 +10,8 @@ use covenant::cli::input::yaml;
 use covenant::controlplane::Binaries;
 use serde_json::Value;
 
+use crate::charts::{HELMS, path_with};
+
 fn recipes() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/recipes")
 }
@@ -39,10 +41,10 @@ impl Repository {
         Self(root)
     }
 
-    /// Runs a recipe's command as a CI system would: in `bash -e -o pipefail`, with `covenant` on the `PATH`.
+    /// Runs a recipe's command as a CI system would: in `bash -e -o pipefail`, with `covenant` and `helm` on the `PATH`.
     fn shell(&self, line: &str, variables: &[(&str, &str)]) -> Output {
         let program = Path::new(env!("CARGO_BIN_EXE_covenant")).parent().unwrap();
-        let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap());
+        let path = format!("{}:{}", program.display(), path_with(&HELMS[1]));
         Command::new("bash")
             .args(["--noprofile", "--norc", "-e", "-o", "pipefail", "-c", line])
             .current_dir(&self.0)

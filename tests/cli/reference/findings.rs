@@ -9,7 +9,9 @@ use std::process::Command;
 use covenant::rules::scan::ScanReason;
 
 use super::{Page, read};
-use crate::check::harness::{Folder, run};
+use crate::charts::{HELMS, path_with};
+use crate::check::harness::Folder;
+use crate::program::run;
 use crate::roots::GIT_ENVIRONMENT;
 
 /// The findings that only occur in a live cluster, each with its remedy. They have no example file; `tests/apiserver` covers
@@ -68,10 +70,9 @@ fn run_example(reason: ScanReason, example: &str) -> (String, String) {
                 );
             }
         }
-        run(&[&arguments[..], &["-o", "json"]].concat(), &folder.0, "").json()["findings"]
-            .as_array()
-            .unwrap()
-            .clone()
+        let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
+        command.args(arguments).args(["-o", "json"]).current_dir(&folder.0).env("PATH", path_with(&HELMS[1]));
+        run(&mut command, "").json()["findings"].as_array().unwrap().clone()
     };
     let (right, wrong) = (scan('-'), scan('+'));
     let is_fine = right.iter().all(|it| it["severity"] == "note" && it["reason"] != reason.as_str());

@@ -1,0 +1,75 @@
+//! `--helm` together with `--base`.
+
+use std::os::unix::fs::PermissionsExt as _;
+
+use super::{HELMS, REMOTE_DEPENDENCY, Repository, application, external, pod};
+use crate::program;
+
+const BASE: &[&str] = &["--base", "HEAD"];
+
+#[test]
+fn a_template_that_stops_making_a_secret_is_an_error() {
+    let repository = Repository::with_chart("removed");
+    let maker = format!("{{{{ if not .Values.skip }}}}\n{}{{{{ end }}}}\n", external("own", "token"));
+    repository.deploy("{valuesObject: {auth: {name: own}}}").file("web/templates/own.yaml", &maker).commit();
+    repository.scan(BASE).assert(0, &[]);
+    repository.file("web/values.yaml", "auth: {key: token}\nskip: true\n");
+    repository.scan(BASE).assert(1, &["error MakerRemoved apps/web.yaml:9"]);
+}
+
+#[test]
+fn a_render_that_worked_at_the_base_must_still_work() {
+    let repository = Repository::with_chart("broken");
+    repository.deploy("{}").commit().file("web/templates/more.yaml", "\n{{ if }}\n");
+    repository.scan(BASE).assert(1, &["error RootBroken web/templates/more.yaml:2"]);
+
+    repository
+        .chart("web", REMOTE_DEPENDENCY)
+        .file("web/templates/more.yaml", "{{ include \"cache.all\" . }}\n");
+    repository.scan(BASE).assert(0, &[]).assert_note("helm dependency build");
+}
+
+#[test]
+fn a_deleted_values_file_breaks_the_release_unless_git_ignores_it() {
+    let repository = Repository::with_chart("deleted-values");
+    repository.deploy("{valueFiles: [prod.yaml]}").file("web/prod.yaml", "replicas: 2\n").commit();
+    repository.git(&["rm", "-q", "web/prod.yaml"]);
+    repository.scan(BASE).assert(1, &["error RootBroken apps/web.yaml:9"]);
+    repository.file(".gitignore", "prod.yaml\n");
+    repository.scan(BASE).assert(0, &[]).assert_note("these values are not in the repository");
+}
+
+#[test]
+fn without_the_flag_a_skipped_template_may_make_the_secret() {
+    let repository = Repository::new("half-read");
+    repository.chart("web", "").commit();
+    repository
+        .file(
+            "web/templates/pod.yaml",
+            &pod("db", "token").replace("'{{ .Release.Name }}'", "web, namespace: shop"),
+        )
+        .file("web/templates/db.yaml", &external("db", "{{ .Values.key }}"))
+        .file("web/templates/mail.yaml", &external("mail", "token"));
+    repository.scan_without_helm(BASE).assert(0, &[]).assert_note("--helm");
+}
+
+#[test]
+fn a_render_with_unchanged_inputs_runs_once() {
+    let repository = Repository::with_chart("once");
+    repository
+        .deploy("{}")
+        .file("apps/other.yaml", &application("other", "{valueFiles: [../apps/prod.yml]}"));
+    repository.chart("other", "").file("apps/prod.yml", "replicas: 2\n");
+    repository.commit().file("apps/prod.yml", "replicas: 3\n");
+    let programs = repository.path("../outside");
+    let log = programs.join("calls");
+    let script =
+        format!("#!/bin/sh\necho \"$1\" >> '{}'\nexec '{}/helm' \"$@\"\n", log.display(), HELMS[1].display());
+    repository.file("../outside/helm", &script);
+    std::fs::set_permissions(programs.join("helm"), std::fs::Permissions::from_mode(0o755)).unwrap();
+    let run =
+        program::run(&mut repository.command(&programs, &["scan", ".", "--helm", "--base", "HEAD"]), "");
+    assert_eq!(run.code, 0, "{}{}", run.out, run.err);
+    // Both releases at the base revision, and then the one whose values changed.
+    assert_eq!(std::fs::read_to_string(log).unwrap().matches("template").count(), 3);
+}

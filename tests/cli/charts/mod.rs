@@ -1,0 +1,241 @@
+//! Tests `--helm` on small repositories, with real Helm 3 and Helm 4.
+
+mod base;
+mod deployed;
+mod guards;
+mod process;
+mod undeployed;
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::LazyLock;
+
+use serde_json::Value;
+
+use crate::check::harness::Folder;
+use crate::program::{self, Run};
+use crate::roots::GIT_ENVIRONMENT;
+
+/// The folders of the two `helm` programs.
+pub(crate) static HELMS: LazyLock<[PathBuf; 2]> = LazyLock::new(|| {
+    ["kubernetes-helm=3", "kubernetes-helm=4"].map(|package| {
+        let fetch = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fetch");
+        let run = program::run(Command::new(fetch).arg(package), "");
+        assert_eq!(run.code, 0, "{}", run.err);
+        PathBuf::from(run.out.trim())
+    })
+});
+
+/// The `PATH`, with `programs` in front.
+pub(crate) fn path_with(programs: &Path) -> String {
+    format!("{}:{}", programs.display(), std::env::var("PATH").unwrap())
+}
+
+/// A Git repository in `repository`, next to a folder for temporary files and one for what lies outside.
+struct Repository(Folder);
+
+impl Repository {
+    fn new(name: &str) -> Self {
+        let repository = Self(Folder::new(&format!("charts-{name}")));
+        for folder in ["repository", "tmp", "outside"] {
+            std::fs::create_dir(repository.0.0.join(folder)).unwrap();
+        }
+        repository.git(&["init", "-q"]);
+        repository
+    }
+
+    /// A repository with the chart `web`, whose Pod reads the key `auth.key` of the Secret `auth.name`. By default, that is
+    /// the key `token` of `mail`.
+    fn with_chart(name: &str) -> Self {
+        let repository = Self::new(name);
+        repository
+            .chart("web", "")
+            .file("web/values.yaml", "auth:\n  name: mail\n  key: token\n")
+            .file("web/templates/pod.yaml", &pod("{{ .Values.auth.name }}", "{{ .Values.auth.key }}"));
+        repository
+    }
+
+    fn path(&self, path: &str) -> PathBuf {
+        self.0.0.join("repository").join(path)
+    }
+
+    fn file(&self, path: &str, content: &str) -> &Self {
+        self.0.file(&format!("repository/{path}"), content);
+        self
+    }
+
+    /// Writes a `Chart.yaml` that ends with the text `more`.
+    fn chart(&self, folder: &str, more: &str) -> &Self {
+        let name = folder.rsplit('/').next().unwrap();
+        self.file(
+            &format!("{folder}/Chart.yaml"),
+            &format!("apiVersion: v2\nname: {name}\nversion: 1.0.0\n{more}"),
+        )
+    }
+
+    /// Deploys `web` with Argo CD, together with the Secret `mail`. `helm` is the Application's `source.helm`, on line 9.
+    fn deploy(&self, helm: &str) -> &Self {
+        self.file("apps/web.yaml", &application("web", helm))
+            .file("apps/mail.yaml", &external("mail", "token"))
+    }
+
+    fn git(&self, arguments: &[&str]) {
+        let run = program::run(
+            Command::new("git").args(arguments).current_dir(self.path("")).envs(GIT_ENVIRONMENT),
+            "",
+        );
+        assert_eq!(run.code, 0, "{}", run.err);
+    }
+
+    fn commit(&self) -> &Self {
+        self.git(&["add", "."]);
+        self.git(&["commit", "-qm", "change"]);
+        self
+    }
+
+    /// Prepares a run of `covenant` that finds `helm` in `programs`.
+    fn command(&self, programs: &Path, arguments: &[&str]) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
+        command
+            .args(arguments)
+            .current_dir(self.path(""))
+            .env("PATH", path_with(programs))
+            .env("TMPDIR", self.0.0.join("tmp"))
+            .env_remove("GITHUB_ACTIONS")
+            .envs(GIT_ENVIRONMENT);
+        command
+    }
+
+    fn temporary_files(&self) -> Vec<PathBuf> {
+        std::fs::read_dir(self.0.0.join("tmp")).unwrap().map(|entry| entry.unwrap().path()).collect()
+    }
+
+    /// Runs `covenant` with each Helm. Both must give the same output, print no canary and leave no file behind.
+    fn run_with(&self, arguments: &[&str], variables: &[(&str, &str)]) -> Run {
+        let run =
+            |helm: &PathBuf| program::run(self.command(helm, arguments).envs(variables.iter().copied()), "");
+        let [old, new] = HELMS.each_ref().map(run);
+        assert_eq!((old.code, &old.out, &old.err), (new.code, &new.out, &new.err));
+        assert!(
+            !format!("{}{}", new.out, new.err).to_lowercase().contains("canary"),
+            "{}{}",
+            new.out,
+            new.err
+        );
+        assert_eq!(self.temporary_files(), [] as [PathBuf; 0]);
+        new
+    }
+
+    fn run(&self, arguments: &[&str]) -> Run {
+        self.run_with(arguments, &[])
+    }
+
+    fn scan_without_helm(&self, flags: &[&str]) -> Report {
+        let run = self.run(&[&["scan", ".", "-o", "json"], flags].concat());
+        assert_eq!(run.err, "", "a pipe gets no progress");
+        Report { code: run.code, json: run.json() }
+    }
+
+    fn scan(&self, flags: &[&str]) -> Report {
+        self.scan_without_helm(&[&["--helm"], flags].concat())
+    }
+}
+
+struct Report {
+    code: i32,
+    json: Value,
+}
+
+impl Report {
+    /// The errors and warnings, each as `SEVERITY REASON FILE:LINE`.
+    fn findings(&self) -> Vec<String> {
+        let findings = self.json["findings"].as_array().unwrap().iter().filter(|it| it["severity"] != "note");
+        let line = |it: &Value| format!("{} {} {}:{}", it["severity"], it["reason"], it["file"], it["line"]);
+        findings.map(|it| line(it).replace('"', "").replace(" ./", " ")).collect()
+    }
+
+    /// The text of the note `ChartNotRendered`. Empty if there is none.
+    fn note(&self) -> &str {
+        let mut notes =
+            self.json["findings"].as_array().unwrap().iter().filter(|it| it["reason"] == "ChartNotRendered");
+        let note = notes.next().map_or("", |it| it["message"].as_str().unwrap());
+        assert!(notes.next().is_none(), "{}", self.json);
+        note
+    }
+
+    /// Each Secret in use, as `NAMESPACE/NAME RESULT`.
+    fn secrets(&self) -> Vec<String> {
+        let secrets = self.json["secrets"].as_array().unwrap().iter();
+        secrets
+            .map(|it| format!("{}/{} {}", it["namespace"], it["name"], it["result"]).replace('"', ""))
+            .collect()
+    }
+
+    #[track_caller]
+    fn assert(&self, code: i32, findings: &[&str]) -> &Self {
+        assert_eq!(self.findings(), findings, "{:#}", self.json);
+        assert_eq!(self.code, code, "{:#}", self.json);
+        self
+    }
+
+    #[track_caller]
+    fn assert_note(&self, part: &str) -> &Self {
+        assert!(self.note().contains(part), "{:#}", self.json);
+        self
+    }
+}
+
+/// A Pod's template. The Secret's name is on line 11, and its key on line 12.
+fn pod(secret: &str, key: &str) -> String {
+    format!(
+        "apiVersion: v1
+kind: Pod
+metadata: {{name: '{{{{ .Release.Name }}}}'}}
+spec:
+  containers:
+  - name: app
+    env:
+    - name: LOGIN
+      valueFrom:
+        secretKeyRef:
+          name: {secret}
+          key: {key}
+"
+    )
+}
+
+fn secret(name: &str, entry: &str) -> String {
+    format!("apiVersion: v1\nkind: Secret\nmetadata:\n  name: {name}\nstringData:\n  {entry}\n")
+}
+
+fn external(name: &str, key: &str) -> String {
+    format!(
+        "apiVersion: external-secrets.io/v1
+kind: ExternalSecret
+metadata:
+  name: {name}
+  namespace: shop
+spec:
+  data:
+  - secretKey: {key}
+"
+    )
+}
+
+fn application(chart: &str, helm: &str) -> String {
+    format!(
+        "apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {{name: {chart}, namespace: argocd}}
+spec:
+  destination: {{server: 'https://kubernetes.default.svc', namespace: shop}}
+  source:
+    repoURL: https://git.example.com/shop
+    path: {chart}
+    helm: {helm}
+"
+    )
+}
+
+const REMOTE_DEPENDENCY: &str =
+    "dependencies:\n- {name: cache, version: 1.0.0, repository: 'https://charts.example.com'}\n";

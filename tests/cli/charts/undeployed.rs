@@ -1,0 +1,100 @@
+//! Charts that nothing deploys, and the lines that findings point at.
+
+use super::{Repository, pod, secret};
+
+#[test]
+fn defaults_are_rendered_and_their_placeholders_are_not_reported() {
+    let repository = Repository::new("defaults");
+    repository
+        .chart("web", "")
+        .file("web/values.yaml", "password: changeme\n")
+        .file("web/templates/pod.yaml", &pod("{{ .Release.Name }}", "api_key"))
+        .file(
+            "web/templates/secret.yaml",
+            &secret("{{ .Release.Name }}", "password: {{ .Values.password }}"),
+        );
+    repository.scan(&[]).assert(1, &["error KeyNotMade web/templates/pod.yaml:12"]);
+}
+
+#[test]
+fn the_release_is_not_named_after_the_chart() {
+    let repository = Repository::new("release-name");
+    let name = r#"{{ if contains "web" .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-web{{ end }}"#;
+    repository
+        .chart("web", "")
+        .file("web/templates/pod.yaml", &pod("{{ .Release.Name }}-db", "password"))
+        .file("web/templates/secret.yaml", &secret(&format!("{name}-db"), "password: s3cr3t-one"));
+    repository.scan(&[]).assert(0, &["warning SimilarSecret web/templates/pod.yaml:11"]);
+}
+
+#[test]
+fn the_defaults_do_not_lend_a_secret_to_other_values() {
+    let repository = Repository::new("variants");
+    let maker = secret("{{ .Release.Name }}", "token: s3cr3t-one");
+    repository.chart("web", "").file("web/templates/pod.yaml", &pod("{{ .Release.Name }}", "token")).file(
+        "web/templates/secret.yaml",
+        &format!("{{{{ if not .Values.existing }}}}\n{maker}{{{{ end }}}}\n"),
+    );
+    repository.scan(&[]).assert(0, &[]);
+    repository.file("web/ci/existing-values.yaml", "existing: mine\n");
+    repository.scan(&[]).assert(0, &["warning MakerLeftOut web/templates/pod.yaml:11"]);
+}
+
+#[test]
+fn a_failed_render_is_always_a_note() {
+    let repository = Repository::with_chart("required");
+    repository.file("web/templates/secret.yaml", &secret("mail", "token: s3cr3t-one")).commit();
+    repository
+        .chart("other", "")
+        .file("other/templates/pod.yaml", &pod("{{ required \"set it\" .Values.name }}", "token"));
+    for flags in [&[][..], &["--complete"], &["--base", "HEAD"]] {
+        let report = repository.scan(flags);
+        report
+            .assert(0, &[])
+            .assert_note("pod.yaml:11: the chart cannot be rendered: the chart requires a value");
+        report.assert_note("helm template release-name ./other");
+    }
+}
+
+#[test]
+fn a_word_that_occurs_twice_is_located_by_its_variable() {
+    let repository = Repository::with_chart("lines");
+    repository.file("web/templates/secret.yaml", &secret("mail", "login: s3cr3t-one")).file(
+        "web/values.yaml",
+        "auth:\n  name: mail\n  key: token\n  create: false\nother:\n  key: token\n",
+    );
+    repository.scan(&[]).assert(1, &["error KeyNotMade web/templates/pod.yaml:12"]);
+
+    let pod = pod("mail", "{{ .Values.auth.key }}");
+    repository.file("web/templates/pod.yaml", &pod.replace("LOGIN", "{{ upper \"login\" }}"));
+    repository.scan(&[]).assert(1, &["error KeyNotMade web/templates/pod.yaml:1"]);
+}
+
+#[test]
+fn a_list_from_the_values_keeps_its_lines() {
+    let repository = Repository::new("lists");
+    let variable =
+        |name: &str| format!("- name: {name}\n  valueFrom:\n    secretKeyRef: {{name: mail, key: token}}\n");
+    let pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: web}\nspec:\n  containers:\n  - name: app\n    env: {{ toJson .Values.env }}\n";
+    repository
+        .chart("web", "")
+        .file("web/values.yaml", &format!("unused:\n{}env:\n{}", variable("A"), variable("B")))
+        .file("web/templates/pod.yaml", pod)
+        .file("web/templates/secret.yaml", &secret("mail", "login: s3cr3t-one"));
+    repository.scan(&[]).assert(1, &["error KeyNotMade web/values.yaml:8"]);
+}
+
+#[test]
+fn two_charts_share_only_the_secrets_with_a_fixed_name() {
+    let repository = Repository::new("two-charts");
+    for (name, findings) in
+        [("{{ .Release.Name }}-db", &[][..]), ("db", &["error KeyNotMade web/templates/pod.yaml:12"])]
+    {
+        repository
+            .chart("web", "")
+            .file("web/templates/pod.yaml", &pod(name, "password"))
+            .chart("db", "")
+            .file("db/templates/secret.yaml", &secret(name, "admin: s3cr3t-one"));
+        assert_eq!(repository.scan(&[]).findings(), findings);
+    }
+}
