@@ -91,7 +91,7 @@ fn ctrl_c_stops_helm_and_removes_the_private_copy() {
 
     let repository = Repository::with_chart("interrupt");
     repository.file("web/templates/loop.yaml", ENDLESS);
-    for helm in super::HELMS.iter() {
+    for helm in &*super::HELMS {
         let mut covenant = repository.command(helm, &["scan", ".", "--helm"]).spawn().unwrap();
         let temporary = repository.0.0.join("tmp");
         let is_limited_render = |process: &PathBuf| {

@@ -39,7 +39,7 @@ impl Collector<'_, '_> {
             match &dependency.source {
                 // Helm ignores the folder's name. A number cannot lead anywhere else, as a chart's name could.
                 Source::Folder(subchart) => {
-                    self.add_chart(subchart, &join(&subcharts, &index.to_string()))?
+                    self.add_chart(subchart, &join(&subcharts, &index.to_string()))?;
                 }
                 Source::Archive(file) => self.add_file(join(&subcharts, file_name(file)), file)?,
                 Source::Absent => {}

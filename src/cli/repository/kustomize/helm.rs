@@ -4,7 +4,6 @@
 //! to the build as an object, because they can name Secrets.
 //! Generators are not run, but the `plugins` module emulates the KSOPS generator.
 
-use std::collections::HashMap;
 use std::rc::Rc;
 
 use serde_json::json;
@@ -117,18 +116,6 @@ impl Builder<'_> {
             }
         }
         build.append([Resource::generated(node)], chart)
-    }
-}
-
-/// Several charts may share a release name. Numbers their objects, so that a later one does not replace an earlier one.
-pub(super) fn number_releases(build: &mut Build) {
-    let mut counts = HashMap::new();
-    for release in build.resources.iter_mut().filter(|resource| resource.api_version() == "builtin") {
-        let count = counts.entry((release.id().namespace.to_owned(), release.name().to_owned())).or_insert(0);
-        *count += 1;
-        if *count > 1 {
-            release.rename(&format!("{}-{count}", release.name()));
-        }
     }
 }
 

@@ -9,7 +9,6 @@ use sha2::{Digest, Sha256};
 
 use super::build::{Build, Stop};
 use super::fields::{self, Content};
-use super::helm;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::resource::{History, Resource};
 
@@ -68,7 +67,7 @@ pub fn finish(build: &mut Build, hashed: &mut BTreeMap<String, String>) -> Resul
         resource.rename(&name);
     }
     update_references(build)?;
-    helm::number_releases(build);
+    number_releases(build);
     build.resources.retain(|resource| {
         let local = resource.node.field(&["metadata", "annotations", "config.kubernetes.io/local-config"]);
         local.and_then(Node::scalar).is_none_or(|value| value == "false")
@@ -186,4 +185,16 @@ fn renamed(reference: &Node, name: &str, namespace: &str) -> Node {
     let renamed = reference.with("name", old.with_text(name));
     let lacks_namespace = reference.get("namespace").is_none() && !namespace.is_empty();
     if lacks_namespace { renamed.with("namespace", old.with_text(namespace)) } else { renamed }
+}
+
+/// Several charts may share a release name. Numbers their objects, so that a later one does not replace an earlier one.
+fn number_releases(build: &mut Build) {
+    let mut counts = HashMap::new();
+    for release in build.resources.iter_mut().filter(|resource| resource.api_version() == "builtin") {
+        let count = counts.entry((release.id().namespace.to_owned(), release.name().to_owned())).or_insert(0);
+        *count += 1;
+        if *count > 1 {
+            release.rename(&format!("{}-{count}", release.name()));
+        }
+    }
 }
