@@ -1,6 +1,6 @@
 //! Reads and parses each file once.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ const GIT_CRYPT: &[u8] = b"\0GITCRYPT";
 const ENCRYPTED: Message = Message::new("is encrypted by git-crypt", "run git-crypt unlock to include it");
 
 pub const TOO_MUCH_INPUT: Message =
-    Message::new("all manifests together are larger than 100 MiB", "exclude some folders");
+    Message::new("all manifests together are larger than 100 MiB", "check them in parts");
 
 /// The result of parsing a YAML or JSON file.
 #[derive(Default)]
@@ -76,13 +76,21 @@ pub struct Loader<'a> {
     pub paths: Paths<'a>,
     pub charts: Charts,
     parsed: HashMap<String, HashMap<Dialect, Rc<Parsed>>>,
+    /// The files that `check_total_size` found to be no manifests, so that they are not read again.
+    other_files: HashSet<String>,
     /// The total size of the files that are kept in memory, in bytes.
     loaded_bytes: usize,
 }
 
 impl<'a> Loader<'a> {
     pub fn new(paths: Paths<'a>) -> Self {
-        Self { paths, charts: Charts::default(), parsed: HashMap::new(), loaded_bytes: 0 }
+        Self {
+            paths,
+            charts: Charts::default(),
+            parsed: HashMap::new(),
+            other_files: HashSet::new(),
+            loaded_bytes: 0,
+        }
     }
 
     fn problem(&self, kind: ProblemKind, file: &str, line: u32, message: Message) -> Problem {
@@ -114,11 +122,15 @@ impl<'a> Loader<'a> {
     }
 
     /// Fails if the manifests among `files` exceed the limit together. This parses nothing, so it needs little time and memory.
-    pub fn check_total_size(&self, files: &[&str]) -> Result<(), Problem> {
+    pub fn check_total_size(&mut self, files: &[&str]) -> Result<(), Problem> {
         let mut total = 0;
         for file in files {
-            total +=
-                self.text(file).ok().filter(|text| looks_like_manifest(text)).map_or(0, |text| text.len());
+            let Ok(text) = self.text(file) else { continue };
+            if looks_like_manifest(&text) {
+                total += text.len();
+            } else {
+                self.other_files.insert((*file).to_owned());
+            }
             if total > MAX_BYTES {
                 return Err(self.problem(ProblemKind::Limit, file, 1, TOO_MUCH_INPUT));
             }
@@ -137,6 +149,9 @@ impl<'a> Loader<'a> {
 
     /// Parses a file that was found by walking a folder. Returns `None` if it does not look like a Kubernetes manifest.
     pub fn parse_found(&mut self, file: &str) -> Option<Rc<Parsed>> {
+        if self.other_files.contains(file) {
+            return None;
+        }
         self.parse_if(file, Dialect::Kubectl, looks_like_manifest)
     }
 

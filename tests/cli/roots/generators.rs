@@ -55,3 +55,17 @@ fn charts_may_share_a_release_name() {
         );
     }
 }
+
+#[test]
+fn the_values_of_a_chart_name_a_generated_secret_without_its_hash() {
+    let repository = Repository::new("hash-in-values");
+    for (key, is_made) in [("mail", true), ("token", false)] {
+        let kustomization = format!(
+            "secretGenerator: [{{name: mail, literals: [mail=CANARY]}}]\n\
+             helmCharts: [{{name: shop, valuesInline: {{env: [{{secretKeyRef: {{name: mail, key: {key}}}}}]}}}}]\n"
+        );
+        let (_, findings) = repository.file("kustomization.yaml", &kustomization).scan(&[]);
+        assert_eq!(findings.contains("KeyNotMade"), !is_made, "{findings}");
+        assert!(!findings.contains("SimilarSecret"), "{findings}");
+    }
+}

@@ -78,6 +78,7 @@ impl Environments {
             Named::File(file) => self.input.each(file, visit)?,
             Named::Folder(folder) => {
                 let mut repository = folder.read();
+                repository.require_within_limit()?;
                 repository.roots.iter_mut().for_each(Root::require_all_files);
                 read_plain(&mut self.input, folder, &repository, &mut visit)?;
                 for root in repository.roots.iter().filter(|root| root.is_kustomized) {
@@ -102,6 +103,7 @@ impl Environments {
     pub fn read(&mut self, paths: &[Named], config: &Config) -> Result<(), Failure> {
         let read = |path: &Named| path.folder().map(Folder::read).unwrap_or_default();
         let repositories: Vec<_> = paths.iter().map(read).collect();
+        repositories.iter().try_for_each(Repository::require_within_limit)?;
         let has_roots =
             repositories.iter().flat_map(|repository| &repository.roots).any(|root| root.is_kustomized);
         let unused = paths.iter().zip(&repositories).filter(|(path, _)| path.folder().is_some());

@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 
 use super::build::{Build, Stop};
 use super::fields::{self, Content};
-use crate::cli::input::yaml::Node;
+use crate::cli::input::yaml::{Entry, Node};
 use crate::cli::repository::resource::{History, Resource};
 
 /// The references in a Pod spec that kustomize updates after a rename, as (referenced kind, field path).
@@ -150,8 +150,29 @@ fn update_references(build: &mut Build) -> Result<(), Stop> {
             }
             build.steps.spend(1 + compared, &referrer.node)?;
         }
+        if let Some(values) =
+            referrer.node.get("valuesInline").filter(|_| referrer.api_version() == "builtin")
+        {
+            build.steps.spend(values.weight() / 64, values)?;
+            if let Some(values) = renamed_in_values(values, &index, referrer) {
+                updated.node = updated.node.with("valuesInline", values);
+            }
+        }
     }
     Ok(())
+}
+
+/// Updates the names of renamed Secrets in a chart's values. Kustomize updates them in the workloads that the chart renders
+/// from these values. Returns `None` if nothing changes.
+fn renamed_in_values(node: &Node, index: &ByEarlierName<'_>, chart: &Resource) -> Option<Node> {
+    if let Some(old) = node.text() {
+        let candidates = index.get(&("Secret", old, chart.id().namespace))?;
+        return Some(node.with_text(referent(candidates, chart)?));
+    }
+    let renamed = node.with_children(|child| renamed_in_values(child, index, chart))?;
+    // A key may be spelled like its Secret's name, and is not renamed with it.
+    let is_key = |(field, value): &&Entry| value.text().is_some() && field.to_lowercase().ends_with("key");
+    Some(node.entries().iter().filter(is_key).fold(renamed, |all, (field, key)| all.with(field, key.clone())))
 }
 
 /// Returns the current name of the object that `referrer` refers to, or `None` if that is ambiguous. `candidates` are the
