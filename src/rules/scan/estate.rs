@@ -54,8 +54,8 @@ pub struct Estate {
     pub(super) presumptions: Presumptions,
     /// The SecretProviderClasses that a volume mounts.
     pub(super) mounted_classes: BTreeSet<SecretName>,
-    /// The cert-manager issuers that use ACME. A ClusterIssuer has an empty namespace.
-    pub(super) acme_issuers: BTreeSet<SecretName>,
+    /// The cert-manager issuers, and whether each uses ACME. A ClusterIssuer has an empty namespace.
+    pub(super) issuers: BTreeMap<SecretName, bool>,
     pub(super) config_maps: BTreeSet<SecretName>,
     /// Hashes of the spec fields of each object that creates a Secret. They show whether the object's manifest differs from
     /// the version in the cluster.
@@ -120,21 +120,17 @@ impl Estate {
         self.add_user(object, reference, mentions, false) || is_maker
     }
 
-    /// Records the ConfigMaps, ACME issuers and mounted SecretProviderClasses, which affect how other objects are evaluated.
+    /// Records the ConfigMaps, issuers and mounted SecretProviderClasses, which affect how other objects are evaluated.
     fn add_context(&mut self, object: &Value, reference: &ObjectRef, mentions: &mut Mentions) {
         self.mounted_classes.extend(mentions.mounted_classes.drain(..));
         let name = |namespace| SecretName::new(namespace, &reference.name);
-        let (set, name) = match (reference.group(), reference.kind.as_str()) {
+        let issuer = match (reference.group(), reference.kind.as_str()) {
             ("", "ConfigMap") => return self.add_config_map(name(&reference.namespace)),
-            ("cert-manager.io", "Issuer") => (&mut self.acme_issuers, name(&reference.namespace)),
-            ("cert-manager.io", "ClusterIssuer") => (&mut self.acme_issuers, name("")),
+            ("cert-manager.io", "Issuer") => name(&reference.namespace),
+            ("cert-manager.io", "ClusterIssuer") => name(""),
             _ => return,
         };
-        if object.pointer("/spec/acme").is_some() {
-            set.insert(name);
-        } else {
-            set.remove(&name);
-        }
+        self.issuers.insert(issuer, object.pointer("/spec/acme").is_some());
     }
 
     /// Adds a cluster object that applying the scanned manifests could affect. Only its references to Secrets from those

@@ -136,7 +136,7 @@ impl Estate {
 
     /// Whether `maker` is a cert-manager Certificate with an ACME issuer. Such a Secret has no `ca.crt`.
     pub(super) fn has_acme_issuer(&self, maker: &Maker) -> bool {
-        maker.issuer.as_ref().is_some_and(|issuer| self.acme_issuers.contains(issuer))
+        maker.issuer.as_ref().is_some_and(|issuer| self.issuers.get(issuer) == Some(&true))
     }
 
     /// The keys that `secret` will have, from all objects that write it and from `--made-elsewhere`. `None` if nothing

@@ -1,6 +1,6 @@
 //! Tests the Secrets that a kustomization generates or decrypts, and the values of its Helm charts.
 
-use super::{Repository, expected, external};
+use super::{Repository, deployment, expected, external};
 
 /// A SOPS-encrypted Secret that asks kustomize for a hash suffix.
 fn encrypted(name: &str, key: &str, behavior: &str) -> String {
@@ -68,4 +68,38 @@ fn the_values_of_a_chart_name_a_generated_secret_without_its_hash() {
         assert_eq!(findings.contains("KeyNotMade"), !is_made, "{findings}");
         assert!(!findings.contains("SimilarSecret"), "{findings}");
     }
+}
+
+#[test]
+fn a_generator_whose_files_git_ignores_makes_unknown_keys() {
+    let repository = Repository::with_overlays("kept-out", &[]);
+    let generator = |source: &str| format!("secretGenerator: [{{name: mail, {source}}}]\n");
+    repository.overlay("prod", &generator("envs: [mail.env]"), &[]);
+    assert!(repository.scan(&[]).1.contains("RootBroken"), "a missing file that Git does not ignore");
+    repository.file(".gitignore", "*.env\n").commit();
+    let report = repository.run(&["scan", ".", "-o", "json"]).json();
+    assert_eq!(report["secrets"][0]["result"], "KeysUnknown", "{report}");
+    assert_eq!(repository.scan(&[]), expected(0, ""));
+    assert_eq!(repository.scan(&["--complete"]).0, 2);
+    assert_eq!(repository.run(&["check", "."]).code, 2);
+
+    repository.file("base/web.yaml", &deployment("web", "mial", "token"));
+    assert_eq!(
+        repository.scan(&["--base", "HEAD"]),
+        expected(0, "warning SimilarSecret base/web.yaml:10 [prod]")
+    );
+
+    repository.file("base/web.yaml", &deployment("web", "mail", "token"));
+    assert_eq!(
+        repository.overlay("prod", &generator("files: [token=mail.env]"), &[]).scan(&[]),
+        expected(0, "")
+    );
+    assert_eq!(repository.overlay("prod", &generator("files: [login=mail.env]"), &[]).scan(&[]).0, 1);
+
+    let flux = "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: {name: prod}\n\
+                spec: {path: prod, sourceRef: {kind: GitRepository, name: flux-system}}\n";
+    assert!(
+        repository.file("cluster/prod.yaml", flux).scan(&[]).1.contains("RootBroken"),
+        "Flux has only what is in Git"
+    );
 }

@@ -116,3 +116,23 @@ fn a_key_in_helm_values_belongs_to_the_secret_with_the_same_stem() {
         assert_eq!(found, format!("{findings}note NoPodTemplate"));
     }
 }
+
+#[test]
+fn the_issuer_of_a_certificate_may_be_in_another_root() {
+    let repository = Repository::new("issuer");
+    let certificate = "apiVersion: cert-manager.io/v1\nkind: Certificate\nmetadata: {name: web}\n\
+                       spec: {secretName: web, issuerRef: {kind: ClusterIssuer, name: main}}\n";
+    repository.kustomization(
+        "web",
+        "",
+        &[("tls.yaml", certificate), ("web.yaml", &deployment("web", "web", "ca.crt"))],
+    );
+    let add_issuer = |folder: &str, type_: &str| {
+        let issuer = format!(
+            "apiVersion: cert-manager.io/v1\nkind: ClusterIssuer\nmetadata: {{name: main}}\nspec: {{{type_}: {{}}}}\n"
+        );
+        repository.kustomization(folder, "", &[("issuer.yaml", &issuer)]).scan(&[])
+    };
+    assert_eq!(add_issuer("prod", "acme"), expected(1, "error KeyNotMade web/web.yaml:10 [web]"));
+    assert_eq!(add_issuer("dev", "selfSigned"), expected(0, ""), "either issuer may be the one");
+}

@@ -14,6 +14,7 @@ use crate::cli::repository::paths::Unresolved;
 use crate::cli::repository::problem::{Problem, ProblemKind, message};
 use crate::cli::repository::resource::Resource;
 use crate::cli::repository::segments::joined_lexically;
+use crate::rules::scan::unknown::placeholder;
 
 const NO_NAME: Message = Message::new("a generator needs a name", "");
 const INVALID_LITERAL: Message = Message::new("a literal must be KEY=VALUE", "");
@@ -26,10 +27,6 @@ const KEPT_OUT: Message = Message::new(
     "create it before the build, or commit it encrypted",
 );
 const REPEATED_KEY: Message = Message::new("the generator has a key twice", "keep one of them");
-
-/// Placeholders for the content of a file that is kept out of Git.
-const UNKNOWN_KEYS: &str = "${keys}";
-const UNKNOWN_VALUE: &str = "${value}";
 
 /// A key and value of the generated object. `entry` is the item of `literals`, `envs` or `files` that they come from.
 struct Pair<'a> {
@@ -70,8 +67,8 @@ impl Builder<'_> {
         for entry in generator.items_at(&["envs"]).iter().chain(generator.get("env")) {
             if self.is_kept_out(build, folder, entry) {
                 unknown_keys = Some(Pair {
-                    key: UNKNOWN_KEYS.to_owned(),
-                    value: UNKNOWN_VALUE.into(),
+                    key: placeholder("keys"),
+                    value: placeholder("value").into(),
                     entry,
                     file: None,
                 });
@@ -106,7 +103,7 @@ impl Builder<'_> {
             let (key, path) = file_source(entry.text().unwrap_or_default());
             let path = entry.with_text(path);
             let content = if self.is_kept_out(build, folder, &path) {
-                Some(UNKNOWN_VALUE.into())
+                Some(placeholder("value").into())
             } else {
                 self.content(build, folder, &path)?
             };

@@ -11,6 +11,7 @@ mod baseline;
 mod changes;
 mod environment;
 mod holdings;
+mod issuers;
 mod left_out;
 mod lending;
 mod near_miss;
@@ -163,6 +164,7 @@ impl Roots {
     pub fn new(mut roots: Vec<Root>) -> Self {
         environment::assign(&mut roots);
         lend_contracts(&mut roots);
+        issuers::lend(&mut roots);
         let lenders = Lenders::new(&roots);
         let (borrowed, foreign): (Vec<_>, Vec<_>) = roots.iter().map(|root| lenders.lend_to(root)).unzip();
         let makers = borrowed.iter().flat_map(BTreeMap::values).flat_map(|borrowed| &borrowed.makers);
