@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::node::{Entry, Node, Origin};
 use super::problem::{self, RepeatedKey, Unreadable, line_of};
-use super::{Dialect, resolve};
+use super::resolve::{self, Dialect};
 use crate::api::Message;
 
 /// The maximum nesting depth of lists and maps. Real Kubernetes objects, even large CRDs, stay below 100 levels.

@@ -25,18 +25,10 @@ pub(crate) use problem::TEMPLATE;
 pub use problem::{
     MISSING_SPACE, RepeatedKey, Unreadable, lacks_space, lookalike, lookalike_before, repeated_keys,
 };
+pub(crate) use resolve::Dialect;
 
 /// A YAML tree that is used to look up the line of a field.
 pub type Lines = Node;
-
-/// The tool whose reading of YAML to reproduce.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) enum Dialect {
-    /// `yes`, `on` and `y` are booleans, and a merge key overrides the keys above it.
-    Kubectl,
-    /// How kustomize reads resources: only `true` and `false` are booleans, and a merge key overrides nothing.
-    Kustomize,
-}
 
 /// One document of a YAML or JSON text.
 pub struct Document {

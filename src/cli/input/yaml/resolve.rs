@@ -8,8 +8,17 @@ use base64::Engine as _;
 use granit_parser::{ScalarStyle, Tag};
 use serde_json::{Number, Value};
 
-use super::{Dialect, problem};
+use super::problem;
 use crate::api::Message;
+
+/// The tool whose reading of YAML to reproduce.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Dialect {
+    /// `yes`, `on` and `y` are booleans, and a merge key overrides the keys above it.
+    Kubectl,
+    /// How kustomize reads resources: only `true` and `false` are booleans, and a merge key overrides nothing.
+    Kustomize,
+}
 
 /// Resolves a scalar. Without a tag, a plain scalar's type is inferred and a quoted scalar is a string.
 pub(super) fn resolve(

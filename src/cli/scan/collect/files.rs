@@ -4,7 +4,6 @@ use std::collections::{BTreeSet, HashSet};
 use std::fmt::Write as _;
 use std::path::Path;
 
-use super::Base;
 use crate::cli::gaps::{Effect, Gaps};
 use crate::cli::input::object::Place;
 use crate::cli::report::{Finding, Part};
@@ -23,14 +22,14 @@ const SPARSE_PATHS: usize = 3;
 
 /// Finds the changed files that may hold manifests or values, and that no scanned root read. A deleted file counts as read
 /// if a root read it at the `--base` revision.
-pub fn not_read(side: &Side, base: &Base, gaps: &Gaps) -> Vec<Gap> {
+pub fn not_read(side: &Side, base: &Side, gaps: &Gaps) -> Vec<Gap> {
     let read_now = files_of_roots(side, true);
-    let read_before = files_of_roots(&base.side, true);
+    let read_before = files_of_roots(base, true);
     let in_broken_root = files_of_roots(side, false);
     let failing = failing_files(side, gaps);
     let mut seen = HashSet::new();
     let mut not_read = Vec::new();
-    for file in &base.side.changes.files {
+    for file in &base.changes.files {
         let path = file.path.as_str();
         let read = if file.is_deleted { &read_before } else { &read_now };
         if read.contains(path) || failing.contains(path) || !seen.insert(path) {
@@ -77,10 +76,9 @@ pub fn not_read_note(files: &[Gap], names_all: bool) -> Option<Finding> {
 }
 
 /// The note for the files that the scan read, but that a commit would not contain.
-pub fn untracked_note(side: &Side, base: &Base, names_all: bool) -> Option<Finding> {
+pub fn untracked_note(side: &Side, base: &Side, names_all: bool) -> Option<Finding> {
     let read = files_of_roots(side, true).into_iter();
-    let untracked: BTreeSet<_> =
-        read.filter(|file| base.side.changes.is_untracked(Path::new(file))).collect();
+    let untracked: BTreeSet<_> = read.filter(|file| base.changes.is_untracked(Path::new(file))).collect();
     let headline = format!("the scan read {} that Git does not track", counted(untracked.len(), "file"));
     let files: Vec<_> =
         untracked.into_iter().map(|file| (file, "a commit lacks it until you add it")).collect();

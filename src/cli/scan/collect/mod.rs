@@ -95,9 +95,9 @@ impl Scan {
         notes.extend(notes::charts(self.side.charts.iter().filter(is_new).collect()));
         let mut not_read = Vec::new();
         if let Some(base) = &self.base {
-            not_read = files::not_read(&self.side, base, &gaps);
+            not_read = files::not_read(&self.side, &base.side, &gaps);
             notes.extend(files::not_read_note(&not_read, names_all));
-            notes.extend(files::untracked_note(&self.side, base, names_all));
+            notes.extend(files::untracked_note(&self.side, &base.side, names_all));
         }
         notes.extend(files::sparse_note(&self.side.outside_checkout));
         notes.extend(notes::unchecked(&secrets, self.base.is_some()));
