@@ -204,7 +204,8 @@ fn actions(state: &State, name: Name, random: &mut Random) -> Vec<(u32, Action)>
             actions.push((when(is_intact, 34), Action::Suffer(damage(database, random))));
         }
     }
-    if database.is_release_unseen && database.damage != Some(Damage::ObjectDeleted) {
+    let must_go = database.damage.is_some_and(|damage| damage.remedy() == Remedy::DeleteTenant);
+    if database.is_release_unseen && !must_go {
         actions.push((60, Action::SetPolicy(other_policy)));
     }
     let is_asked = database.awaits_reset();

@@ -276,9 +276,10 @@ impl State {
 
     /// Whether a `rotate` on the Database must wait, because the new password could not be set, stored or delivered.
     pub fn postpones_rotation(&self, name: Name) -> bool {
-        self.is_frozen()
-            || matches!(self.outage, Some(Outage::RolesLocked | Outage::Store { after_writes: 0 }))
-            || self[name].damage.is_some_and(Damage::blocks_delivery)
+        let is_blocked = matches!(self.outage, Some(Outage::RolesLocked | Outage::Store { after_writes: 0 }))
+            || self[name].damage.is_some_and(Damage::blocks_delivery);
+        // Without a Tenant, `rotate` begins by ending the sessions.
+        self.is_frozen() || (is_blocked && self[name].stage == Stage::Bound)
     }
 
     /// Applies what the step itself does. [`Self::settle`] adds what the controller then does.
