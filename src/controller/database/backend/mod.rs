@@ -99,13 +99,14 @@ pub struct Check {
     pub(crate) observation: Observation,
     /// The duties that are left.
     pub(crate) duties: Duties,
-    /// Whether the call has found other requests on the API server than those of its job.
-    pub(crate) has_other_requests: bool,
+    /// Whether the check must be repeated: the server has restarted meanwhile, or the API server had other requests
+    /// than the job.
+    pub(crate) is_outdated: bool,
 }
 
 impl From<Observation> for Check {
     fn from(observation: Observation) -> Self {
-        Self { observation, duties: Duties::default(), has_other_requests: false }
+        Self { observation, duties: Duties::default(), is_outdated: false }
     }
 }
 

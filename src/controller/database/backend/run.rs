@@ -37,6 +37,8 @@ impl PostgresBackend {
             scope,
             created: None,
         };
+        let uid = &job.database.metadata.uid;
+        let was_cleared = pool.has_cleared_owner(uid);
         let mut result = run.fulfil().await;
         // If another replica has deleted the Database during CREATE DATABASE, nobody else will drop the new database.
         if let Some(cause) = run.created
@@ -49,7 +51,8 @@ impl PostgresBackend {
         if scope == Scope::Provision && matches!(result.observation, Observation::Verified { .. }) {
             run.worker().record_credential_uid().await;
         }
-        result.has_other_requests = requests(&run.job) != requests(job);
+        let has_restarted = was_cleared && !pool.has_cleared_owner(uid);
+        result.is_outdated = has_restarted || requests(&run.job) != requests(job);
         Report { result, changes: changes.into_inner() }
     }
 }
@@ -98,7 +101,7 @@ impl<'a> Run<'a> {
             Err(stop) if is_drop => stop.into(),
             Err(stop) => self.worker().with_delivered_login_checked(stop).await.into(),
         };
-        Check { observation, duties, has_other_requests: false }
+        Check { observation, duties, is_outdated: false }
     }
 
     /// Runs actions until none is runnable. A failed action blocks only its own duty. Fails if the server or the objects
@@ -185,6 +188,10 @@ impl<'a> Run<'a> {
     async fn find(&self, connection: &mut Connection<'_>, known: &mut Known) -> Result<(), Stop> {
         let worker = self.worker();
         known.found = worker.find(connection).await?;
+        // An administrator may have locked the team out since the login. No step that relies on it may open a role then.
+        let is_twin = known.credential().is_some_and(|stored| stored.username != worker.database.login_role);
+        let current = if is_twin { &known.found.twin } else { &known.found.role };
+        known.findings.has_logged_in &= current.as_ref().is_some_and(|role| role.can_login);
         known.former_uid = worker.marked_former_uid(&known.found).or(known.former_uid.take());
         Ok(())
     }

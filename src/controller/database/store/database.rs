@@ -137,7 +137,7 @@ impl Store {
 
     /// Records the result of a backend call for a Database.
     pub(crate) fn record_check(&mut self, job: &Job, check: Check, now: Instant) -> Affected {
-        let Check { observation, duties, has_other_requests } = check;
+        let Check { observation, duties, is_outdated } = check;
         let (database, mut affected) = (&job.database, Affected::new());
         if let (Observation::Unreachable { .. }, Some(server)) =
             (&observation, self.servers.get_mut(&database.instance))
@@ -159,8 +159,7 @@ impl Store {
                 if is_unused && duties.is_done(Duty::SetPassword) { VERIFY_FIX_INTERVAL } else { RETRY };
             backoff::doubled(FIRST_RETRY, longest, state.failures)
         };
-        // The result is not about the cached requests. If they are still there in a moment, they need a check of their own.
-        let pause = if has_other_requests { FIRST_RETRY } else { pause };
+        let pause = if is_outdated { FIRST_RETRY } else { pause };
         let is_awaited = job.tenant.as_ref().is_some_and(Tenant::awaits_revocation);
         // The check may have changed the password, so enqueue the Tenant to compare its Secret again.
         if is_verified || is_awaited || state.delivery.is_some() || *state.observation() != observation {
