@@ -68,12 +68,10 @@ fn deleting(
         );
     }
     let in_use = texts::instance::instance_in_use(&databases, &waiting);
+    // Report the deletion first, because the inspection may take long.
+    let may_inspect = !databases.is_empty() && (instance.reports_deletion() || instance.is_another_server());
     let (fields, ready) = match observed(observation, instance) {
-        None if instance.status.phase.as_deref() == Some(InstancePhase::Deleting.as_str())
-            || instance.is_another_server() =>
-        {
-            return Step::Act(Act::Inspect);
-        }
+        None if may_inspect => return Step::Act(Act::Inspect),
         None => (instance.status.clone(), Ready::no(InstanceReason::DeletionBlocked, in_use)),
         // The Databases rely on this reason, so that they trust nothing on the other server.
         Some((_, fields, ready)) if ready.reason == InstanceReason::InstanceIdentityChanged => {

@@ -204,6 +204,11 @@ impl Instance {
         Some(&stored_ready(&self.status.conditions)?.message)
     }
 
+    /// Whether the status has the phase Deleting.
+    pub(crate) fn reports_deletion(&self) -> bool {
+        self.status.phase.as_deref() == Some(InstancePhase::Deleting.as_str())
+    }
+
     /// Whether the status reports that a different, unconfirmed server answers at the Instance's endpoint. It is safe to
     /// trust the status here: a forged value can block work, but cannot grant access.
     pub fn is_another_server(&self) -> bool {

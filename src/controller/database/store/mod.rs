@@ -16,8 +16,8 @@ use self::database::DatabaseState;
 use self::server::ServerState;
 use super::backend::Job;
 use super::binding::{
-    Act, Context, Database, Delivery, Graph, Instance, Metadata, Object, ObjectKey, Resource, Step, StepName,
-    Tenant, Write, plan_duties, plan_instance, plan_tenant,
+    Act, Context, Crds, Database, Delivery, Graph, Instance, InstanceObservation, Metadata, Object,
+    ObjectKey, Resource, Step, StepName, Tenant, Write, plan_duties, plan_instance, plan_tenant,
 };
 use super::duties::Scope;
 use crate::cluster::request::FailureClass;
@@ -167,9 +167,20 @@ impl Store {
                 (step, state.and_then(|state| state.next_check))
             }
             Object::Instance(instance) => {
-                let step =
-                    plan_instance(instance, graph, &self.inspection(instance, now), context.crds, time);
-                (step, self.servers.get(&instance.metadata.name).and_then(|server| server.next_check))
+                let (inspection, server) =
+                    (self.inspection(instance, now), self.servers.get(&instance.metadata.name));
+                // The CRDs were read when the deletion began. A routine inspection makes no request for them.
+                let is_routine = inspection == InstanceObservation::Due
+                    && server.is_some()
+                    && instance.reports_deletion()
+                    && graph.databases_on(&instance.metadata.name).next().is_some();
+                if is_routine && context.crds == Crds::NotRead {
+                    context.crds = Crds::Unreadable;
+                }
+                (
+                    plan_instance(instance, graph, &inspection, context.crds, time),
+                    server.and_then(|server| server.next_check),
+                )
             }
             Object::Lease(_) => (Step::Idle, None),
         };

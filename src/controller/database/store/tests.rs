@@ -9,7 +9,7 @@ use crate::api::postgresql_instance::effective::SslMode;
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::ObjectName;
 use crate::controller::database::backend::{Inspection, Unusable};
-use crate::controller::database::binding::{InstanceObservation, Observation, Verification};
+use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::provision::{Endpoint, MarkedRole, ServerInfo};
 use crate::rules::Installation;
 
