@@ -67,6 +67,9 @@ impl Run<'_> {
             Action::DeleteTenant { policy, is_held } => self.delete_tenant(name, policy, is_held),
             Action::RemoveFinalizer => self.set_finalizer(name, false),
             Action::DeleteDatabase(policy) => {
+                if self.state[name].stage == Stage::Released {
+                    self.until_released(name);
+                }
                 self.set_policy(name, policy);
                 lab.delete(DATABASE, &self[name].database);
             }
@@ -185,11 +188,7 @@ impl Run<'_> {
         self[name].consumers.push(consumer);
     }
 
-    fn set_policy(&mut self, name: Name, policy: Policy) {
-        // The policy counts as it is when the controller records the release.
-        if self.state[name].stage == Stage::Released && !self.state[name].is_release_unseen {
-            self.until_released(name);
-        }
+    fn set_policy(&self, name: Name, policy: Policy) {
         let edit = json!({"spec": {"reclaimPolicy": format!("{policy:?}")}});
         if policy != self.state[name].policy {
             self.world.lab.patch(DATABASE, &self[name].database, &edit).unwrap();

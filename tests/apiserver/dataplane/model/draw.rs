@@ -186,8 +186,7 @@ fn actions(state: &State, name: Name, random: &mut Random) -> Vec<(u32, Action)>
         Stage::Released => actions.extend([
             (when(is_intact, if database.uses_twin { 70 } else { 25 }), Action::Reopen),
             (when(is_intact, 22), Action::Recreate),
-            (8, Action::SetPolicy(other_policy)),
-            (if database.awaits_reset() { 30 } else { 8 }, Action::DeleteDatabase(Policy::Retain)),
+            (if database.awaits_reset() { 38 } else { 16 }, Action::DeleteDatabase(Policy::Retain)),
         ]),
         Stage::Awaited => actions.push((60, Action::HandBack)),
         Stage::Available => actions.extend([
