@@ -13,7 +13,7 @@ fn a_finding_points_at_the_values_file_and_names_the_release() {
     let report = repository.scan(&[]);
     report.assert(1, &["error KeyNotMade web/prod.yaml:2"]);
     assert!(
-        report.json["findings"][0]["roots"][0].as_str().unwrap().contains("release front"),
+        report.json["findings"][0]["roots"][0].as_str().unwrap().contains("release shop/front"),
         "{}",
         report.json
     );
