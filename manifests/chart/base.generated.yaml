@@ -889,13 +889,12 @@ crds/postgresqlinstances.yaml: |
       - jsonPath: .spec.endpoint.host
         name: Endpoint
         type: string
+      - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        name: Reason
+        type: string
       - jsonPath: .metadata.creationTimestamp
         name: Age
         type: date
-      - jsonPath: .status.conditions[?(@.type=="Ready")].reason
-        name: Reason
-        priority: 1
-        type: string
       name: v1alpha1
       schema:
         openAPIV3Schema:
@@ -1239,13 +1238,12 @@ crds/postgresqltenants.yaml: |
       - jsonPath: .status.conditions[?(@.type=="Ready")].status
         name: Ready
         type: string
+      - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        name: Reason
+        type: string
       - jsonPath: .metadata.creationTimestamp
         name: Age
         type: date
-      - jsonPath: .status.conditions[?(@.type=="Ready")].reason
-        name: Reason
-        priority: 1
-        type: string
       name: v1alpha1
       schema:
         openAPIV3Schema:
@@ -1311,6 +1309,15 @@ crds/postgresqltenants.yaml: |
                         path to the Secret's `uri` and `jdbc-url` as the parameter sslrootcert. At most 1024
                         characters.
                       maxLength: 1024
+                      minLength: 1
+                      type: string
+                    database:
+                      description: >-
+                        Another database on the same Instance, for the Secret's `database`, `uri` and
+                        `jdbc-url` to name. Covenant grants nothing there: the Tenant is Ready only while
+                        that database's owner lets its role connect. A lower-case letter, then lower-case
+                        letters, digits and `_`. Omitted: the Tenant's own database.
+                      maxLength: 63
                       minLength: 1
                       type: string
                     keys:
@@ -2946,7 +2953,7 @@ monitoring/prometheus-rule.yaml: |
             expr: >-
               max by (kind, reason) (
               covenant_not_ready{reason=~"InvalidSpec|Conflict|ImportRefused|InstanceNotFound|InstanceDeleting|DatabaseDeleting"}
-              or covenant_not_ready{reason=~"NotAvailable|SecretNameTaken|ExtensionNotAvailable|AdmissionDenied|AdmissionUnavailable"}
+              or covenant_not_ready{reason=~"NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable"}
               or covenant_not_ready{reason=~"ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing"}
               ) > 0
             for: 1h

@@ -29,13 +29,12 @@ spec:
     - jsonPath: .spec.endpoint.host
       name: Endpoint
       type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
-    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
-      name: Reason
-      priority: 1
-      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:

@@ -34,13 +34,12 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
-    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
-      name: Reason
-      priority: 1
-      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -106,6 +105,15 @@ spec:
                       path to the Secret's `uri` and `jdbc-url` as the parameter sslrootcert. At most 1024
                       characters.
                     maxLength: 1024
+                    minLength: 1
+                    type: string
+                  database:
+                    description: >-
+                      Another database on the same Instance, for the Secret's `database`, `uri` and
+                      `jdbc-url` to name. Covenant grants nothing there: the Tenant is Ready only while
+                      that database's owner lets its role connect. A lower-case letter, then lower-case
+                      letters, digits and `_`. Omitted: the Tenant's own database.
+                    maxLength: 63
                     minLength: 1
                     type: string
                   keys:

@@ -282,7 +282,7 @@ groups:
         expr: >-
           max by (kind, reason) (
           covenant_not_ready{reason=~"InvalidSpec|Conflict|ImportRefused|InstanceNotFound|InstanceDeleting|DatabaseDeleting"}
-          or covenant_not_ready{reason=~"NotAvailable|SecretNameTaken|ExtensionNotAvailable|AdmissionDenied|AdmissionUnavailable"}
+          or covenant_not_ready{reason=~"NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable"}
           or covenant_not_ready{reason=~"ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing"}
           ) > 0
         for: 1h

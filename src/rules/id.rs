@@ -98,7 +98,7 @@ rules! {
     TenantReferenceName = "tenant/reference-name", [Cel, Webhook, Controller], "The Instance, Database and Secret names in a Tenant are valid Kubernetes object names.";
     TenantExtensionName = "tenant/extension-name", [Cel, Webhook, Controller], "An extension name consists of letters, digits and underscores, with single hyphens between them.";
     TenantLocale = "tenant/locale", [Cel, Webhook, Controller], "provision.locale is a well-formed locale name.";
-    TenantDelivery = "tenant/delivery", [Webhook, Controller], "delivery has an absolute caPath, valid new keys, known placeholders, and no reserved label or annotation.";
+    TenantDelivery = "tenant/delivery", [Webhook, Controller], "delivery has a valid, unreserved database name, an absolute caPath, valid new keys, known placeholders, and no reserved label or annotation.";
     TenantRotation = "tenant/rotation", [Webhook, Controller], "rotation has Go durations: every is at least 1h, and maxOverlap at least minOverlap.";
     TenantHook = "tenant/hook", [Webhook], "A Tenant should not be a hook of Argo CD or Helm, which delete their hooks; it gets a warning.";
 

@@ -10,6 +10,7 @@ use crate::rules::{alerts, text};
 const SILENT: &[(Kind, &str, &str)] = &[
     (PostgreSQLDatabase, "Released", "keeping the data is the purpose of Retain"),
     (PostgreSQLDatabase, "ServerUnreachable", "its Instance has the alert"),
+    (PostgreSQLTenant, "InstanceNotReady", "its Instance has the alert"),
     (PostgreSQLTenant, "DatabaseLost", "its Database has the alert, or else the phase Lost"),
     (PostgreSQLTenant, "CredentialRefused", "its Database has the alert"),
 ];

@@ -80,9 +80,9 @@ async fn lists_have_the_expected_columns() {
         shown,
         [
             "Name Ready Reason Secret Missing Violations Age",
-            "Name Ready Version Endpoint Age",
+            "Name Ready Version Endpoint Reason Age",
             "Name Instance Database Role Policy Phase Tenant Ready Age",
-            "Name Phase Database Secret Ready Age",
+            "Name Phase Database Secret Ready Reason Age",
         ]
     );
 }

@@ -1,9 +1,10 @@
 use std::process::Command;
 use std::time::Duration;
 
+use covenant::api::conditions::InstanceReason;
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::controller::database::postgres::{Login, PgErrorKind, Session};
-use covenant::controller::database::provision::{Endpoint, marker};
+use covenant::controller::database::provision::{Endpoint, marker, server_faults};
 use covenant::controlplane::postgresql::{Options, PostgreSql};
 
 use crate::server::{Server, kind, servers};
@@ -102,4 +103,14 @@ async fn hung_server_times_out() {
     assert!(session.is_closed());
     drop(frozen);
     server.administrator().await.server_info().await.unwrap();
+}
+
+#[tokio::test]
+#[ignore = "slow"]
+async fn a_server_that_is_too_old_is_reported_as_such() {
+    let server = Server { major: 12, server: start(12, "") };
+    let session =
+        server.login(&server.administrator, &server.administrator_password, "postgres").await.unwrap();
+    let faults = server_faults(&session.server_info().await.unwrap());
+    assert_eq!(faults[0].0, InstanceReason::VersionNotSupported, "{faults:?}");
 }

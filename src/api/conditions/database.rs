@@ -163,6 +163,9 @@ ready_reasons! {
         /// False: the Instance that the tenant asks for does not exist.
         InstanceNotFound: Progressing
             => "correct the name of the Instance in spec, or ask the platform team to create it",
+        /// False: the Tenant is bound, but its database cannot be created or verified until its Instance is Ready. The message
+        /// has the Instance's reason.
+        InstanceNotReady: Progressing => "give the message to the platform team, who must repair the Instance or its server",
         /// False: the Instance that the tenant asks for is being deleted.
         InstanceDeleting: Degraded => "choose another Instance, or ask the platform team",
         /// False: the Tenant cannot get the database that it requests. There are three possible causes. The requested
@@ -196,9 +199,13 @@ ready_reasons! {
         /// False: an extension of `spec.extensions` is not installed on the server, or may not be used.
         ExtensionNotAvailable: Degraded
             => "take the extension out of spec.extensions, or ask the platform team to install it on the server",
+        /// False: the Secret is delivered, but its login cannot connect to the database in `spec.delivery.database`, or was not
+        /// tried there yet.
+        DatabaseNotAccessible: Progressing
+            => "have the owner of that database run the GRANT in the message; the controller retries within a minute",
         /// False: the name of the Tenant's Secret is taken by a Secret that was not created for this Tenant. Covenant does
         /// not modify that Secret.
-        SecretNameTaken: Degraded => "delete or rename the Secret that is in the way, if nobody needs it",
+        SecretNameTaken: Degraded => "delete the Secret that is in the way, or set another spec.secretName while the Tenant is Pending",
         /// False: the External Secrets Operator has not written the current credential into the Secret yet.
         DeliveryPending: Progressing => "wait a moment; if this persists, ask the platform team whether the operator runs",
         /// False: the Secret cannot be written, by the controller or by the External Secrets Operator; the message says why.

@@ -35,13 +35,12 @@ use super::postgresql_database::effective::ReclaimPolicy;
     ),
     printcolumn(name = "Version", type_ = "string", json_path = ".status.postgresqlVersion"),
     printcolumn(name = "Endpoint", type_ = "string", json_path = ".spec.endpoint.host"),
-    printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
     printcolumn(
         name = "Reason",
         type_ = "string",
-        json_path = ".status.conditions[?(@.type==\"Ready\")].reason",
-        priority = 1
-    )
+        json_path = ".status.conditions[?(@.type==\"Ready\")].reason"
+    ),
+    printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp")
 )]
 pub struct PostgreSQLInstanceSpec {
     /// Where the server listens and how its identity is verified. Required. After a change, Covenant inspects the server

@@ -38,6 +38,12 @@ pub const OWNER: &str = "owner";
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DeliverySpec {
+    /// Another database on the same Instance, for the Secret's `database`, `uri` and `jdbc-url` to name. Covenant grants
+    /// nothing there: the Tenant is Ready only while that database's owner lets its role connect. A lower-case letter, then
+    /// lower-case letters, digits and `_`. Omitted: the Tenant's own database.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63))]
+    pub database: Option<String>,
     /// Where the application's container mounts the Secret's `ca.crt`: an absolute path such as `/bindings/db/ca.crt`. If
     /// the Instance has a CA, Covenant adds this path to the Secret's `uri` and `jdbc-url` as the parameter sslrootcert. At
     /// most 1024 characters.

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use super::api::Api;
 use super::backend::{Change, Report};
 use super::binding::{
-    Context, Crds, Delivery, LiveReads, Metadata, Object, ObjectKey, Outcome, Read, Resource, StepName,
-    Tried, Write,
+    Context, Crds, Delivery, LiveReads, Metadata, Object, ObjectKey, Outcome, Read, Resource, SecretName,
+    StepName, Tried, Write,
 };
 use super::controller::Shared;
 use super::store::{BackendCall, Plan};
@@ -88,7 +88,7 @@ impl<'a> Reconcile<'a> {
             api: Api::new(shared),
             permit: None,
             reads: LiveReads::new(key.clone()),
-            context: Context::default(),
+            context: Context { secret_name: SecretName::Due, ..Context::default() },
             delivery: None,
             failed_write,
             error: None,
@@ -265,6 +265,17 @@ impl<'a> Reconcile<'a> {
                 shared.update(|store| store.test_if_needed(&job.database, &delivery));
                 self.delivery = Some(delivery);
             }
+            BackendCall::CheckSecretName(wanted) => {
+                self.acquire_permit().await;
+                self.context.secret_name = match backend.is_secret_name_taken(&wanted).await {
+                    Ok(true) => SecretName::Taken,
+                    Ok(false) => SecretName::Free,
+                    Err(error) => {
+                        self.error = Some(error);
+                        SecretName::Unknown
+                    }
+                };
+            }
             BackendCall::Withdraw(tenant) => {
                 self.acquire_permit().await;
                 let withdrawn = backend.withdraw(&tenant).await;
@@ -286,7 +297,8 @@ impl<'a> Reconcile<'a> {
             controller.metrics.change(kind);
             if kind.has_event() {
                 let regarding = super::api::reference(object);
-                controller.events.record(&regarding, Importance::Normal, "Reconcile", change, &message);
+                let importance = if kind.is_warning() { Importance::Warning } else { Importance::Normal };
+                controller.events.record(&regarding, importance, "Reconcile", change, &message);
             }
         }
         report.result

@@ -69,7 +69,18 @@ pub fn tenant(object: &Value, world: &dyn World) -> Findings {
         database_ref(object, &tenant, name, world, &mut findings);
     }
     findings.extend(delivered_names(object, &tenant, world));
+    if let Some(finding) = shared_database(&tenant, world) {
+        findings.push(finding);
+    }
     findings
+}
+
+/// Checks that `spec.delivery.database` is not the Instance's `endpoint.database`.
+fn shared_database(tenant: &EffectiveTenant<'_>, world: &dyn World) -> Option<Finding> {
+    let name = raw::text(tenant.delivery, "database")?;
+    let instance = world.find(Kind::PostgreSQLInstance, "", instance_of(tenant, world)?)?;
+    let own = EffectiveInstance::of_object(instance).database;
+    reserved_by(own, name, RuleId::TenantReservedName, "spec.delivery.database")
 }
 
 /// Checks that no Database or Tenant uses the Instance's `endpoint.database`, which Covenant itself connects to.

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::identifier::{self, Purpose};
 use super::invalid;
 use crate::api::postgresql_tenant::delivery::{STANDARD_KEYS, Segment, placeholders, segments};
 use crate::api::{Message, names, raw, texts};
@@ -21,6 +22,13 @@ const RESERVED_DOMAINS: [&str; 4] = ["kubernetes.io", "k8s.io", names::DATABASE_
 const MAX_ENTRIES: usize = 32;
 
 pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
+    identifier::check(
+        RULE,
+        Purpose::Database,
+        raw::text(delivery, "database"),
+        "spec.delivery.database",
+        findings,
+    );
     if let Some(path) = raw::text(delivery, "caPath").filter(|path| !path.is_empty()) {
         findings.extend(ca_path(path).into_iter().collect());
     }
@@ -118,6 +126,7 @@ mod tests {
     #[test]
     fn typical_delivery_settings_are_accepted() {
         let delivery = json!({
+            "database": "orders",
             "caPath": "/bindings/db/ca.crt",
             "keys": {"DATABASE_URL": "${uri}", "db.json": "{\"a\": \"${password-encoded}\"} $HOME {{ x }}", "empty": ""},
             "labels": {"app.kubernetes.io/part-of": "shop", "cluster.x-k8s.io/name": "a", "team": ""},
@@ -129,6 +138,8 @@ mod tests {
     #[test]
     fn each_mistake_is_named() {
         for (delivery, expected) in [
+            (json!({"database": "Orders-DB"}), "for example 'orders_db'"),
+            (json!({"database": "template1"}), "spec.delivery.database: Invalid value"),
             (json!({"caPath": "ca.crt"}), "absolute path"),
             (json!({"caPath": "/bindings/db/"}), "absolute path of the file"),
             (json!({"caPath": "/bindings/db"}), "add '/ca.crt'"),

@@ -27,6 +27,7 @@ pub const ORDER: &[&str] = &[
     "spec.extensions",
     "spec.secretName",
     "spec.delivery",
+    "spec.delivery.database",
     "spec.delivery.caPath",
     "spec.delivery.keys",
     "spec.delivery.labels",

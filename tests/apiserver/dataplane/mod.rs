@@ -26,6 +26,7 @@ mod rotation;
 mod rules;
 mod scale;
 mod settings;
+mod slips;
 #[path = "../../support/statements.rs"]
 mod statements;
 mod states;

@@ -12,6 +12,8 @@ use super::world::{World, on_each, server};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message};
 
 const PAGE: &str = include_str!("../../../docs/postgresql-recipes.md");
+/// Part of the message of a Tenant that may not connect to its `spec.delivery.database`.
+const NOT_GRANTED: &str = "GRANT CONNECT ON DATABASE";
 
 /// Returns the code blocks of the page's section `heading`. Panics unless there are exactly `N`, so that no new block goes
 /// untested.
@@ -22,12 +24,12 @@ fn blocks<const N: usize>(heading: &str) -> [&'static str; N] {
     code.collect::<Vec<_>>().try_into().expect("as many blocks as the test runs")
 }
 
-/// Creates a Tenant from its manifest, and returns it as `namespace/name` once it is Ready.
-fn create(world: &World, manifest: &str, namespace: &str) -> String {
+/// Creates a Tenant from its manifest, and returns it as `namespace/name` once its Ready message contains `part`.
+fn create(world: &World, manifest: &str, namespace: &str, part: &str) -> String {
     let name =
         world.lab.kubectl(&["create", "-n", namespace, "-f-", "-ojsonpath={.metadata.name}"], Some(manifest));
     let tenant = format!("{namespace}/{name}");
-    world.lab.until_reason(TENANT, &tenant, "Ready");
+    world.until_says(TENANT, &tenant, part);
     tenant
 }
 
@@ -90,27 +92,31 @@ fn readers_and_a_second_namespace_keep_their_access_until_it_is_revoked() {
     on_each("sharing", |world| {
         let (lab, administrator) = (&world.lab, &world.server.administrator);
         let query = |uri: &str, sql: &str| query(world, &world.server.authority, uri, sql);
-        let [create_analyst, grant_analyst, may_signal] = blocks("With a role of the administrator's");
+        let [create_analyst, may_signal] = blocks("With a role of the administrator's");
         let [reports_manifest, grant_reports, revoke_reports] = blocks("With a second Tenant");
-        let [packer_manifest, grant_packer, revoke_packer] = blocks("A second namespace");
+        let [let_packer_write] = blocks("A second namespace");
+        let grant_analyst = grant_reports.replace("reports", "analyst");
+        let [packer_manifest, grant_packer, revoke_packer] =
+            [reports_manifest, grant_reports, revoke_reports].map(|block| block.replace("reports", "packer"));
         let warehouse = format!("{}-warehouse", lab.namespace);
         lab.another_namespace(&warehouse);
         world.tenant("orders", &rotating_database());
-        let reports = create(world, reports_manifest, &lab.namespace);
-        let packer = create(world, &packer_manifest.replace("warehouse", &warehouse), &warehouse);
+        let reports = create(world, reports_manifest, &lab.namespace, NOT_GRANTED);
+        let packer = create(world, &packer_manifest, &warehouse, NOT_GRANTED);
         let password = &world.server.administrator_password;
         assert!(world.server.psql_as(administrator, password, "postgres", create_analyst).is_success());
         let analyst =
             format!("postgresql://analyst:replace-this-password@localhost:{}/orders", world.server.port);
-        let uri = |tenant: &str| key(world, tenant, "orders-uri");
+        let uri = |tenant: &str| key(world, tenant, "uri");
 
         // The grants must also cover tables that are created after a rotation. So run the grants with one of the two login
         // roles of `orders`, and create the table `later` with the other.
         create_table(world, "earlier");
         rotate(world, "orders", "1");
-        as_owner(world, &[grant_analyst, grant_reports, grant_packer].concat());
+        as_owner(world, &[&grant_analyst, grant_reports, &grant_packer, let_packer_write].concat());
         for tenant in [&reports, &packer] {
             rotate(world, tenant, "1");
+            lab.until_reason(TENANT, tenant, "Ready");
         }
         rotate(world, "orders", "2");
         create_table(world, "later");
@@ -123,15 +129,29 @@ fn readers_and_a_second_namespace_keep_their_access_until_it_is_revoked() {
             }
         }
 
-        for (tenant, revoke) in [(&reports, revoke_reports), (&packer, revoke_packer)] {
+        // The reader can dump the database, also with a schema that is newer than the grants.
+        as_owner(
+            world,
+            "CREATE SCHEMA audit; CREATE TABLE audit.log (id serial); INSERT INTO audit.log DEFAULT VALUES",
+        );
+        let dump = shell(world, &world.server.authority, r#"pg_dump "$URI""#, &[("URI", &uri(&reports))]);
+        assert!(dump.status.success(), "{}", String::from_utf8_lossy(&dump.stderr));
+        assert!(String::from_utf8_lossy(&dump.stdout).contains("setval('audit.log_id_seq', 1"));
+        query(&uri(&reports), "CREATE TEMPORARY TABLE scratch AS TABLE later").unwrap();
+        as_owner(world, "DROP SCHEMA audit CASCADE");
+
+        for (tenant, revoke) in [(&reports, revoke_reports), (&packer, &revoke_packer)] {
             as_owner(world, revoke);
             assert!(query(&uri(tenant), "SELECT 1").unwrap_err().contains("permission denied"));
+            // Restart the controller instead of waiting for its next check.
+            world.restart_with(Vec::new());
+            world.until_says(TENANT, tenant, NOT_GRANTED);
             lab.until_gone(DATABASE, &world.drop_tenant(tenant));
         }
 
         // Delete the Tenant `reports` while its role still has grants in the database `orders`. Dropping the role is blocked
         // until an administrator runs the SQL from the status message.
-        create(world, reports_manifest, &lab.namespace);
+        create(world, reports_manifest, &lab.namespace, NOT_GRANTED);
         as_owner(world, grant_reports);
         let (former, database) = (uri(&reports), world.drop_tenant(&reports));
         let blocked = message(&lab.until_reason(DATABASE, &database, "DropBlocked"));
@@ -145,14 +165,16 @@ fn readers_and_a_second_namespace_keep_their_access_until_it_is_revoked() {
         lab.until_gone(DATABASE, &database);
 
         // Delete the Tenant `orders` while the analyst's role and the Tenant `reports` are still connected to its database.
-        create(world, reports_manifest, &lab.namespace);
+        create(world, reports_manifest, &lab.namespace, NOT_GRANTED);
         as_owner(world, grant_reports);
         world.sql("postgres", &may_signal.replace("platform_admin", administrator));
         let analyst = json!({"username": "analyst", "password": "replace-this-password"});
         let _sessions =
             [analyst, world.secret("reports")].map(|login| world.session(&login, "orders", "TABLE later"));
         lab.until_gone(DATABASE, &world.drop_tenant("orders"));
-        assert!(world.logs_in(&world.secret("reports")));
+        let mut own = world.secret("reports");
+        own["database"] = json!("reports");
+        assert!(world.logs_in(&own));
         lab.until_gone(DATABASE, &world.drop_tenant(&reports));
         assert_nothing_is_left(world, "administrator analyst");
     });
@@ -180,7 +202,7 @@ fn a_copy_for_a_preview_is_independent_of_its_source() {
             world,
             "CREATE INDEX ON items USING gin (item gin_trgm_ops); GRANT SELECT ON items TO analyst",
         );
-        let preview = create(world, manifest, &lab.namespace);
+        let preview = create(world, manifest, &lab.namespace, "is delivered in");
         for tenant in ["orders", &preview] {
             rotate(world, tenant, "1");
         }

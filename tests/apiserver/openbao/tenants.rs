@@ -250,7 +250,7 @@ fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
         "shop",
         &json!({"provision": {"instanceRef": {"name": "main"}}, "secretName": "login"}),
     );
-    let objects = [("externalsecret", DELIVERED), ("secret", "login")];
+    let objects = [("secret", "login"), ("externalsecret", DELIVERED)];
     for (kind, name) in objects {
         platform.until_says(TENANT, "shop", "SecretNameTaken", &format!("kubectl delete {kind} {name}"));
         assert!(platform.object(kind, name)["metadata"]["ownerReferences"].is_null());
@@ -258,7 +258,7 @@ fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
     }
     lab.until_reason(TENANT, "shop", "Ready");
     let uid_of = |kind, name| platform.object(kind, name)["metadata"]["uid"].as_str().map(str::to_owned);
-    for (kind, name) in objects.into_iter().rev() {
+    for (kind, name) in objects {
         let before = uid_of(kind, name);
         platform.delete(kind, name);
         eventually(name, || uid_of(kind, name).filter(|uid| Some(uid) != before.as_ref()));

@@ -208,7 +208,10 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
     let is_done = |(stored, now): &(Value, Value)| {
         let is_checked = stored["kind"] != "SecretContract"
             || now["status"]["lastCheckedTime"] != stored["status"]["lastCheckedTime"];
-        is_checked && now["status"]["phase"] == stored["status"]["phase"] && ready(now) == ready(stored)
+        // The one Tenant that waited was on the unreachable server. It now has a reason that says so.
+        let expected = ready(stored)
+            .map(|reason| if reason == "BindingComplete" { json!("InstanceNotReady") } else { reason });
+        is_checked && now["status"]["phase"] == stored["status"]["phase"] && ready(now) == expected
     };
     let port = json!(STANDARD.encode(main.port.to_string()));
     eventually("every delivered Secret has the new port", || {

@@ -37,6 +37,8 @@ closed_words! {
         RoleDropped,
         /// A Tenant's Secret was created or changed.
         SecretDelivered,
+        /// Someone had edited the data of a Tenant's Secret, and it was put back.
+        SecretEditUndone,
     }
 }
 
@@ -50,7 +52,13 @@ impl ChangeKind {
                 | Self::LoginClosed
                 | Self::DatabaseDropped
                 | Self::SecretDelivered
+                | Self::SecretEditUndone
         )
+    }
+
+    /// Whether the Event's type is Warning instead of Normal.
+    pub(crate) const fn is_warning(self) -> bool {
+        matches!(self, Self::SecretEditUndone)
     }
 }
 

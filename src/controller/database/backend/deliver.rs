@@ -11,13 +11,17 @@ use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret;
 use crate::controller::database::binding::{Database, Delivery, Instance, Tenant};
 use crate::controller::database::credentials::{Credential, StoreError, Stored};
-use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret};
+use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret, Written};
 use crate::controller::database::duties::{Facts, LoginDigest, Scope, UNTESTED};
 use crate::controller::database::provision::Endpoint;
 use crate::controller::database::rotation::Method;
 use crate::process::clock;
 use crate::rules::conditions::time;
 use crate::rules::facts::{Lookup, ReadFailure};
+use crate::rules::text;
+
+/// The maximum number of edited keys that an Event lists.
+const LISTED_KEYS: usize = 5;
 
 impl PostgresBackend {
     /// Writes the verified credential to the Tenant's Secret. See [`Backend::deliver`](super::Backend::deliver).
@@ -68,13 +72,10 @@ impl PostgresBackend {
         }
         let external = ExternalSecret { name: &name, delivery: &delivery };
         match self.write_secret(tenant, &external, &stored, tested.may_replace(login)).await {
-            Ok(is_new) => {
+            Ok(written) => {
                 self.tested.lock().entry(uid.clone()).or_default().record_delivery(login);
-                if is_new {
-                    let message =
-                        format!("Secret {secret:?} has the login for database {:?}.", database.database);
-                    changes.push(Change { kind: ChangeKind::SecretDelivered, message });
-                }
+                let named = tenant.shared_database(database).unwrap_or(&database.database);
+                changes.extend(change(written, &secret, named));
                 let (answered, login) = rotation_status(tenant, database, &stored.credential);
                 Ok(Some(Delivery::Delivered { secret, credential_url: stored.url(), answered, login }))
             }
@@ -85,28 +86,29 @@ impl PostgresBackend {
         }
     }
 
-    /// Writes the Secret, or an ExternalSecret for a credential in OpenBao. Returns whether the Secret has changed.
+    /// Writes the Secret, or an ExternalSecret for a credential in OpenBao.
     async fn write_secret(
         &self,
         tenant: &Tenant,
         external: &ExternalSecret<'_>,
         stored: &Stored,
         may_replace_login: bool,
-    ) -> Result<bool, DeliveryError> {
+    ) -> Result<Written, DeliveryError> {
         if let Some(entry) = stored.entry() {
             external.sync(&self.client, entry, may_replace_login).await?;
             // The External Secrets Operator writes the Secret asynchronously, so this call cannot see whether it changed.
             // Assume that it did if the Tenant was still waiting for the Secret.
             let pending = TenantReason::DeliveryPending.as_str();
             let was_pending = tenant.status.conditions.iter().any(|condition| condition.reason == pending);
-            return Ok(was_pending || tenant.status.binding.is_none());
+            let is_new = was_pending || tenant.status.binding.is_none();
+            return Ok(if is_new { Written::Secret } else { Written::Nothing });
         }
         self.check_guard().await?;
-        let has_changed = delivery::sync(&self.client, external.delivery, may_replace_login).await?;
+        let written = delivery::sync(&self.client, external.delivery, may_replace_login).await?;
         if self.credentials.has_openbao() || tenant.status.credential_url.is_some() {
             external.withdraw(&self.client).await?;
         }
-        Ok(has_changed)
+        Ok(written)
     }
 
     /// Fails if the admission policy that limits which Secrets this controller may write is missing. A success is cached.
@@ -136,6 +138,25 @@ impl PostgresBackend {
         let is_set = |credential: &Credential| credential.next.as_ref() != Some(&credential.password);
         Ok(stored.filter(|stored| stored.credential.evidence.is_some() && is_set(&stored.credential)))
     }
+}
+
+/// Describes a write of the Secret `secret`, which names the database `database`.
+fn change(written: Written, secret: &str, database: &str) -> Option<Change> {
+    let (kind, message) = match written {
+        Written::Nothing => return None,
+        Written::Secret => (
+            ChangeKind::SecretDelivered,
+            format!("Secret {secret:?} has the login for database {database:?}."),
+        ),
+        Written::OverEdits(keys) => {
+            let keys = text::listed(keys.iter().map(String::as_str), LISTED_KEYS);
+            let message = format!(
+                "An edit of {keys} in Secret {secret:?} was undone. To add keys, use spec.delivery.keys of the PostgreSQLTenant."
+            );
+            (ChangeKind::SecretEditUndone, message)
+        }
+    };
+    Some(Change { kind, message })
 }
 
 /// Collects everything that is needed to write the Tenant's Secret, which has the name `secret`.

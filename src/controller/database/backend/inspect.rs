@@ -63,11 +63,25 @@ async fn server_info(connection: &mut Connection<'_>) -> Result<ServerInfo, Unus
     // Reconnect, because an open session would hide an expired certificate, a changed password or changed settings.
     connection.close().await;
     let session = connection.administrator().await.map_err(refused)?;
-    let info = session.server_info().await.map_err(refused)?;
+    let info = session.server_info().await.map_err(query_failed)?;
     let errors = server_faults(&info);
     let Some(&(reason, _)) = errors.first() else { return Ok(info) };
     let texts: Vec<String> = errors.into_iter().map(|(_, text)| text).collect();
     Err(Unusable::new(reason, format!("The server cannot be used: {}.", texts.join("; "))))
+}
+
+/// Like [`refused`], for an error after the login. If the server has rejected a query, the network is not the cause.
+fn query_failed(error: PgError) -> Unusable {
+    match error.kind {
+        PgErrorKind::NotPermitted | PgErrorKind::TimedOut | PgErrorKind::Closed => refused(error),
+        _ => Unusable::new(
+            InstanceReason::ServerUnreachable,
+            format!(
+                "{}: the server answers, but rejects a query of its catalogs; check that it is a supported PostgreSQL, and read its log.",
+                error.message
+            ),
+        ),
+    }
 }
 
 /// Converts an error of the administrator's connection into a reason and a message with a remedy, for the Instance's status.

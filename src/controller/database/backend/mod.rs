@@ -23,6 +23,7 @@ mod requests;
 mod restore;
 mod run;
 mod settings;
+mod shared;
 mod stop;
 mod verify;
 
@@ -39,7 +40,7 @@ pub(crate) use self::job::Worker;
 pub(crate) use self::pool::Connection;
 use self::pool::Pool;
 pub(crate) use self::stop::Stop;
-use super::binding::{Database, Delivery, Instance, Metadata, Observation, Tenant};
+use super::binding::{Database, Delivery, Instance, Metadata, Observation, Tenant, WantedSecret};
 use super::credentials::CredentialStore;
 use super::delivery::{self, Withdrawn};
 use super::duties::{Duties, Scope, TestedLogins};
@@ -81,6 +82,12 @@ pub trait Backend: Send + Sync + 'static {
         job: &Job,
         is_verified: bool,
     ) -> Report<Result<Option<Delivery>, RequestError>>;
+
+    /// Whether a Secret that Covenant would not overwrite has the name that a new Tenant wants. The default is for a backend
+    /// that delivers no Secrets.
+    async fn is_secret_name_taken(&self, _wanted: &WantedSecret) -> Result<bool, RequestError> {
+        Ok(false)
+    }
 
     /// Deletes the ExternalSecrets of a Tenant.
     async fn withdraw(&self, tenant: &Metadata) -> Withdrawn;
@@ -225,6 +232,10 @@ impl Backend for PostgresBackend {
         let mut changes = Vec::new();
         let result = self.deliver_secret(tenant, job, is_verified, &mut changes).await;
         Report { result, changes }
+    }
+
+    async fn is_secret_name_taken(&self, wanted: &WantedSecret) -> Result<bool, RequestError> {
+        delivery::is_name_taken(&self.client, wanted).await
     }
 
     async fn withdraw(&self, tenant: &Metadata) -> Withdrawn {

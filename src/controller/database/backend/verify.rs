@@ -8,6 +8,7 @@ use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
 use crate::controller::database::provision::{Found, twin_tables_note};
+use crate::rules::suggestion;
 
 /// What logging in as the database's role has shown.
 #[derive(Default)]
@@ -93,7 +94,7 @@ impl Worker<'_> {
         let errors = self.create_extensions_as_role(session, wanted).await?;
         let errors = self.create_extensions_as_administrator(connection, errors).await?;
         let is_there = |name: &&String| !errors.iter().any(|(missing, _)| missing == name);
-        let text = errors.iter().map(|(name, error)| missing_extension(name, error, database));
+        let text = errors.iter().map(|(name, error)| self.missing_extension(name, error));
         let text = text.collect::<Vec<_>>().join("; ");
         let verification = Verification {
             extensions: wanted.iter().filter(is_there).cloned().collect(),
@@ -168,14 +169,26 @@ impl Worker<'_> {
         };
         LoginCheck { verification, ..LoginCheck::default() }
     }
-}
 
-fn missing_extension(name: &str, error: &PgError, database: &str) -> String {
-    let remedy = match error.kind {
-        PgErrorKind::NotAvailable | PgErrorKind::Missing => {
-            "the server does not have it: an administrator of the server installs it, or it is taken out of spec.extensions".to_owned()
-        }
-        _ => format!("an administrator of the server runs CREATE EXTENSION {name:?} CASCADE in the database {database:?}"),
-    };
-    format!("Extension {name:?} is not installed ({}): {remedy}", error.message)
+    /// The message for an extension that could not be installed.
+    fn missing_extension(&self, name: &str, error: &PgError) -> String {
+        let available =
+            self.instance.status.available_extensions.iter().map(|extension| extension.name.as_str());
+        let remedy = match error.kind {
+            PgErrorKind::NotAvailable | PgErrorKind::Missing => {
+                if let Some(similar) = suggestion::nearest(name, available).filter(|similar| *similar != name)
+                {
+                    return format!(
+                        "The server has no extension {name:?}. Did you mean {similar:?}? Correct spec.extensions"
+                    );
+                }
+                "the server does not have it: an administrator of the server installs it, or it is taken out of spec.extensions".to_owned()
+            }
+            _ => format!(
+                "an administrator of the server runs CREATE EXTENSION {name:?} CASCADE in the database {:?}",
+                self.database.database
+            ),
+        };
+        format!("Extension {name:?} is not installed ({}): {remedy}", error.message)
+    }
 }

@@ -1,6 +1,6 @@
 //! The planners' input other than the cached objects in the [`Graph`](super::Graph).
 
-use super::observation::{Crds, Delivery, Observation, Withdrawal};
+use super::observation::{Crds, Delivery, Observation, SecretName, Withdrawal};
 use super::outcome::{Outcome, Tried};
 use super::step::StepName;
 
@@ -11,6 +11,8 @@ pub struct Context {
     pub observation: Observation,
     /// The state of the Tenant's Secret.
     pub delivery: Delivery,
+    /// Whether the name of a new Tenant's Secret is free.
+    pub secret_name: SecretName,
     /// Whether the ExternalSecrets of a Tenant that is being deleted were removed.
     pub withdrawal: Withdrawal,
     /// Whether Covenant's CRDs are being deleted, if this reconcile has checked.

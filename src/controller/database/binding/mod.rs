@@ -67,7 +67,10 @@ pub use graph::{Graph, Object};
 pub use instance::plan as plan_instance;
 pub use live::{LiveReads, Read};
 pub use objects::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant, tenant_key};
-pub use observation::{Crds, Delivery, InstanceObservation, Observation, Verification, Withdrawal};
+pub use observation::{
+    Crds, Delivery, InstanceObservation, Observation, SecretName, SharedDatabase, Verification, WantedSecret,
+    Withdrawal,
+};
 pub use outcome::{Outcome, Tried};
 pub use step::{Act, Event, EventReason, Operation, Status, Step, StepName, Write};
 pub use tenant::plan as plan_tenant;

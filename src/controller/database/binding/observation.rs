@@ -98,10 +98,21 @@ pub struct Verification {
     pub extensions: Vec<String>,
     /// A message about the requested extensions that are not installed.
     pub missing_extensions: Option<String>,
+    /// The result of logging in to the database in the Tenant's `spec.delivery.database`.
+    pub shared_database: Option<SharedDatabase>,
     /// The connection limit that Covenant has set on the login role.
     pub connection_limit: Option<i32>,
     /// A warning for the Ready condition.
     pub note: Option<String>,
+}
+
+/// The result of logging in to the database that a Tenant's `spec.delivery.database` names.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SharedDatabase {
+    /// The name of that database.
+    pub name: String,
+    /// Why the login was refused, with the remedy. `None` if it worked.
+    pub refusal: Option<String>,
 }
 
 impl Verification {
@@ -180,6 +191,33 @@ pub enum Delivery {
         /// The message for the Ready condition.
         message: String,
     },
+}
+
+/// Whether the name of a new Tenant's Secret is free. It is checked before binding begins, while the name can still be edited.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum SecretName {
+    /// The Secret must be looked up now.
+    Due,
+    /// The lookup failed. A later reconcile retries.
+    Unknown,
+    /// No foreign Secret has the name.
+    #[default]
+    Free,
+    /// A Secret that Covenant will not overwrite has the name.
+    Taken,
+}
+
+/// The Secret that a new Tenant will get.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WantedSecret {
+    /// The Tenant's namespace.
+    pub namespace: String,
+    /// The Secret's name.
+    pub name: String,
+    /// The host of the Tenant's server.
+    pub host: String,
+    /// The role that owns the Tenant's database.
+    pub login_role: String,
 }
 
 /// The progress of deleting a terminating Tenant's ExternalSecrets.

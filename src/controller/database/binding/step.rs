@@ -36,6 +36,8 @@ pub enum Act {
     Provision,
     /// Drop a database.
     Drop,
+    /// Look up whether the name of a new Tenant's Secret is free.
+    CheckSecretName,
     /// Create or update a Tenant's Secret.
     Deliver,
     /// Delete the ExternalSecrets of a Tenant.

@@ -12,6 +12,7 @@ pub(super) use self::database::*;
 pub(super) use self::duties::*;
 use super::claims::{Claim, ClaimKind};
 use super::objects::{Database, Target};
+use super::observation::WantedSecret;
 use crate::api::names::HAND_BACK_ANNOTATION;
 use crate::api::refs::TenantRef;
 use crate::rules::text;
@@ -95,6 +96,23 @@ pub(super) fn left_by_former_tenant(name: &str) -> String {
 
 pub(super) const STATUS_WAS_RESTORED: &str = "The status came from a former PostgreSQLTenant of this name, and was discarded. \
     This message then shows the next step.";
+
+pub(super) fn secret_name_is_taken(wanted: &WantedSecret) -> String {
+    let WantedSecret { namespace, name, .. } = wanted;
+    format!(
+        "Secret {namespace}/{name} exists and was not made for this tenant, so it stays as it is. Nothing has been created yet. \
+         Set spec.secretName to another name, or save what you need of the Secret and delete it: kubectl delete secret {name} \
+         --namespace {namespace}"
+    )
+}
+
+/// The message for a recreated Tenant while its predecessor's Database is being deleted. `progress` is that Database's message.
+pub(super) fn former_is_being_deleted(name: &str, progress: &str) -> String {
+    from_server(&format!(
+        "This tenant waits until {} of a former tenant of this name is gone. {progress}",
+        database(name)
+    ))
+}
 
 pub(super) fn superseded(unused: &str) -> String {
     format!(
@@ -256,6 +274,26 @@ pub(super) fn waits_for_server(message: &str) -> String {
         "The binding is complete, and the database is made as soon as its server can be used. {}",
         foreign(message)
     )
+}
+
+/// The message for a Tenant whose Instance is not Ready. `reason` and `message` are the Instance's.
+pub(super) fn instance_not_ready(name: &str, reason: &str, message: &str) -> String {
+    format!(
+        "PostgreSQLInstance \"{name}\" is not Ready ({reason}), and the database is made as soon as it is. Tell the platform's \
+         administrators: {}",
+        foreign(message)
+    )
+}
+
+pub(super) fn shared_database_untried(name: &str) -> String {
+    format!(
+        "The Secret is delivered. Its login is still to be tried in the database \"{name}\" of spec.delivery.database."
+    )
+}
+
+/// A stored message without the notes that were appended to it.
+pub(super) fn without_notes(message: &str) -> String {
+    message.split(" Note: ").next().unwrap_or_default().to_owned()
 }
 
 pub(super) fn extension_to_come(name: &str) -> String {

@@ -100,8 +100,9 @@ impl<'a> Delivery<'a> {
         let Endpoint { host, address, port, ssl_mode, authorities } = self.endpoint;
         let ca_in_use = authorities.as_ref().filter(|_| *ssl_mode != SslMode::Disable);
         let uri_host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
+        let database = self.spec.database.as_deref().unwrap_or(self.database);
         let mut server =
-            format!("{uri_host}:{port}/{}?sslmode={}", escape(self.database).as_str(), ssl_mode.as_str());
+            format!("{uri_host}:{port}/{}?sslmode={}", escape(database).as_str(), ssl_mode.as_str());
         if let (Some(_), Some(path)) = (ca_in_use, &self.spec.ca_path) {
             server = format!("{server}&sslrootcert={}", escape(path).replace("%2F", "/"));
         }
@@ -115,7 +116,7 @@ impl<'a> Delivery<'a> {
             ("provider", text("covenant")),
             ("host", text(host)),
             ("port", text(&port.to_string())),
-            ("database", text(self.database)),
+            ("database", text(database)),
             ("username", text(username)),
             ("password", vec![Piece::Password]),
             ("uri", uri),

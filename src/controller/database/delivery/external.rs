@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 
 use super::content::Piece;
 use super::guard::check_policy;
-use super::orphan::Unowned;
+use super::orphan::Origin;
 use super::secret::{SecretStep, TYPE, is_owned};
 use super::write::{read_secret, to_error};
 use super::{Delivery, DeliveryError};
@@ -65,11 +65,11 @@ impl ExternalSecret<'_> {
     ) -> Result<(), DeliveryError> {
         let secret = read_secret(client, self.delivery).await?;
         let found = self.read(client).await?;
-        let unowned = match &found {
-            Some(found) => Unowned::of_external_secret(found),
-            None => secret.as_ref().and_then(Unowned::of_secret),
+        let origin = match &found {
+            Some(found) => Origin::of_external_secret(found),
+            None => secret.as_ref().and_then(Origin::of_secret),
         };
-        let orphaned_by = self.delivery.orphaned_by(client, unowned).await?;
+        let orphaned_by = self.delivery.orphaned_by(client, origin).await?;
         let delivery = &self.delivery.succeeding(orphaned_by.as_deref());
         ExternalSecret { name: self.name, delivery }
             .update(client, entry, secret, found, may_replace_login)

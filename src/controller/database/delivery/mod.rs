@@ -5,8 +5,10 @@
 //! the credential is stored in OpenBao, the controller writes an [`ExternalSecret`] instead.
 
 mod content;
+mod edits;
 mod external;
 mod guard;
+mod name;
 mod orphan;
 mod secret;
 mod withdraw;
@@ -15,7 +17,9 @@ mod write;
 pub use external::ExternalSecret;
 pub(super) use external::check_store;
 pub use guard::check_guard;
+pub(super) use name::is_name_taken;
 pub use secret::Delivery;
 pub use withdraw::{Withdrawn, withdraw};
+pub(super) use write::Written;
 pub use write::{DeliveryError, deliver};
 pub(super) use write::{sync, try_write};

@@ -12,24 +12,26 @@ use crate::cluster::stored_secret::StoredSecret;
 use crate::controller::database::credentials::metadata::Metadata;
 use crate::controller::database::rotation::twin_name;
 
-/// What a Secret or ExternalSecret that has Covenant's labels and no owner says about its origin.
+/// What a Secret or ExternalSecret with Covenant's type and labels says about where it came from.
 #[derive(Debug)]
-pub(super) struct Unowned {
+pub(super) struct Origin {
     tenant_uid: String,
     host: String,
     username: String,
+    has_owner: bool,
 }
 
-impl Unowned {
+impl Origin {
     pub(super) fn of_secret(secret: &StoredSecret) -> Option<Self> {
         let metadata: Metadata<'_> = secret.metadata()?;
         let is_labelled = metadata.labels.get(names::MANAGED_BY_LABEL)? == names::MANAGED_BY;
-        if secret.type_ != TYPE || !is_labelled || !metadata.owner_references.is_empty() {
+        if secret.type_ != TYPE || !is_labelled {
             return None;
         }
         let text = |key| Some(std::str::from_utf8(secret.value(key)?).ok()?.to_owned());
         let tenant_uid = metadata.labels.get(names::TENANT_UID_LABEL)?.clone();
-        Some(Self { tenant_uid, host: text("host")?, username: text("username")? })
+        let has_owner = !metadata.owner_references.is_empty();
+        Some(Self { tenant_uid, host: text("host")?, username: text("username")?, has_owner })
     }
 
     pub(super) fn of_external_secret(object: &Value) -> Option<Self> {
@@ -37,12 +39,12 @@ impl Unowned {
         let template = object.pointer("/spec/target/template");
         let is_labelled = label(names::MANAGED_BY_LABEL)? == names::MANAGED_BY;
         let has_owner = raw::items(object.get("metadata"), "ownerReferences").next().is_some();
-        if raw::text(template, "type")? != TYPE || !is_labelled || has_owner {
+        if raw::text(template, "type")? != TYPE || !is_labelled {
             return None;
         }
         let text = |key| Some(raw::text(raw::object(template, "data"), key)?.to_owned());
         let tenant_uid = label(names::TENANT_UID_LABEL)?.to_owned();
-        Some(Self { tenant_uid, host: text("host")?, username: text("username")? })
+        Some(Self { tenant_uid, host: text("host")?, username: text("username")?, has_owner })
     }
 
     /// Whether the object holds a login of the role `owner` or of its twin, on the server `host`. Labels alone are no proof:
@@ -57,9 +59,9 @@ impl Delivery<'_> {
     pub(super) async fn orphaned_by(
         &self,
         client: &Client,
-        found: Option<Unowned>,
+        found: Option<Origin>,
     ) -> Result<Option<String>, DeliveryError> {
-        let Some(found) = found else { return Ok(None) };
+        let Some(found) = found.filter(|found| !found.has_owner) else { return Ok(None) };
         if self.is_recipient(Some(&found.tenant_uid))
             || !found.is_login_of(&self.endpoint.host, self.login_role)
         {

@@ -3,7 +3,7 @@
 use kube::Client;
 
 use super::content::Data;
-use super::orphan::Unowned;
+use super::orphan::Origin;
 use super::secret::{Delivery, SecretStep, TYPE};
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;
@@ -29,18 +29,29 @@ pub enum DeliveryError {
     Unavailable(String),
 }
 
+/// What a successful delivery has done to the Secret.
+#[derive(Debug)]
+pub(crate) enum Written {
+    /// The Secret was up to date.
+    Nothing,
+    /// The Secret was created or updated.
+    Secret,
+    /// Someone had edited these keys, and they were put back.
+    OverEdits(Vec<String>),
+}
+
 /// Writes the Tenant's Secret, or restores it if it was deleted, edited or made immutable.
 pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
     sync(client, delivery, true).await.map(drop)
 }
 
-/// Like [`deliver`], but also returns whether the Secret had to be written. Unless `may_replace_login` is set, a Secret with
+/// Like [`deliver`], but also returns what had to be written. Unless `may_replace_login` is set, a Secret with
 /// another login is kept.
 pub(crate) async fn sync(
     client: &Client,
     delivery: &Delivery<'_>,
     may_replace_login: bool,
-) -> Result<bool, DeliveryError> {
+) -> Result<Written, DeliveryError> {
     write(client, delivery, may_replace_login, false).await
 }
 
@@ -54,14 +65,14 @@ async fn write(
     delivery: &Delivery<'_>,
     may_replace_login: bool,
     dry_run: bool,
-) -> Result<bool, DeliveryError> {
+) -> Result<Written, DeliveryError> {
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
     let data = delivery.data()?;
     let found = read_secret(client, delivery).await?;
-    let orphaned_by = delivery.orphaned_by(client, found.as_ref().and_then(Unowned::of_secret)).await?;
+    let orphaned_by = delivery.orphaned_by(client, found.as_ref().and_then(Origin::of_secret)).await?;
     let delivery = &delivery.succeeding(orphaned_by.as_deref());
     let written = match (delivery.step(found.as_ref(), &data), &found) {
-        (SecretStep::Keep, _) => return Ok(false),
+        (SecretStep::Keep, _) => return Ok(Written::Nothing),
         (SecretStep::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
         (SecretStep::Wait, _) => {
             let text = format!("{place} is being deleted, and a finalizer on it is blocking that");
@@ -86,7 +97,8 @@ async fn write(
     };
     let stored = written.map_err(|refusal| to_error(&place, &refusal))?;
     if delivery.step(Some(&stored), &data) == SecretStep::Keep {
-        return Ok(true);
+        let edited = found.map(|found| delivery.edited_keys(&found, &data)).unwrap_or_default();
+        return Ok(if edited.is_empty() { Written::Secret } else { Written::OverEdits(edited) });
     }
     Err(DeliveryError::Refused(format!(
         "{place} was not stored as it was written: exempt it from the admission webhook or policy that changes Secrets"

@@ -24,8 +24,13 @@ impl Session {
             let prefix = marker("");
             let databases = client.query_typed(statements::DATABASES, &[]).await?;
             let roles = client.query_typed(statements::MARKED_ROLES, &[(&prefix, Type::TEXT)]).await?;
-            let extensions = client.query_typed(statements::AVAILABLE_EXTENSIONS, &[]).await?;
             let version_number = server.try_get(1)?;
+            // This query fails before PostgreSQL 13, and its error would hide that the server is too old.
+            let extensions = if version_number >= 130_000 {
+                client.query_typed(statements::AVAILABLE_EXTENSIONS, &[]).await?
+            } else {
+                Vec::new()
+            };
             // Ignore an error from this query, because it only feeds a warning.
             let has_outdated_template = version_number >= 150_000
                 && client

@@ -57,6 +57,7 @@ struct Request {
     former_uid: Option<String>,
     confirmed_database: Option<String>,
     extensions: Vec<String>,
+    shared_database: Option<String>,
     tenant_requests: Requests,
     rotation: Option<RotationPolicy>,
     has_begun: bool,
@@ -74,6 +75,7 @@ impl Request {
             former_uid: database.former_uid.clone(),
             confirmed_database: database.confirmed_database.clone(),
             extensions: tenant.map(|tenant| tenant.extensions.clone()).unwrap_or_default(),
+            shared_database: tenant.and_then(|tenant| tenant.delivery.database.clone()),
             tenant_requests: tenant.map(|tenant| tenant.requests.clone()).unwrap_or_default(),
             rotation: tenant.and_then(|tenant| tenant.rotation),
             has_begun: database.status.attempt.is_some(),
@@ -149,7 +151,7 @@ impl Store {
         let is_verified = matches!(observation, Observation::Verified { .. });
         let pause = if let Observation::Verified { verification, .. } = &observation {
             state.failures = 0;
-            verify_interval(database, verification)
+            verify_interval(job, verification)
         } else {
             state.failures = state.failures.saturating_add(1);
             // Nobody waits for a kept database that has no request, and a lock-out of its former team may be intended.
@@ -273,8 +275,12 @@ impl Store {
 }
 
 /// Returns the delay until the next check of a database whose login was just verified.
-fn verify_interval(database: &Database, verification: &Verification) -> Duration {
-    let interval = if verification.missing_extensions.is_some() {
+fn verify_interval(job: &Job, verification: &Verification) -> Duration {
+    let database = &job.database;
+    // The owner of a shared database can grant or revoke access at any time, and no watch would report that.
+    let has_shared_database =
+        job.tenant.as_ref().is_some_and(|tenant| tenant.shared_database(database).is_some());
+    let interval = if verification.missing_extensions.is_some() || has_shared_database {
         VERIFY_FIX_INTERVAL
     } else if database.is_import() {
         VERIFY_IMPORT_INTERVAL

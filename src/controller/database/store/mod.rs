@@ -17,7 +17,8 @@ use self::server::ServerState;
 use super::backend::Job;
 use super::binding::{
     Act, Context, Crds, Database, Delivery, Graph, Instance, InstanceObservation, Metadata, Object,
-    ObjectKey, Resource, Step, StepName, Tenant, Write, plan_duties, plan_instance, plan_tenant,
+    ObjectKey, Resource, SecretName, Step, StepName, Tenant, WantedSecret, Write, plan_duties, plan_instance,
+    plan_tenant,
 };
 use super::duties::Scope;
 use crate::cluster::request::FailureClass;
@@ -62,6 +63,7 @@ pub(super) enum BackendCall {
         /// value before the call. If it increases during the call, the call's result is not cached.
         epoch: u64,
     },
+    CheckSecretName(WantedSecret),
     Withdraw(Metadata),
 }
 
@@ -151,8 +153,9 @@ impl Store {
                 };
                 // If writing the Tenant's Secret failed, retry on a timer. The cause may be an unrelated Secret with the
                 // same name. The controller does not watch that Secret, so its deletion would trigger no reconcile.
-                let retry = matches!(delivery, Some(Delivery::Failed { .. } | Delivery::Unknown))
-                    .then_some(now + RETRY);
+                let has_failed = matches!(delivery, Some(Delivery::Failed { .. } | Delivery::Unknown))
+                    || context.secret_name == SecretName::Taken;
+                let retry = has_failed.then_some(now + RETRY);
                 (plan_tenant(tenant, graph, context, time), retry)
             }
             Object::Database(database) => {
@@ -202,6 +205,9 @@ impl Store {
         Some(match (act, object) {
             (Act::Inspect, Object::Instance(instance)) => BackendCall::Inspect(Instance::clone(instance)),
             (Act::Deliver, Object::Tenant(tenant)) => self.delivery_action(tenant)?,
+            (Act::CheckSecretName, Object::Tenant(tenant)) => {
+                BackendCall::CheckSecretName(self.graph.wanted_secret(tenant)?)
+            }
             (Act::Withdraw, Object::Tenant(tenant)) => BackendCall::Withdraw(tenant.metadata.clone()),
             _ => return None,
         })

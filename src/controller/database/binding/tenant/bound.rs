@@ -7,12 +7,12 @@
 use std::ops::ControlFlow::Break;
 
 use super::bind::{bound_fields, trusted_instance};
-use super::{Planner, differences, restored, rotation};
-use crate::api::conditions::{DatabaseReason, TenantReason};
+use super::{Planner, differences, restored, rotation, shared};
+use crate::api::conditions::{DatabaseReason, InstanceReason, TenantReason};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::is_rotation_pending;
 use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
-use crate::controller::database::binding::objects::Database;
+use crate::controller::database::binding::objects::{Database, Instance};
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Decided, Step, StepName};
@@ -117,11 +117,8 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
         }
         Delivery::Failed { reason, message } => return bound(*reason, message.clone()),
         Delivery::NotYet => {
-            let message = match &context.observation {
-                Observation::Unreachable { message } => texts::waits_for_server(message),
-                _ => texts::binding_complete(&database.metadata.name),
-            };
-            return bound(TenantReason::BindingComplete, message);
+            let (reason, message) = awaited_verification(planner, database);
+            return bound(reason, message);
         }
         Delivery::Delivered { secret, credential_url, answered, login } => {
             (secret, credential_url, answered, login)
@@ -148,6 +145,9 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
     let mut ready = match (missing, planner.tenant.extensions.iter().find(is_missing)) {
         (Some(message), _) => Ready::no(TenantReason::ExtensionNotAvailable, texts::from_server(message)),
         (None, Some(name)) => Ready::no(TenantReason::ExtensionPending, texts::extension_to_come(name)),
+        (None, None) if let Some(blocker) = shared::blocker(planner, database) => {
+            Ready::no(TenantReason::DatabaseNotAccessible, blocker)
+        }
         (None, None) => {
             Ready::yes(TenantReason::Ready, context.observation.with_note(&texts::delivered(secret)))
         }
@@ -158,6 +158,22 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
     let phase =
         if ready.reason == TenantReason::Ready { TenantPhase::Ready } else { TenantPhase::Provisioning };
     planner.report(StepName::ReportStatus, phase, delivered, ready)
+}
+
+/// The reason and message of a Tenant whose database has not been verified yet.
+fn awaited_verification(planner: &Planner<'_>, database: &Database) -> (TenantReason, String) {
+    let Observation::Unreachable { message } = &planner.context.observation else {
+        return (TenantReason::BindingComplete, texts::binding_complete(&database.metadata.name));
+    };
+    match planner.graph.instance(&database.instance).and_then(Instance::reason) {
+        None | Some(InstanceReason::Ready | InstanceReason::ServerNotObserved) => {
+            (TenantReason::BindingComplete, texts::waits_for_server(message))
+        }
+        Some(reason) => (
+            TenantReason::InstanceNotReady,
+            texts::instance_not_ready(&database.instance, reason.as_str(), message),
+        ),
+    }
 }
 
 /// Whether the password in the Tenant's Secret is known to have been reset or revoked.

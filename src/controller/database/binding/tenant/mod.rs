@@ -12,6 +12,7 @@ mod bound;
 mod release;
 mod restored;
 mod rotation;
+mod shared;
 mod superseded;
 mod unbound;
 
@@ -22,7 +23,7 @@ use jiff::Timestamp;
 use super::claims::{Claim, ClaimState, Claims, Holder};
 use super::context::Context;
 use super::graph::Graph;
-use super::objects::{Database, Target, Tenant};
+use super::objects::{Database, Metadata, Target, Tenant};
 use super::observation::Observation;
 use super::outcome::{Outcome, Tried};
 use super::report::Ready;
@@ -161,7 +162,9 @@ impl<'a> Planner<'a> {
     /// Reports a Conflict because another Database has reserved the database or role name.
     fn name_is_taken(&self, claim: &Claim<'_>) -> Step {
         let kept = match &claim.state {
-            ClaimState::Taken(Holder::Rival(holder)) => self.hand_back_advice(holder),
+            ClaimState::Taken(Holder::Rival(holder)) => {
+                self.hand_back_advice(holder).or_else(|| self.awaited_deletion(holder))
+            }
             _ => None,
         };
         self.pending(
@@ -181,6 +184,16 @@ impl<'a> Planner<'a> {
             texts::kept_from_former_tenant
         };
         is_kept.then(|| text(name))
+    }
+
+    /// If the Database `name` belonged to this Tenant's predecessor and is being deleted, says how far that is and what blocks
+    /// it.
+    fn awaited_deletion(&self, name: &str) -> Option<String> {
+        let database = self.graph.database(name).filter(|database| database.metadata.is_deleting)?;
+        let Metadata { namespace, name: own_name, uid, .. } = &self.tenant.metadata;
+        let former = database.tenant_ref.as_ref()?;
+        let is_predecessor = former.namespace == *namespace && former.name == *own_name && former.uid != *uid;
+        is_predecessor.then(|| texts::former_is_being_deleted(name, database.message().unwrap_or_default()))
     }
 
     /// Adds the finalizer if it is missing.

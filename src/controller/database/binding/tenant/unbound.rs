@@ -13,11 +13,16 @@ use crate::api::conditions::TenantReason;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::postgresql_tenant::effective::delivery_name;
 use crate::api::{Kind, names};
-use crate::controller::database::binding::objects::{Database, Instance, Resource, Target, tenant_database};
+use crate::controller::database::binding::graph::Graph;
+use crate::controller::database::binding::objects::{
+    Database, Instance, Resource, Target, Tenant, tenant_database,
+};
+use crate::controller::database::binding::observation::{SecretName, WantedSecret};
 use crate::controller::database::binding::outcome::Outcome;
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::step::{Decided, Operation, Step, StepName};
+use crate::controller::database::binding::step::{Act, Decided, Operation, Step, StepName};
 use crate::controller::database::binding::texts;
 use crate::rules::id::RuleId;
 use crate::rules::reserved_by;
@@ -192,6 +197,9 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
         Some(Outcome::Admitted | Outcome::Changed) | None => {}
     }
     planner.open_namespace()?;
+    if !has_begun {
+        secret_name_is_free(planner)?;
+    }
     let was_refused =
         matches!(tenant.reason(), Some(TenantReason::AdmissionDenied | TenantReason::AdmissionUnavailable));
     if was_refused && !has_begun && planner.context.outcome() != Some(&Outcome::Admitted) {
@@ -202,6 +210,40 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
         return Break(begin(planner, &bindable.database, bindable.name, bindable.login_role));
     }
     Break(bindable.write)
+}
+
+/// Keeps the Tenant Pending while a foreign Secret has the name that it wants. Once binding has begun, that name is frozen.
+fn secret_name_is_free(planner: &Planner<'_>) -> ControlFlow<Step> {
+    match (planner.context.secret_name, planner.graph.wanted_secret(planner.tenant)) {
+        (SecretName::Free, _) | (_, None) => Continue(()),
+        (SecretName::Due, _) => Break(Step::Act(Act::CheckSecretName)),
+        (SecretName::Unknown, _) => Break(Step::Wait),
+        (SecretName::Taken, Some(wanted)) => {
+            Break(planner.pending(TenantReason::SecretNameTaken, texts::secret_name_is_taken(&wanted)))
+        }
+    }
+}
+
+impl Graph {
+    /// The Secret that an unbound Tenant will get. `None` while its Instance or the Database that it names is missing.
+    pub(crate) fn wanted_secret(&self, tenant: &Tenant) -> Option<WantedSecret> {
+        let (instance, login_role) = match &tenant.target {
+            Target::Provision { instance, login_role, .. } => (instance, login_role),
+            Target::Existing { name } => {
+                self.database(name).map(|found| (&found.instance, &found.login_role))?
+            }
+            Target::Invalid => return None,
+        };
+        Some(WantedSecret {
+            namespace: tenant.metadata.namespace.clone(),
+            name: tenant
+                .secret_name
+                .clone()
+                .unwrap_or_else(|| delivery_name(instance, &tenant.metadata.name)),
+            host: self.instance(instance)?.spec.endpoint.host.clone(),
+            login_role: login_role.clone(),
+        })
+    }
 }
 
 /// Whether the Tenant's status already has the phase Binding and these database and role names. If not, the caller writes

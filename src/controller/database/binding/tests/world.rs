@@ -94,7 +94,15 @@ pub(super) fn plan_tenant(world: &TenantWorld, now: Timestamp) -> Step {
     let mut graph = graph_of(instance, Some(tenant.clone()), databases);
     let own = graph.database_of(&tenant).cloned();
     put_claims(&mut graph, claims, own.as_ref());
-    let context = Context { observation, delivery, withdrawal, crds: Crds::Installed, is_terminating, tried };
+    let context = Context {
+        observation,
+        delivery,
+        withdrawal,
+        crds: Crds::Installed,
+        is_terminating,
+        tried,
+        ..Context::default()
+    };
     binding::plan_tenant(&tenant, &graph, &context, now)
 }
 
