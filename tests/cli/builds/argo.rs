@@ -178,6 +178,16 @@ fn the_parameters_of_a_cluster_are_unknown_unless_a_folder_gives_them_away() {
 }
 
 #[test]
+fn a_cluster_that_may_not_exist_needs_no_folder() {
+    let generator = "{merge: {mergeKeys: [name], generators: [{clusters: {values: {dir: base}}}, \
+                     {list: {elements: [{name: eu, values.dir: eu}, {name: us, values.dir: us}]}}]}}";
+    assert_eq!(
+        deployed(&set("", generator, "apps/{{values.dir}}", "shop"), &["apps/base", "apps/eu"], ""),
+        ["apps/base: shop/p", "apps/eu: shop/p", "Plugin at argo/all.yaml:2"]
+    );
+}
+
+#[test]
 fn a_matrix_that_is_too_large_reaches_a_limit() {
     let list = format!(
         "{{list: {{elements: [{}]}}}}",

@@ -239,3 +239,20 @@ spec:
         run.out
     );
 }
+
+#[test]
+fn defaults_that_lack_the_name_of_an_environment_break_nothing() {
+    let repository = Repository::with_chart("bootstrap");
+    repository
+        .chart("bootstrap", "")
+        .file(
+            "bootstrap/templates/root.yaml",
+            &application("root", "{valueFiles: ['values-{{ .Values.environment }}.yaml']}"),
+        )
+        .chart("root", "")
+        .file("root/templates/web.yaml", &application("web", "{}"))
+        .file("root/templates/mail.yaml", &external("mail", "{{ .Values.made }}"))
+        .file("root/values.yaml", "made: token\n")
+        .file("root/values-prod.yaml", "made: bearer\n");
+    repository.scan(&["--complete"]).assert(1, &["error KeyNotMade web/values.yaml:3"]);
+}

@@ -97,9 +97,11 @@ impl Expansion<'_, '_> {
             rows.extend(self.generate(entry)?);
         }
         for source in sources(template.nearest(["spec"])) {
+            let path = source.text_at(&["path"]);
             for row in std::mem::take(&mut rows) {
-                rows.extend(self.complete_from_folders(source.text_at(&["path"]), row)?);
+                rows.extend(self.complete_from_folders(path, row)?);
             }
+            rows = self.without_improbable(path, rows);
         }
         let template = template
             .with("apiVersion", template.with_text(self.set.api_version()))
@@ -230,6 +232,17 @@ impl Expansion<'_, '_> {
             }
         }
         Ok(rows)
+    }
+
+    /// Drops the rows that depend on a generator that was not run, and whose folder does not exist. For example, a merge may
+    /// list settings for clusters that this environment does not have. If no row is left, all stay, so that a wrong path is
+    /// reported.
+    fn without_improbable(&mut self, template: &str, rows: Vec<Parameters>) -> Vec<Parameters> {
+        let (improbable, others): (Vec<_>, Vec<_>) = rows.into_iter().partition(|row| {
+            let path = self.syntax.fill(template, row);
+            row.is_partial && !path.contains("{{") && !git::is_folder(&mut self.loader.paths, &path)
+        });
+        if others.is_empty() { improbable } else { others }
     }
 
     /// Takes the unknown parameters in the path `template` from the folders that exist. For example, `clusters/{{name}}` gives
