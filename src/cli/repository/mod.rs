@@ -11,13 +11,14 @@
 //! | `segments`, `paths`, `glob` | resolves `..` and links without leaving the repository; walks folders; `--exclude` |
 //! | `loader`, `resource` | parses each file once; tracks an object's names during a build |
 //! | `kustomize`, `chart` | builds one kustomization; builds the releases of Helm charts |
-//! | `flux`, `argo`, `deployment` | reads which folders and charts an object of Flux or Argo CD deploys, and builds them |
+//! | `flux`, `argo`, `deployer`, `deployment` | reads which folders and charts an object of Flux or Argo CD deploys, and builds them |
 //! | `survey`, `plain`, `graph`, `unlisted` | finds and classifies the kustomizations and files that nothing includes |
 //! | `root`, `roots`, `lineage` | follows the deployments, selects and names the roots, and passes on what a deployed root inherits |
 
 mod argo;
 mod chart;
 mod checkout;
+mod deployer;
 mod deployment;
 mod files;
 mod flux;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::set::Expanded;
+use super::expanded::Expanded;
 use super::template::{Parameters, Syntax, normalize};
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::deployment::fields;

@@ -1,6 +1,6 @@
 //! Reads the `helm` settings of an Application's source.
 
-use super::referenced_file;
+use super::source::referenced_file;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::chart::{Release, Values};
 use crate::cli::repository::deployment::{Reader, stated};

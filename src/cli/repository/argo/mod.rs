@@ -1,18 +1,19 @@
 //! Reads what an Argo CD Application deploys. `set` turns an ApplicationSet into Applications first.
 
-mod directory;
+mod expanded;
 mod git;
 mod helm;
 mod set;
+mod source;
 mod template;
 
 use serde_json::json;
 
-pub use directory::Directory;
 pub use set::expand;
 
+use self::source::{git_path, origin, referenced_file, sources};
 use super::chart;
-use super::deployment::{Method, Origin, Reader, Source, fields, stated};
+use super::deployment::{Directory, Method, Origin, Reader, Source, fields, stated};
 use super::files::FileKind;
 use super::kustomize::merge;
 use super::resource::Resource;
@@ -82,30 +83,6 @@ pub fn is_application(object: &Resource) -> bool {
 
 pub fn is_set(object: &Resource) -> bool {
     object.kind() == "ApplicationSet" && object.group_and_version().0 == "argoproj.io"
-}
-
-/// Argo CD ignores `source` if there are `sources`.
-fn sources(spec: &Node) -> &[Node] {
-    match spec.items_at(&["sources"]) {
-        [] => spec.get("source").map(std::slice::from_ref).unwrap_or_default(),
-        sources => sources,
-    }
-}
-
-fn origin(source: &Node) -> Origin {
-    Origin::of_url(source.text_at(&["repoURL"]))
-}
-
-/// The `path` of a source that takes a folder from Git.
-fn git_path(source: &Node) -> Option<&Node> {
-    stated(source, &["path"]).filter(|_| stated(source, &["chart"]).is_none())
-}
-
-/// Splits a path such as `$values/web/values.yaml` into the repository of the source with that `ref`, and the path there.
-fn referenced_file<'a>(application: &Resource, written: &'a str) -> Option<(Origin, &'a str)> {
-    let (name, path) = written.strip_prefix('$')?.split_once('/')?;
-    let source = sources(application.node.get("spec")?).iter().find(|it| it.text_at(&["ref"]) == name)?;
-    Some((origin(source), path))
 }
 
 /// Returns the folders and the values files that an Application names, each with its repository.

@@ -5,11 +5,13 @@
 
 use std::collections::BTreeSet;
 
+use super::expanded::Expanded;
+use super::git;
+use super::source::sources;
 use super::template::{Parameters, Syntax};
-use super::{git, sources};
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
-use crate::cli::repository::deployment::{Deployer, describe, fields};
+use crate::cli::repository::deployment::fields;
 use crate::cli::repository::kustomize::Stop;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::problem::{Problem, ProblemKind};
@@ -39,15 +41,6 @@ const TOO_LARGE: Message = Message::new(
 const NO_MATCH: Message =
     Message::new("the git generator matches nothing in this repository, so it is not followed", "");
 
-#[derive(Default)]
-pub struct Expanded {
-    pub applications: Vec<Deployer>,
-    /// The generators that were not run.
-    pub unfollowed: BTreeSet<Problem>,
-    /// The files that Git generators took parameters from.
-    pub files: Vec<String>,
-}
-
 pub fn expand(loader: &mut Loader<'_>, set: &Resource) -> Expanded {
     let spec = set.node.nearest(["spec"]);
     let Some(template) = spec.get("template") else { return Expanded::default() };
@@ -67,12 +60,7 @@ pub fn expand(loader: &mut Loader<'_>, set: &Resource) -> Expanded {
     if applications.is_empty() {
         result.unfollowed.append(&mut skipped);
     }
-    let deployer = |node: Node| {
-        let object = Resource::generated(node);
-        let by = format!("{} of {}", object.describe(), describe(set));
-        Deployer { object, by, position: None, skipped: skipped.clone() }
-    };
-    Expanded { applications: applications.into_iter().map(deployer).collect(), ..result }
+    Expanded { applications: applications.into_iter().map(Resource::generated).collect(), skipped, ..result }
 }
 
 struct Expansion<'e, 'a> {

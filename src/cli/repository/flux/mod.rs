@@ -1,14 +1,10 @@
 //! Reads what a Flux Kustomization, a HelmRelease or a FluxInstance of the Flux Operator deploys.
 
-mod envsubst;
-mod ignore;
 mod release;
-mod variables;
+mod source_path;
 
-pub use ignore::Ignore;
-pub use variables::Variables;
-
-use super::deployment::{Method, Origin, Origins, Reader, Source, fields};
+use self::source_path::within_source;
+use super::deployment::{Method, Origin, Origins, Reader, Source, Variables, fields};
 use super::resource::Resource;
 use crate::cli::input::yaml::Node;
 
@@ -130,23 +126,4 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
     };
     let common_metadata = settings.get("commonMetadata").cloned().unwrap_or_default();
     reader.deployment.sources.push(Source { common_metadata, ..Source::new(path, folder, method) });
-}
-
-/// Normalizes a path as Flux does. It cannot leave the source, so `../apps` means `apps`.
-fn within_source(path: &Node) -> String {
-    let mut steps = Vec::new();
-    for step in path.text_at(&[]).split('/') {
-        match step {
-            "" | "." => {}
-            ".." => drop(steps.pop()),
-            _ => steps.push(step),
-        }
-    }
-    steps.join("/")
-}
-
-/// Finds the ConfigMap or Secret that an entry of `owner`'s `substituteFrom` or `valuesFrom` refers to.
-fn sibling<'a>(reference: &Node, owner: &Resource, siblings: &'a [Resource]) -> Option<&'a Resource> {
-    let wanted = (reference.text_at(&["kind"]), owner.namespace(), reference.text_at(&["name"]));
-    siblings.iter().find(|other| (other.kind(), other.namespace(), other.name()) == wanted)
 }

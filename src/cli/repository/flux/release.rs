@@ -1,9 +1,9 @@
 //! Reads a Flux HelmRelease: its chart, if that is in this repository, and its values.
 
-use super::{sibling, within_source};
+use super::source_path::within_source;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::chart::{self, Release, Values};
-use crate::cli::repository::deployment::{Method, Reader, Source, fields, stated};
+use crate::cli::repository::deployment::{Method, Reader, Source, fields, sibling, stated};
 use crate::cli::repository::resource::Resource;
 
 const SPEC: &[&str] = &[

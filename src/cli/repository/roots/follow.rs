@@ -7,7 +7,8 @@ use std::ops::Range;
 use super::{Finder, Origin, Unit};
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
-use crate::cli::repository::deployment::{self, Deployer, Deployment, Output};
+use crate::cli::repository::deployer::{self, Deployer};
+use crate::cli::repository::deployment::{Deployment, Output};
 use crate::cli::repository::problem::{Problem, ProblemKind};
 use crate::cli::repository::{chart, flux};
 
@@ -51,7 +52,7 @@ impl Finder<'_> {
                     Deployer::among(&build.resources).filter(|it| flux::may_bootstrap(&it.object));
                 found.extend(deployers.map(|deployer| (index, deployer)));
             } else {
-                let deployers = deployment::deployers(loader, build, &mut unit.unfollowed);
+                let deployers = deployer::deployers(loader, build, &mut unit.unfollowed);
                 found.extend(deployers.into_iter().map(|deployer| (index, deployer)));
             }
             for object in &build.resources {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::envsubst::{self, Variable};
-use super::sibling;
+use super::lookup::sibling;
 use crate::cli::input::yaml::{self, Node};
 use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
 use crate::cli::repository::resource::Resource;

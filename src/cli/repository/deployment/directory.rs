@@ -1,7 +1,8 @@
 //! Reads a folder of plain manifests as Argo CD does.
 
+use super::fields;
+use super::output::Output;
 use crate::cli::input::yaml::Node;
-use crate::cli::repository::deployment::{Output, fields};
 use crate::cli::repository::glob::Pattern;
 use crate::cli::repository::kustomize::Builder;
 use crate::cli::repository::paths::Found;

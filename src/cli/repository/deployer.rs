@@ -1,0 +1,90 @@
+//! Finds the objects of Flux and Argo CD that deploy folders or charts, and reads them.
+
+use std::collections::BTreeSet;
+
+use super::deployment::{Deployment, Origin, Origins, Reader, describe};
+use super::kustomize::Build;
+use super::loader::Loader;
+use super::problem::Problem;
+use super::resource::Resource;
+use super::{argo, flux};
+
+/// An object that deploys folders or charts.
+pub struct Deployer {
+    pub object: Resource,
+    /// The object's name in reports, such as `Kustomization flux-system/apps`.
+    pub by: String,
+    /// The object's index in its build. `None` for an Application that an ApplicationSet generates.
+    pub position: Option<usize>,
+    /// The fields of that ApplicationSet that were not followed.
+    pub skipped: BTreeSet<Problem>,
+}
+
+/// Returns the deployers in `build`, and those that its ApplicationSets generate. Adds the generators that cannot be run to
+/// `unfollowed`.
+pub fn deployers(
+    loader: &mut Loader<'_>,
+    build: &mut Build,
+    unfollowed: &mut BTreeSet<Problem>,
+) -> Vec<Deployer> {
+    let mut found: Vec<_> = Deployer::among(&build.resources).collect();
+    for set in build.resources.iter().filter(|object| argo::is_set(object)) {
+        let mut expanded = argo::expand(loader, set);
+        for object in expanded.applications {
+            let by = format!("{} of {}", object.describe(), describe(set));
+            found.push(Deployer { object, by, position: None, skipped: expanded.skipped.clone() });
+        }
+        unfollowed.append(&mut expanded.unfollowed);
+        build.files.extend(expanded.files.iter().map(|file| loader.paths.location.display(file).into()));
+    }
+    found
+}
+
+impl Deployer {
+    pub fn among(objects: &[Resource]) -> impl Iterator<Item = Self> {
+        let deployers =
+            objects.iter().zip(0..).filter(|(it, _)| argo::is_application(it) || flux::is_deployer(it));
+        deployers.map(|(object, position)| Self {
+            object: object.clone(),
+            by: describe(object),
+            position: Some(position),
+            skipped: BTreeSet::new(),
+        })
+    }
+
+    /// Returns the paths that the object names, each with its repository.
+    pub fn paths(&self, origins: &Origins) -> Vec<(Origin, String)> {
+        if argo::is_application(&self.object) {
+            argo::paths(&self.object)
+        } else {
+            flux::path(&self.object, origins).into_iter().collect()
+        }
+    }
+
+    /// Reads what the object deploys. `holder` is the build that it is part of.
+    ///
+    /// This also changes the object's Helm values in `holder`. The scan rules find Secrets in inline values by the names of the
+    /// fields. So a remote chart gets all its values inline. A local chart gets none, because its own build has them.
+    pub fn read(self, loader: &mut Loader<'_>, origins: &Origins, holder: &mut Build) -> Deployment {
+        let Self { object, by, position, skipped } = self;
+        let deployment = Deployment { by, skipped, ..Deployment::default() };
+        let mut reader = Reader { loader, origins, holder, deployment };
+        let rewritten = if argo::is_application(&object) {
+            argo::read(&mut reader, &object)
+        } else {
+            flux::read(&mut reader, &object)
+        };
+        let Reader { holder, mut deployment, .. } = reader;
+        if let Some(node) = rewritten {
+            match position.and_then(|position| holder.resources.get_mut(position)) {
+                Some(object) => object.node = node,
+                None if argo::has_inline_values(&node) => holder.resources.push(Resource::generated(node)),
+                None => {}
+            }
+        }
+        if deployment.sources.is_empty() {
+            deployment.unfollowed.append(&mut deployment.skipped);
+        }
+        deployment
+    }
+}

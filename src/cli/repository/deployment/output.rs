@@ -1,0 +1,67 @@
+//! The objects that a folder, a chart or a whole deployment yields.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::kustomize::{Build, Builder, finish};
+use crate::cli::repository::plain::{self, Plain};
+use crate::cli::repository::problem::Problem;
+
+/// The result of building a folder.
+#[derive(Default)]
+pub struct Output {
+    pub build: Build,
+    /// Errors in manifests that were read directly, not through a kustomization. Such an error does not fail the build.
+    pub plain_problems: BTreeSet<Problem>,
+    /// The paths of the manifests that were read directly, not through a kustomization.
+    pub files: Vec<String>,
+    /// The folders whose kustomizations were built directly, not as a base of another kustomization.
+    pub kustomizations: Vec<String>,
+    /// The manifests and kustomizations in the folder that Flux ignores, each with the line that says so.
+    pub ignored: BTreeMap<String, Problem>,
+    pub is_kustomized: bool,
+    /// Maps each generated name with a hash suffix to the name without the suffix.
+    pub hashed_names: BTreeMap<String, String>,
+}
+
+impl Output {
+    /// Wraps the build of a kustomization, and runs the last steps of kustomize on it.
+    pub fn of_kustomization(build: Build) -> Self {
+        let mut output = Self { build, is_kustomized: true, ..Self::default() };
+        if let Err(stop) = finish(&mut output.build, &mut output.hashed_names) {
+            output.build.stop(stop);
+        }
+        output
+    }
+
+    pub fn of_chart(build: Build) -> Self {
+        Self { build, is_kustomized: true, ..Self::default() }
+    }
+
+    pub fn add_plain(&mut self, builder: &mut Builder<'_>, file: String) {
+        if self.files.last() != Some(&file)
+            && let Plain::Manifest { objects, problems } = plain::read(&mut builder.loader, &file)
+        {
+            self.build.resources.extend(objects);
+            self.plain_problems.extend(problems);
+            self.files.push(file);
+        }
+    }
+
+    /// Adds the output of a later source of the same Application. Its objects replace those with the same identity.
+    pub fn override_with(&mut self, later: Self, path: &Node) {
+        let identities: HashSet<_> =
+            later.build.resources.iter().map(|it| (it.group_and_version().0, it.id())).collect();
+        self.build.resources.retain(|object| {
+            object.name().is_empty() || !identities.contains(&(object.group_and_version().0, object.id()))
+        });
+        if let Err(stop) = self.build.include(&later.build, path) {
+            self.build.stop(stop);
+        }
+        self.plain_problems.extend(later.plain_problems);
+        self.files.extend(later.files);
+        self.kustomizations.extend(later.kustomizations);
+        self.hashed_names.extend(later.hashed_names);
+        self.is_kustomized |= later.is_kustomized;
+    }
+}

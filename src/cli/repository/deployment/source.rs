@@ -1,0 +1,103 @@
+//! The folders and charts that one deployer applies, and their settings.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+
+use super::directory::Directory;
+use super::variables::Variables;
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::chart::Release;
+use crate::cli::repository::problem::Problem;
+
+/// What one deployer applies. All its sources together are one root.
+#[derive(Default)]
+pub struct Deployment {
+    pub by: String,
+    /// The folders and charts in this repository. If several define an object, the last one wins.
+    pub sources: Vec<Source>,
+    /// The fields that may change the objects of `sources`, and were not followed.
+    pub skipped: BTreeSet<Problem>,
+    /// Whatever else the deployer applies and the scan cannot read, such as a path in another repository.
+    pub unfollowed: BTreeSet<Problem>,
+}
+
+pub struct Source {
+    /// The field that names the folder, so that errors can point to its line.
+    pub path: Node,
+    pub folder: String,
+    pub method: Method,
+    /// The namespace of the objects that have none.
+    pub default_namespace: Option<Node>,
+    /// Flux's `commonMetadata`: the labels and annotations for every object.
+    pub common_metadata: Node,
+}
+
+/// How the objects of a folder are built. `edits` are the fields that the deployer adds to the folder's kustomization.
+pub enum Method {
+    /// The folder does not exist.
+    Missing,
+    /// Flux builds the folder's kustomization, or generates one. `ignore` is the `spec.ignore` of the source.
+    Flux {
+        edits: Node,
+        variables: Option<Variables>,
+        ignore: Option<Node>,
+    },
+    Kustomize {
+        edits: Node,
+    },
+    Directory(Directory),
+    Chart(Release),
+}
+
+impl Source {
+    pub fn new(path: &Node, folder: String, method: Method) -> Self {
+        Self { path: path.clone(), folder, method, default_namespace: None, common_metadata: Node::default() }
+    }
+}
+
+impl Deployment {
+    /// Serializes the settings as a cache key. Deployments with the same key give the same objects.
+    pub fn settings(&self) -> String {
+        let mut key = String::new();
+        for Source { folder, method, default_namespace, common_metadata, .. } in &self.sources {
+            let namespace = default_namespace.as_ref().map(Node::text);
+            let _ = write!(key, "{folder:?} {namespace:?} {} ", common_metadata.to_value());
+            let _ = match method {
+                Method::Missing => writeln!(key, "missing {}", self.by),
+                Method::Flux { edits, variables, ignore } => {
+                    let variables = variables.as_ref().map(Variables::key);
+                    writeln!(
+                        key,
+                        "flux {} {variables:?} {:?}",
+                        edits.to_value(),
+                        ignore.as_ref().map(Node::text)
+                    )
+                }
+                Method::Kustomize { edits } => writeln!(key, "kustomize {}", edits.to_value()),
+                Method::Directory(directory) => writeln!(key, "directory {}", directory.key),
+                Method::Chart(release) => writeln!(key, "chart {}", release.settings()),
+            };
+        }
+        for problem in &self.skipped {
+            let _ = writeln!(key, "{} {}", problem.place.file_and_line(), problem.message);
+        }
+        key
+    }
+
+    /// The name that tells this deployment from others of the same folder: that of its release, or else of its deployer.
+    pub fn name(&self) -> String {
+        let Some(release) = self.releases().next() else { return self.by.clone() };
+        match release.namespace.as_ref().and_then(Node::text) {
+            Some(namespace) => format!("release {namespace}/{}", release.name),
+            None => format!("release {}", release.name),
+        }
+    }
+
+    /// Returns the releases of the local charts, in the order of the sources.
+    pub fn releases(&self) -> impl Iterator<Item = &Release> {
+        self.sources.iter().filter_map(|source| match &source.method {
+            Method::Chart(release) => Some(release),
+            _ => None,
+        })
+    }
+}
