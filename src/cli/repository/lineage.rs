@@ -6,15 +6,6 @@ use super::graph::sources_first;
 use super::root::Root;
 use crate::rules::scan::unknown::Unknowns;
 
-/// A root's place among the builds of a repository. The numbers are those that `roots` gives to its units.
-#[derive(Default)]
-pub struct Lineage {
-    /// The builds that the root consists of.
-    pub units: Vec<usize>,
-    /// The builds that the root's Flux and Argo CD objects deploy.
-    pub deploys: Vec<usize>,
-}
-
 /// Fills in `unknowns` and `entries` of each root.
 pub fn inherit(roots: &mut [Root]) {
     let children = children(roots);

@@ -5,7 +5,6 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::lineage::Lineage;
 use super::loader::TOO_MUCH_INPUT;
 use super::problem::Problem;
 use super::resource::Resource;
@@ -78,6 +77,15 @@ pub struct Root {
     pub(super) files: BTreeSet<Arc<str>>,
     /// See `Build::kept_out`.
     pub(super) kept_out: BTreeSet<Problem>,
+}
+
+/// A root's place among the builds of a repository. The numbers are those that `roots` gives to its units.
+#[derive(Default)]
+pub struct Lineage {
+    /// The builds that the root consists of.
+    pub units: Vec<usize>,
+    /// The builds that the root's Flux and Argo CD objects deploy.
+    pub deploys: Vec<usize>,
 }
 
 impl Root {
