@@ -9,7 +9,7 @@ use std::ops::AddAssign;
 use super::makers::{Maker, Role, any_creates};
 use super::references::Grade;
 use super::supply::Possible;
-use super::unknown::{is_unknown, may_be};
+use super::unknown::{UNLISTED_KEYS, is_unknown, may_be};
 use super::users::{Use, User, Way};
 use super::{Content, Estate, ObjectRef, SecretName};
 use crate::rules::facts::{Lookup, SecretFacts};
@@ -129,7 +129,7 @@ impl Row<'_> {
     pub(super) fn is_served_by(&self, keys: Option<&BTreeSet<String>>, type_: Option<&str>) -> bool {
         let is_for_pulling = type_.map(|type_| SecretFacts::PULL_TYPES.contains(&type_));
         let is_served = |used: &Use| match (&used.key, used.way) {
-            (Some(key), _) => keys.is_none_or(|keys| keys.iter().any(|written| may_be(written, key))),
+            (Some(key), _) => keys.is_none_or(|keys| keys.contains(key) || keys.contains(UNLISTED_KEYS)),
             (None, Way::ImagePull) => is_for_pulling != Some(false),
             // Nobody turns the files of a certificate or of a registry login into variables.
             (None, Way::Variable) => is_for_pulling != Some(true) && type_ != Some("kubernetes.io/tls"),

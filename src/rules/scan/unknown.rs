@@ -11,6 +11,9 @@ use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use super::SecretName;
 
+/// The key that stands for all further keys of a Secret, such as those of a file that was not read.
+pub const UNLISTED_KEYS: &str = "${keys}";
+
 /// A text of which nothing is known. `what` tells it from other unknown texts.
 pub fn placeholder(what: &str) -> String {
     format!("${{{what}}}")

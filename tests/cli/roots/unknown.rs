@@ -130,3 +130,12 @@ fn check_does_not_miss_a_key_that_a_placeholder_may_stand_for() {
         assert_eq!(repository.run(&["check", "."]).code, code, "{key}");
     }
 }
+
+#[test]
+fn a_finding_that_a_missing_namespace_hid_at_the_base_is_not_called_new() {
+    let repository = Repository::new("placed");
+    let (web, mail) = (deployment("web", "mail", "token"), in_namespace("shop", &external("mail", "login")));
+    repository.kustomization("app", "", &[("web.yaml", &web), ("mail.yaml", &mail)]).commit();
+    repository.file("app/web.yaml", &in_namespace("shop", &web));
+    assert_eq!(repository.scan(&BASE), expected(0, "note KeyNotMade app/web.yaml:10 [app]"));
+}

@@ -14,7 +14,7 @@ use crate::cli::repository::paths::Unresolved;
 use crate::cli::repository::problem::{Problem, ProblemKind, message};
 use crate::cli::repository::resource::Resource;
 use crate::cli::repository::segments::joined_lexically;
-use crate::rules::scan::unknown::placeholder;
+use crate::rules::scan::unknown::{UNLISTED_KEYS, placeholder};
 
 const NO_NAME: Message = Message::new("a generator needs a name", "");
 const INVALID_LITERAL: Message = Message::new("a literal must be KEY=VALUE", "");
@@ -67,7 +67,7 @@ impl Builder<'_> {
         for entry in generator.items_at(&["envs"]).iter().chain(generator.get("env")) {
             if self.is_kept_out(build, folder, entry) {
                 unknown_keys = Some(Pair {
-                    key: placeholder("keys"),
+                    key: UNLISTED_KEYS.to_owned(),
                     value: placeholder("value").into(),
                     entry,
                     file: None,

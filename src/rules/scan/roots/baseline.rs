@@ -30,6 +30,8 @@ pub(super) struct BaseRoot {
     pub unknowns: Unknowns,
     /// The names, namespaces and keys that held a placeholder.
     pub placeholders: BTreeSet<String>,
+    /// The names of the Secrets whose namespace was not known.
+    pub unplaced: HashSet<String>,
     pub used: HashSet<SecretName>,
     /// Maps each referenced Secret to the object that created it, and to the id of the root that defines that object.
     pub made: HashMap<SecretName, (ObjectRef, String)>,
@@ -122,11 +124,13 @@ impl BaseRoot {
     fn new(root: &Root) -> Self {
         let makers = root.estate.makers.iter().filter(|maker| maker.reach == Reach::Namespace);
         let made = makers.map(|it| (root.unhashed(&it.target()), (it.object.clone(), root.id.clone())));
+        let unplaced = root.placed_names().into_iter().filter(|(_, is_placed)| !is_placed);
         let users = root.estate.users.values().map(|user| &user.object);
         Self {
             holdings: root.holdings.clone(),
             unknowns: root.unknowns.clone(),
             placeholders: root.estate.placeholders(),
+            unplaced: unplaced.map(|(name, _)| name).collect(),
             made: made.collect(),
             targets: root.held_makers().map(|held| root.unhashed(&held.target)).collect(),
             references: users.map(|user| ((user.kind.clone(), user.name.clone()), Vec::new())).collect(),

@@ -124,6 +124,10 @@ impl<'a> Changes<'a> {
             // Report nothing. The change also adds a Job or an operator that probably creates the Secret now.
             return None;
         }
+        if self.baseline.unmade.contains(&secret) && root.hashed_names.values().any(|it| *it == secret.name) {
+            // The generator is still there, and the reference lacked its hash in the base revision too.
+            return None;
+        }
         let remedy = "restore the maker or remove the reference; if something else makes the Secret now, declare it with \
                       --made-elsewhere";
         let finding = unmade(row, ScanReason::MakerRemoved, "the change removes what makes", remedy)?;

@@ -188,7 +188,7 @@ mod tests {
             ("shard-12", "shard-13"),
             ("db-ro", "db-rw"),
             ("db-prd", "db-prod"),
-            ("DB_SIT_URL", "DB_SIT_URL"),
+            ("DB_UAT_URL", "DB_AAT_URL"),
             ("mail-$a", "mail-$ab"),
         ] {
             assert!(!is_typo(written, other), "{written}");

@@ -94,6 +94,16 @@ impl Root {
         self.as_known(&used.secret, user.has_namespace || used.secret.namespace != user.object.namespace)
     }
 
+    /// The names of the Secrets that the root makes or uses, each with whether its namespace is known everywhere.
+    pub(super) fn placed_names(&self) -> BTreeMap<String, bool> {
+        let made = self.held_makers().map(|held| held.target);
+        let mut names = BTreeMap::new();
+        for secret in made.chain(self.references().into_iter().map(|(_, sought)| sought)) {
+            *names.entry(self.unhashed(&secret).name).or_insert(true) &= !is_unknown(&secret.namespace);
+        }
+        names
+    }
+
     /// Returns `secret`, with a placeholder for its namespace if that is not known.
     fn as_known(&self, secret: &SecretName, states_namespace: bool) -> SecretName {
         let is_assumed = self.assumes_namespace && !states_namespace;

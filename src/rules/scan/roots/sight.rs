@@ -30,7 +30,12 @@ impl<'a> Sight<'a> {
                 lost.push((root, new));
             }
             let gone = former.unknowns.without(&root.unknowns);
-            if !gone.is_empty() || !former.placeholders.is_subset(&root.estate.placeholders()) {
+            let mut names = root.placed_names().into_iter();
+            let is_newly_placed = names.any(|(name, is_placed)| is_placed && former.unplaced.contains(&name));
+            if !gone.is_empty()
+                || is_newly_placed
+                || !former.placeholders.is_subset(&root.estate.placeholders())
+            {
                 gained.insert(root.id.as_str(), (root, gone));
             }
             let makers = root.held_makers();
