@@ -57,7 +57,6 @@ impl ProblemKind {
             Self::Remote => &[Unknown::Objects],
             Self::NotRendered => &[Unknown::Templates],
             Self::Dependency => &[],
-            Self::Render => &[Unknown::File],
             Self::ChartInput => &[Unknown::File, Unknown::Fields],
             Self::Plugin => &[Unknown::Objects, Unknown::Fields],
             Self::Patch => &[Unknown::Fields],
@@ -65,7 +64,7 @@ impl ProblemKind {
             Self::Encrypted | Self::Template | Self::Syntax if is_broken => &[Unknown::File, Unknown::Names],
             // In a kustomization, the file may be a patch.
             Self::Encrypted if is_kustomized => &[Unknown::File, Unknown::Fields],
-            Self::Encrypted | Self::Template | Self::Syntax => &[Unknown::File],
+            Self::Encrypted | Self::Template | Self::Syntax | Self::Render => &[Unknown::File],
             Self::Missing | Self::Cycle | Self::Outside | Self::Limit | Self::Invalid if is_broken => {
                 &[Unknown::Names]
             }

@@ -102,8 +102,9 @@ fn content(files: &dyn Files, path: &Path, text: &str) -> Content {
     // Any extension counts, so that `web.yaml.j2` is YAML.
     let has_extension = |known: &[&str]| name.split('.').skip(1).any(|extension| known.contains(&extension));
     let is_source = has_extension(&SOURCES) || KUSTOMIZATION_NAMES.contains(&&*name);
-    let is_chart = |folder: &&Path| files.kind(&folder.join("Chart.yaml").to_string_lossy()).is_some();
-    let in_chart = path.ancestors().skip(1).find(is_chart).and_then(|chart| path.strip_prefix(chart).ok());
+    let has_chart_file = |folder: &&Path| files.kind(&folder.join("Chart.yaml").to_string_lossy()).is_some();
+    let in_chart =
+        path.ancestors().skip(1).find(has_chart_file).and_then(|chart| path.strip_prefix(chart).ok());
     if in_chart.is_some_and(|path| !is_of_other_tool(path)) && (is_source || has_extension(&["tgz"])) {
         return Content::Chart;
     }

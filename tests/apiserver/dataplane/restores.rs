@@ -176,7 +176,7 @@ fn a_hand_back_on_an_empty_server_creates_nothing() {
     sql("postgres", "CREATE DATABASE loaded OWNER loaded");
     sql("loaded", "SET ROLE loaded; CREATE TABLE rows AS SELECT 'from the dump'");
     let advice = world.until_says(TENANT, "loaded", "COMMENT ON ROLE");
-    sql("postgres", &advice[advice.find("COMMENT ON ROLE").unwrap()..]);
+    sql("postgres", advice.split_at(advice.find("COMMENT ON ROLE").unwrap()).1);
     lab.until_reason(DATABASE, &world.database_of("loaded"), "CredentialLost");
     world.ask(TENANT, "loaded", "revoke", "1");
     lab.until_reason(TENANT, "loaded", "Ready");

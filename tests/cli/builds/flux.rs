@@ -113,8 +113,10 @@ fn kustomizations_that_create_each_other_without_end_reach_a_limit() {
 fn a_later_source_of_variables_overrides_an_earlier_one() {
     let name = |sources: &str| {
         let sources = sources.split(' ').map(|name| format!("{{kind: ConfigMap, name: {name}}}"));
-        let post_build =
-            format!("substitute: {{C: inline}}, substituteFrom: [{}]", Vec::from_iter(sources).join(", "));
+        let post_build = format!(
+            "substitute: {{C: inline}}, substituteFrom: [{}]",
+            sources.collect::<Vec<_>>().join(", ")
+        );
         let fixture = Fixture::new(&format!(
             "== app/all.yaml\n@Pod ${{A}}-${{B:=default}}-${{C}}\n== flux/all.yaml\n{}\n\
              ---\n{{apiVersion: v1, kind: ConfigMap, metadata: {{name: one}}, data: {{A: one, C: one}}}}\n\

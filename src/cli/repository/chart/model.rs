@@ -110,7 +110,7 @@ impl Dependency {
         let flag = |node: Option<&Node>| node?.to_value().as_bool();
         let mut paths = self.entry.text_at(&["condition"]).split(',');
         if let Some(condition) =
-            paths.find_map(|path| flag(values.field(&Vec::from_iter(path.trim().split('.')))))
+            paths.find_map(|path| flag(values.field(&path.trim().split('.').collect::<Vec<_>>())))
         {
             return condition;
         }

@@ -91,7 +91,7 @@ fn values_object(release: &Release, values: Node, absent: &[Absent<'_>]) -> Reso
         "kind": "HelmValues",
         "metadata": {"name": release.name},
         "releaseName": release.name,
-        "absentCharts": Vec::from_iter(names),
+        "absentCharts": names.collect::<Vec<_>>(),
     });
     Resource::generated(release.at.with_value(object).with("values", values))
 }

@@ -154,7 +154,7 @@ impl<'a> Run<'a> {
                 Ok(()) => {}
                 Err(Stop::Outdated) if outdated < MAX_OUTDATED => outdated += 1,
                 Err(Stop::Failed(reason, message)) => {
-                    known.findings.failures.push((duty, failure(duty, reason, message)))
+                    known.findings.failures.push((duty, failure(duty, reason, message)));
                 }
                 Err(stop) => return Err(stop),
             }

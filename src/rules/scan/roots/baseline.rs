@@ -84,8 +84,8 @@ fn keys(root: &Root, finding: &Finding, rows: &[Row<'_>]) -> Vec<Key> {
     let mut keys = vec![key(finding.key.as_deref())];
     if let Some(row) = row_of(rows, secret).filter(|_| finding.reason == ScanReason::KeyNotMade) {
         let users = row.users.iter().filter(|(user, _)| user.object.id == finding.object.id);
-        let uses = users.flat_map(|(_, uses)| uses).filter(|used| !used.optional);
-        let taken = uses.filter_map(|used| used.key.as_deref());
+        let required = users.flat_map(|(_, uses)| uses).filter(|used| !used.optional);
+        let taken = required.filter_map(|used| used.key.as_deref());
         keys.extend(taken.filter(|taken| row.lacks(taken)).map(|taken| key(Some(taken))));
     }
     keys

@@ -94,10 +94,10 @@ impl Root {
         // A folder that deploys this root is applied wherever this root is.
         let may_be_example = lender.role == Role::Stray && !self.entries.contains(&lender.id);
         let is_applied = self.role == Role::Applied && self.chart.is_none();
-        !std::ptr::eq(self, lender)
-            && !(may_be_example && is_applied)
-            && self.shares_environment_with(lender)
-            && !self.holdings.is_alternative_to(&lender.holdings)
+        if std::ptr::eq(self, lender) || (may_be_example && is_applied) {
+            return false;
+        }
+        self.shares_environment_with(lender) && !self.holdings.is_alternative_to(&lender.holdings)
     }
 
     /// Whether `secret` can be the same Secret in `other`. All charts that nothing deploys are rendered as the same release,

@@ -90,8 +90,11 @@ impl Root {
     }
 
     /// The Secret that a reference of this root names, as far as that is known.
-    pub(super) fn sought(&self, user: &User, used: &Use) -> SecretName {
-        self.as_known(&used.secret, user.has_namespace || used.secret.namespace != user.object.namespace)
+    pub(super) fn sought(&self, user: &User, reference: &Use) -> SecretName {
+        self.as_known(
+            &reference.secret,
+            user.has_namespace || reference.secret.namespace != user.object.namespace,
+        )
     }
 
     /// The names of the Secrets that the root makes or uses, each with whether its namespace is known everywhere.
@@ -124,9 +127,9 @@ impl Root {
     /// The Secrets that the root's references name, each as written and as far as it is known.
     fn references(&self) -> BTreeSet<(&SecretName, SecretName)> {
         let users = self.estates().flat_map(|estate| estate.users.values());
-        let uses = users.flat_map(|user| user.uses.iter().map(|it| (&it.secret, self.sought(user, it))));
+        let named = users.flat_map(|user| user.uses.iter().map(|it| (&it.secret, self.sought(user, it))));
         let others = self.estates().flat_map(|estate| &estate.unnamed_references);
-        uses.chain(others.map(|secret| (secret, self.as_known(secret, true)))).collect()
+        named.chain(others.map(|secret| (secret, self.as_known(secret, true)))).collect()
     }
 }
 

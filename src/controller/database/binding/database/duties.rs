@@ -121,7 +121,7 @@ fn with_notes(
     notes: &[(Duty, &str)],
 ) -> Step {
     let add = |status: &mut PostgreSQLDatabaseStatus| {
-        set_message(status, |message| texts::with_duties(message, notes))
+        set_message(status, |message| texts::with_duties(message, notes));
     };
     match &mut step {
         _ if notes.is_empty() && *plain == stored.status => return step,

@@ -241,7 +241,7 @@ impl Objects {
                         ));
                     }
                     Plan::Write(write) if let Some(object) = written(&store, &write) => {
-                        drop(store.apply(object))
+                        drop(store.apply(object));
                     }
                     Plan::Write(_) | Plan::ReadCrds | Plan::Wait | Plan::Done(_) => break,
                 }

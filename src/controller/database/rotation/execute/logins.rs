@@ -1,5 +1,7 @@
 //! Changes login roles in a transaction that commits only if the facts behind the decision still hold.
 
+use futures::future::BoxFuture;
+
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::controller::database::backend::{Connection, Stop, Worker};
 use crate::controller::database::credentials::{Credential, Stored};
@@ -27,7 +29,8 @@ impl Worker<'_> {
         stored: &Stored,
         changes: &[LoginChange<'_>],
     ) -> Result<(), Stop> {
-        Ok(commit_if(connection.administrator().await?, changes, self.check_current(Some(stored))).await??)
+        Ok(commit_if(connection.administrator().await?, changes, Box::pin(self.check_current(Some(stored))))
+            .await??)
     }
 
     /// Runs while the roles are locked, so that an attempt that never got the lock leaves no record. The record goes with
@@ -59,13 +62,14 @@ impl Worker<'_> {
     ) -> Result<(), Stop> {
         let changes: Vec<LoginChange<'_>> = roles.iter().copied().map(LoginChange::Close).collect();
         let session = connection.administrator().await?;
-        let mut closed = commit_if(session, &changes, self.check_and_record(stored, was_open)).await?;
+        let mut closed =
+            commit_if(session, &changes, Box::pin(self.check_and_record(stored, was_open))).await?;
         // If a role is locked, end the sessions of `roles` and try again. Otherwise a client could stay open forever, by
         // altering its own role in a transaction that it never ends.
         if closed.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked) {
             self.check_current(stored).await?;
             session.end_sessions(roles).await?;
-            closed = commit_if(session, &changes, self.check_and_record(stored, was_open)).await?;
+            closed = commit_if(session, &changes, Box::pin(self.check_and_record(stored, was_open))).await?;
         }
         closed.map_err(|error| with_permission_advice(error, roles))?;
         session.end_sessions_of_closed(roles).await.map_err(|error| {
@@ -89,15 +93,15 @@ const fn is_revoking(credential: &Credential) -> bool {
 pub(super) async fn commit_if(
     session: &Session,
     changes: &[LoginChange<'_>],
-    check: impl Future<Output = Result<(), Stop>>,
+    check: BoxFuture<'_, Result<(), Stop>>,
 ) -> Result<Result<(), PgError>, Stop> {
     let mut checked = Ok(());
     let is_wanted = async {
         checked = check.await;
         checked.is_ok()
     };
-    let changed = session.change_logins(changes, is_wanted).await;
-    checked.map(|()| changed.map(drop))
+    let result = session.change_logins(changes, is_wanted).await;
+    checked.map(|()| result.map(drop))
 }
 
 /// Adds the likely fix to a permission error: before PostgreSQL 16, only a superuser may alter a role that has REPLICATION.

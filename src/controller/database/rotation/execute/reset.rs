@@ -67,7 +67,7 @@ impl Worker<'_> {
         changes.extend(opens_owner.then_some(LoginChange::Open(owner)));
         changes.extend(twin.as_deref().map(LoginChange::Close));
         let session = connection.administrator().await?;
-        if let Err(error) = commit_if(session, &changes, self.check_current(Some(stored))).await? {
+        if let Err(error) = commit_if(session, &changes, Box::pin(self.check_current(Some(stored)))).await? {
             let roles: Vec<&str> = [owner].into_iter().chain(twin.as_deref()).collect();
             let is_open = found.role.iter().chain(found.own_twin()).any(|role| role.can_login);
             return Err(self.with_lock_advice(with_permission_advice(error, &roles), is_open).into());
