@@ -6,7 +6,7 @@ use super::baseline::BaseRoot;
 use super::possible::Index;
 use super::{Root, Roots, is_about_maker};
 use crate::rules::scan::unknown::{Unknown, Unknowns};
-use crate::rules::scan::{Finding, ObjectRef, Row, ScanReason};
+use crate::rules::scan::{Finding, ObjectRef, Row, ScanReason, SecretName};
 
 /// How the unknowns of the two revisions differ.
 pub(super) struct Sight<'a> {
@@ -90,7 +90,10 @@ impl<'a> Sight<'a> {
         let secret = finding.secret.as_ref().map(|secret| root.unhashed(secret));
         let was_not_evaluated = |object: &ObjectRef| match (former.references_of(object), &secret) {
             (Some(references), Some(secret)) => {
-                was_hidden_nearby && references.iter().any(|it| !it.is_evaluated && it.secret.may_be(secret))
+                let was_unplaced = former.unplaced.contains(&secret.name);
+                let is_same =
+                    |old: &SecretName| old.may_be(secret) || was_unplaced && old.name == secret.name;
+                was_hidden_nearby && references.iter().any(|it| !it.is_evaluated && is_same(&it.secret))
             }
             _ => was_unseen,
         };

@@ -38,13 +38,13 @@ const SEEDS: &str = "7269,9061,9383,9981,8014,199,7530,9758,7443,5193,3488,11417
 const STEPS: usize = 40;
 
 /// Parses a list of seeds, such as `7` or `7,100-139`.
-fn parse_seeds(list: &str) -> Vec<u64> {
+fn parse_seeds(text: &str) -> Vec<u64> {
     let range = |part: &str| {
         let (first, last) = part.split_once('-').unwrap_or((part, part));
         let [first, last] = [first, last].map(|seed| seed.trim().parse().expect("COVENANT_TEST_SEEDS"));
         first..=last
     };
-    list.split(',').flat_map(range).collect()
+    text.split(',').flat_map(range).collect()
 }
 
 /// Runs the steps against a new PostgreSQL server. On failure, returns the failed assertion, the steps so far, and the
