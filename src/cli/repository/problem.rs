@@ -64,11 +64,18 @@ impl ProblemKind {
             Self::Encrypted | Self::Template | Self::Syntax if is_broken => &[Unknown::File, Unknown::Names],
             // In a kustomization, the file may be a patch.
             Self::Encrypted if is_kustomized => &[Unknown::File, Unknown::Fields],
-            Self::Encrypted | Self::Template | Self::Syntax | Self::Render => &[Unknown::File],
             Self::Missing | Self::Cycle | Self::Outside | Self::Limit | Self::Invalid if is_broken => {
                 &[Unknown::Names]
             }
-            Self::Missing | Self::Cycle | Self::Outside | Self::Limit | Self::Invalid => &[Unknown::File],
+            Self::Encrypted
+            | Self::Template
+            | Self::Syntax
+            | Self::Render
+            | Self::Missing
+            | Self::Cycle
+            | Self::Outside
+            | Self::Limit
+            | Self::Invalid => &[Unknown::File],
         }
     }
 

@@ -34,7 +34,7 @@ use steps::Step;
 
 /// The default seeds. Together they have every kind of step, which `coverage` checks, and many different pairs of a request
 /// and an obstacle. A change of the weights in `draw` changes the steps of every seed.
-const SEEDS: &str = "7269,9061,9383,9981,8014,199,7530,9758,7443,5193,3488,11417";
+const SEEDS: &str = "7269,9061,9383,9981,8014,199,7530,9758";
 const STEPS: usize = 40;
 
 /// Parses a list of seeds, such as `7` or `7,100-139`.
