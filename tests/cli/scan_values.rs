@@ -148,3 +148,34 @@ fn policy_refuses_a_url_that_its_password_breaks() {
     let refused = checked(json!({"requirePlausibleValues": true}));
     assert!(refused.code == 1 && refused.out.contains("percent-encoded"), "{}", refused.out);
 }
+
+#[test]
+fn volume_that_a_path_names_must_be_mounted() {
+    let found_with = |path: &str, mounts: Value| {
+        let container = json!({"name": "app", "args": [format!("--cert={path}")], "volumeMounts": mounts});
+        let volumes = json!([{"name": "tls", "secret": {"secretName": "web"}}, {"name": "data"}]);
+        found(
+            &[],
+            &[
+                secret("web", json!({"cert": "a"})),
+                web(json!({"containers": [container], "volumes": volumes})),
+            ],
+        )
+    };
+    assert_eq!(found_with("/mnt/tls/cert", json!([])), "warning FileNotMounted");
+    assert_eq!(found_with("/mnt/tls/cert", json!([{"name": "tls", "mountPath": "/mnt/tls"}])), "");
+    assert_eq!(found_with("/mnt/tls/cert", json!([{"name": "data", "mountPath": "/mnt"}])), "");
+    assert_eq!(found_with("/etc/ssl/cert", json!([])), "");
+}
+
+#[test]
+fn input_that_states_its_namespace_only_in_part_gets_the_flag_as_advice() {
+    let mut mail = secret("mail", json!({"token": "CANARY"}));
+    mail["metadata"]["namespace"] = json!("shop");
+    let objects = [mail, web(taking("mail", &["token"]))];
+    for flags in [&[][..], &["--complete"]] {
+        let out = scan(flags, &objects).out;
+        assert!(out.contains("pass -n shop"), "{out}");
+    }
+    assert_eq!(found(&["--complete", "-n", "shop"], &objects), "");
+}

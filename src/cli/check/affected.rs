@@ -20,6 +20,7 @@ use crate::cli::server::Server;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::finding::Severity;
+use crate::rules::scan::live::{CHECK_FOR_RANDOM_VALUES, changed_keys};
 use crate::rules::text::listed;
 
 /// The maximum number of Secret keys that a note lists by name.
@@ -81,17 +82,12 @@ pub fn changed_values(server: &Server, inventory: &Inventory) -> Vec<Entry> {
         let (message, remedy) = match server.secret(namespace, &new.name) {
             Lookup::Absent => return None,
             Lookup::Found(old) => {
-                let keys = new.data.keys().map(String::as_str);
-                let changed: Vec<&str> = keys
-                    .filter(|key| old.value(key).is_some_and(|old| Some(old) != new.value(key)))
-                    .collect();
+                let changed = changed_keys(&old, &new);
                 if changed.is_empty() {
                     return None;
                 }
                 let keys = listed(changed.into_iter(), KEYS);
-                let remedy =
-                    "if that is not intended, check for a chart that generates a new value at each upgrade";
-                (format!("the value of {keys} would change in {title}"), remedy)
+                (format!("the value of {keys} would change in {title}"), CHECK_FOR_RANDOM_VALUES)
             }
             Lookup::Forbidden => (format!("you may not read {title}, so its values are not compared"), ""),
             _ => (format!("{title} could not be read, so its values are not compared"), ""),

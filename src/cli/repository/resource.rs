@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use crate::cli::input::object::Object;
 use crate::cli::input::yaml::{Node, RepeatedKey, Tree};
+use crate::rules::scan::handling::Handling;
 
 /// The built-in kinds that are cluster-scoped. Like kustomize, we assume that every custom kind is namespaced.
 const CLUSTER_SCOPED: [&str; 23] = [
@@ -58,11 +59,12 @@ pub struct Resource {
     pub needs_hash: bool,
     pub history: Rc<History>,
     pub repeated: Vec<RepeatedKey>,
+    pub handling: Handling,
 }
 
 impl Resource {
     pub fn new(Tree { node, repeated }: Tree) -> Self {
-        Self { node, needs_hash: false, history: Rc::default(), repeated }
+        Self { node, needs_hash: false, history: Rc::default(), repeated, handling: Handling::default() }
     }
 
     /// Wraps an object that was produced by a generator instead of parsed from a file.

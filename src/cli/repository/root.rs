@@ -10,6 +10,7 @@ use super::problem::Problem;
 use super::resource::Resource;
 use crate::cli::exit::Failure;
 use crate::cli::input::object::Object;
+use crate::rules::scan::handling::Handling;
 use crate::rules::scan::unknown::Unknowns;
 
 /// The result of reading a folder of manifests and kustomizations.
@@ -92,6 +93,12 @@ impl Root {
     /// Returns a new copy of each object. Drop each copy after use to save memory.
     pub fn objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.resources.iter().map(Resource::to_object)
+    }
+
+    /// Returns how Flux treats each of [`Self::objects`]. Nothing is known if a skipped step may change its Kustomization.
+    pub(crate) fn handling(&self) -> impl Iterator<Item = Handling> + '_ {
+        let is_known = !self.unknowns.may_change_objects();
+        self.resources.iter().map(move |it| if is_known { it.handling } else { Handling::default() })
     }
 
     /// Returns the objects that may have been left out of this build by mistake. Their files share a folder with this

@@ -128,6 +128,7 @@ impl<'a> ClusterReader<'a> {
                     estate.reserve(maker.target());
                 }
             }
+            estate.add_live(&object, &reference);
             add(estate, &object, &reference);
             self.progress.count(plural);
         })
@@ -224,6 +225,18 @@ impl<'a> ClusterReader<'a> {
         }
     }
 
+    /// Compares the Secrets of the input with their versions in the cluster, as far as those can be read.
+    fn compare_values(&mut self) {
+        let Indexer { estate, to_compare, .. } = &mut *self.indexer;
+        let given = to_compare.take().unwrap_or_default();
+        self.server.read_secrets(given.keys().cloned().collect(), |name, stored| {
+            if let (Some((manifest, given)), Lookup::Found(stored)) = (given.get(&name), stored) {
+                estate.compare_values(manifest, given, &stored);
+            }
+            true
+        });
+    }
+
     /// Reads the Secrets that are in use. Also adds the note about resources that could not be listed.
     fn read_secrets(mut self, namespaces: &[Option<&str>]) -> Result<(), Failure> {
         let listed = self.list_secrets(namespaces);
@@ -250,6 +263,7 @@ impl<'a> ClusterReader<'a> {
             self.progress.count("Secrets in use");
             failed.is_none()
         });
+        self.compare_values();
         let note = self.unread.note().map(|note| Entry { findings: vec![note], ..Entry::default() });
         self.indexer.entries.extend(note);
         failed.map_or(Ok(()), |what| Err(Failure::new(what, "try again")))

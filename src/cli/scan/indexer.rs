@@ -1,14 +1,18 @@
 //! Feeds the input objects to the scan rules, and records their file positions. The objects themselves are not kept.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
+use std::path::Path;
 
 use serde_json::Value;
 
 use crate::cli::check::classify::misspelled_fact;
+use crate::cli::input::builds;
 use crate::cli::input::object::{Item, Object, Place};
 use crate::cli::input::yaml::{self, repeated_keys};
 use crate::cli::report::{Entry, Finding};
 use crate::cli::secret;
+use crate::rules::facts::SecretFacts;
+use crate::rules::scan::handling::Handling;
 use crate::rules::scan::makers::Maker;
 use crate::rules::scan::{Estate, ObjectRef, SecretName, Settings, Use};
 
@@ -29,6 +33,8 @@ pub struct Indexer {
     pub skipped: usize,
     /// Messages for standard error about files that could not be read.
     pub diagnostics: Vec<String>,
+    /// With `--server`, the Secrets of the input, whose values are compared with those in the cluster.
+    pub to_compare: Option<BTreeMap<SecretName, (ObjectRef, SecretFacts)>>,
     last_id: usize,
 }
 
@@ -55,7 +61,7 @@ impl Indexer {
     /// Adds one YAML document, or one item of a `List`.
     pub fn add(&mut self, item: Item) {
         match item {
-            Item::Object(object) => self.add_object(object),
+            Item::Object(object) => self.add_object(object, Handling::default()),
             Item::Broken(place, problem) => self.entries.push(Entry::unreadable(&place, &problem)),
             Item::UnreadableFile(place, problem) => {
                 self.diagnostics.push(format!("{}: {problem}", place.file_and_line()));
@@ -99,13 +105,19 @@ impl Indexer {
         estate
     }
 
-    fn add_object(&mut self, mut object: Object) {
+    /// Adds an object that is applied in the way that `handling` describes.
+    pub fn add_object(&mut self, mut object: Object, handling: Handling) {
         parse_helm_values(&mut object);
         let reference = self.reference(&object.value);
-        if (object.api_version(), object.kind()) == ("v1", "Secret") {
+        let is_secret = (object.api_version(), object.kind()) == ("v1", "Secret");
+        if is_secret {
             self.add_secret(&object, &reference);
         }
         self.index(&object, &reference);
+        self.estate.add_handling(&object.value, &reference, handling);
+        if is_secret && handling.lacks_decryption && secret::encrypted_keys(&object).is_some() {
+            self.estate.add_undecrypted(&reference);
+        }
     }
 
     /// Adds an object of a chart that nothing deploys. The values of its Secrets are meant to be replaced, so they may be
@@ -144,7 +156,15 @@ impl Indexer {
         } else if !errors.is_empty() {
             self.report(object, errors);
         } else if let Ok(values) = secret::parse(object) {
-            self.estate.add_values(SecretName::new(&reference.namespace, &reference.name), values);
+            let name = SecretName::new(&reference.namespace, &reference.name);
+            // A chart's values may be random, and offline its `lookup` does not find the Secret that it would keep.
+            if let Some(to_compare) = &mut self.to_compare
+                && !builds::is_in_chart(Path::new(&*object.place.file))
+                && let Ok(copy) = secret::parse(object)
+            {
+                to_compare.insert(name.clone(), (reference.clone(), copy));
+            }
+            self.estate.add_values(name, values);
         }
     }
 

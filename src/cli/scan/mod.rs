@@ -19,6 +19,7 @@ mod revision;
 mod side;
 mod text;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::ValueEnum;
@@ -165,6 +166,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         .collect::<Result<Vec<_>, _>>()?;
     let mut indexer = Indexer::new(settings.clone(), namespace);
     indexer.assumes_namespace = chosen.is_none() && server.is_none();
+    indexer.to_compare = server.is_some().then(BTreeMap::new);
     let scan = read(flags, &paths, &settings, indexer, server.as_ref())?;
     if flags.contracts {
         return contracts::print(scan, chosen.is_none().then_some(namespace));

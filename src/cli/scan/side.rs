@@ -199,7 +199,7 @@ impl<'a> SideReader<'a> {
         root.variant_of.iter().for_each(|chart| holdings.insert_variant_of(chart));
         let mut unbuilt = None;
         if !root.is_broken {
-            for mut object in root.objects() {
+            for (mut object, handling) in root.objects().zip(root.handling()) {
                 if !self.settings.is_complete {
                     secret::encode_placeholders(&mut object);
                 }
@@ -207,7 +207,7 @@ impl<'a> SideReader<'a> {
                 if root.variant_of.is_some() {
                     self.indexer.add_sample(object);
                 } else {
-                    self.indexer.add(Item::Object(object));
+                    self.indexer.add_object(object, handling);
                 }
             }
         } else if self.joined_for.is_none() {

@@ -3,6 +3,7 @@
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
+use super::restarts::NEED_RESTART;
 use crate::api::conditions::{ConditionStatus, PodsCondition, PodsReason, READY};
 use crate::api::secret_contract::WorkloadStatus;
 use crate::api::{names, raw};
@@ -90,7 +91,7 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
             // Do not report NotEvaluated: the contract's other conditions already show the cause.
             R::AllPodsCurrent | R::NotEvaluated => return None,
             _ if workloads.is_empty() => return None,
-            R::PodsOutdated | R::RestartReverted | R::NoRecord => Some("rollout restart"),
+            _ if NEED_RESTART.contains(reason) => Some("rollout restart"),
             R::RestartRunning => Some("rollout status"),
             R::RolloutStuck => Some("describe"),
             _ => None,

@@ -1,4 +1,4 @@
-//! Remedies for a contract whose Secret is managed by a PostgreSQLTenant or an ExternalSecret.
+//! Remedies for a contract whose Secret is managed by a PostgreSQLTenant, an ExternalSecret or a similar object.
 
 use std::collections::HashMap;
 
@@ -14,13 +14,19 @@ use crate::cli::json::text_at;
 use crate::cli::server::Server;
 use crate::format::shell::quote;
 use crate::rules::scan::ObjectRef;
+use crate::rules::scan::live::Failures;
 use crate::rules::scan::makers::Maker;
 
-/// Corrects the advice for contracts whose Secret is managed by a Tenant or an ExternalSecret. The default advice is to
-/// create or edit the Secret by hand, but such a change would be overwritten.
+/// The API versions and plurals of the common makers of Secrets, besides ExternalSecrets.
+const OTHER_MAKERS: [(&str, &str); 2] =
+    [("bitnami.com/v1alpha1", "sealedsecrets"), ("cert-manager.io/v1", "certificates")];
+
+/// Corrects the advice for contracts whose Secret is managed by another object. The default advice is to create or edit the
+/// Secret by hand, but such a change would be overwritten.
 pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
-    // Caches of each namespace's Tenants and ExternalSecrets. A list is empty if the user may not read it.
-    let (mut tenants, mut external_secrets) = (HashMap::new(), HashMap::new());
+    // Caches of each namespace's Tenants and other makers. A list is empty if the user may not read it.
+    let mut tenants = HashMap::new();
+    let mut makers = HashMap::new();
     for Subject { object: contract, report, .. } in subjects {
         let (Some(namespace), Some(secret)) =
             (&report.namespace, EffectiveContract::of_object(contract).secret_name)
@@ -35,39 +41,71 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
         for problem in &mut report.problems {
             let list = || server.list(Kind::PostgreSQLTenant, Some(namespace)).unwrap_or_default();
             let tenant = tenants.entry(namespace.clone()).or_insert_with(list).iter().find(creates_secret);
+            let mut maker = None;
             let remedy = if let Some(tenant) = tenant {
                 of_delivered(&problem.reason, contract, tenant)
             } else {
-                let all = external_secrets
-                    .entry(namespace.clone())
-                    .or_insert_with(|| server.external_secrets(namespace));
-                all.iter().find(creates_secret).and_then(|maker| of_external_secret(&problem.reason, maker))
+                let all = makers.entry(namespace.clone()).or_insert_with(|| list_makers(server, namespace));
+                maker = all.iter().find(creates_secret);
+                maker.and_then(|maker| of_maker(&problem.reason, maker))
             };
             if let Some(remedy) = remedy {
                 problem.remedy = Some(remedy);
                 if problem.reason == ContractReason::SecretNotFound.as_str() {
-                    // Replace the condition's message: its generic advice does not apply to a Secret that a Tenant or
-                    // ExternalSecret creates.
+                    // Replace the condition's message: its generic advice does not apply to a Secret that another object
+                    // creates.
                     problem.faults = vec![format!("Secret \"{secret}\" does not exist")];
                 }
+                problem.faults.extend(maker.and_then(|maker| failure_of(maker, namespace)));
             }
         }
     }
 }
 
-fn of_external_secret(reason: &str, maker: &Value) -> Option<Remedy> {
-    let step = match ContractReason::from_word(reason)? {
-        ContractReason::SecretNotFound => {
+fn list_makers(server: &Server, namespace: &str) -> Vec<Value> {
+    let mut makers = server.external_secrets(namespace);
+    for (api_version, plural) in OTHER_MAKERS {
+        // The kind may not be installed, or the user may not list it. The advice then stays general.
+        let _ = server.for_each(api_version, plural, Some(namespace), |maker| makers.push(maker));
+    }
+    makers
+}
+
+/// Says that `maker` reports a failure, and why.
+fn failure_of(maker: &Value, namespace: &str) -> Option<String> {
+    let reference = ObjectRef::new(maker, namespace, 0);
+    let mut failures = Failures::default();
+    failures.add(maker, &reference);
+    Some(format!("{reference} reports a failure: {}", failures.cause(&reference)?))
+}
+
+fn of_maker(reason: &str, maker: &Value) -> Option<Remedy> {
+    use ContractReason as R;
+    let kind = text_at(maker, "/kind");
+    let step = match (ContractReason::from_word(reason)?, kind) {
+        (R::SecretNotFound, "ExternalSecret") => {
             "an ExternalSecret should create it, and its status says why it has not"
         }
-        ContractReason::KeysInvalid => {
+        (R::SecretNotFound, "SealedSecret") => {
+            "a SealedSecret should create it, and its status says why it has not"
+        }
+        (R::SecretNotFound, "Certificate") => {
+            "a Certificate should create it, and its status says why it has not"
+        }
+        (R::KeysInvalid, "ExternalSecret") => {
             "an ExternalSecret makes this Secret; correct that, its source, or the rules"
+        }
+        (R::KeysInvalid, "SealedSecret") => {
+            "a SealedSecret makes this Secret; seal it again, or correct the rules"
+        }
+        (R::KeysInvalid, "Certificate") => {
+            "a Certificate makes this Secret; correct that, its issuer, or the rules"
         }
         _ => return None,
     };
     let [namespace, name] =
         ["/metadata/namespace", "/metadata/name"].map(|field| quote(text_at(maker, field)));
-    let command = format!("kubectl --namespace {namespace} describe externalsecret {name}");
+    let command = format!("kubectl --namespace {namespace} describe {} {name}", kind.to_ascii_lowercase());
     Some(Remedy { step, command: Some(command), is_in_messages: false })
 }
 

@@ -9,6 +9,7 @@ mod namespace;
 mod notes;
 mod report;
 mod requests;
+mod restarts;
 mod subject;
 mod text;
 mod wait;
@@ -143,6 +144,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         None => read()?,
     };
     managed_secrets::advise(&server, &mut subjects);
+    restarts::advise(&server, &mut subjects);
     notes::add(&server, &mut subjects);
     match flags.output {
         Output::Json => {

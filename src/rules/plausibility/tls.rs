@@ -6,7 +6,7 @@ use std::iter::from_fn;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use jiff::{SignedDuration, Timestamp};
-use x509_parser::prelude::{FromDer as _, X509Certificate};
+use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
 use x509_parser::public_key::PublicKey;
 use zeroize::Zeroizing;
 
@@ -50,6 +50,19 @@ pub(crate) fn has_mismatched_key(secret: &SecretFacts) -> bool {
     pair.is_some_and(|(der, key)| {
         X509Certificate::from_der(&der).is_ok_and(|(_, certificate)| is_mismatched(&key, &certificate))
     })
+}
+
+/// The DNS names of the first certificate in `tls.crt`, in lower case. `None` if it cannot be parsed.
+pub(crate) fn dns_names(secret: &SecretFacts) -> Option<Vec<String>> {
+    let der = first_block(secret, "tls.crt", CERTIFICATE_LABEL)?;
+    let (_, certificate) = X509Certificate::from_der(&der).ok()?;
+    let extension = certificate.subject_alternative_name().ok()?;
+    let names = extension.iter().flat_map(|extension| &extension.value.general_names);
+    let names = names.filter_map(|name| match name {
+        GeneralName::DNSName(name) => Some(name.to_ascii_lowercase()),
+        _ => None,
+    });
+    Some(names.collect())
 }
 
 fn first_block(secret: &SecretFacts, key: &str, label: &str) -> Option<Zeroizing<Vec<u8>>> {

@@ -6,9 +6,11 @@ use jiff::Timestamp;
 use serde_json::json;
 
 use super::ObjectRef;
+use super::live::Registry;
 use super::values::{self, Suspicion};
 use crate::api::secret_contract::EffectiveContract;
 use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
+use crate::rules::plausibility::tls;
 use crate::rules::secret_contract::state::{Report, Settings, variable_error};
 
 /// A Secret's type, its key names and the problems found in its values, without the values themselves.
@@ -24,6 +26,10 @@ pub struct Content {
     pub(super) implausible: BTreeSet<String>,
     /// Suspicious values that the scan may warn about, by key.
     pub(super) suspicions: Vec<(String, Suspicion)>,
+    /// The DNS names of the certificate in `tls.crt`, if there is one.
+    pub(super) certificate_names: Option<Vec<String>>,
+    /// The registries for which a pull Secret has a login.
+    pub(super) registries: Vec<Registry>,
     /// The Secret's first owner reference. Its namespace is left empty.
     pub(super) owner: Option<ObjectRef>,
 }
@@ -46,6 +52,8 @@ impl Content {
                 api_version: owner.api_version.clone(),
                 ..ObjectRef::default()
             }),
+            certificate_names: tls::dns_names(&secret),
+            registries: Registry::of_secret(&secret),
             suspicions: values::inspect(&secret),
             implausible: plausible_at.map(|now| implausible_keys(secret, now)).unwrap_or_default(),
         }

@@ -9,12 +9,14 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 use super::injection::Injection;
+use super::live::Live;
 use super::makers::{Maker, Makers, Presumptions, has_row};
 use super::paths::{MountedPath, mounted_paths};
 use super::references::{Grade, Mentions};
 use super::stale::RunningPods;
 use super::supply::{Borrowed, Possible};
 use super::unknown::is_unknown;
+use super::unmounted::unmounted_volumes;
 use super::users::{Owners, Use, User, is_finished};
 use super::{Content, Declaration, Finding, Identity, ObjectRef, ScanReason, SecretName};
 use crate::api::Kind;
@@ -88,6 +90,7 @@ pub struct Estate {
     /// For each workload, the files that its variables and arguments expect in mounted Secrets.
     pub(super) mounted_paths: BTreeMap<Identity, Vec<MountedPath>>,
     pub(super) running: RunningPods,
+    pub(super) live: Live,
     pub(super) digests: HashMap<Identity, u64>,
     owners: Owners,
     pub(super) pod_templates: usize,
@@ -326,6 +329,9 @@ impl Estate {
             for (error, remedy) in mount_errors(&workload.pod) {
                 let summary = format!("{reference} {error}");
                 let finding = Finding::error(ScanReason::ContainerCannotStart, reference, summary, remedy);
+                self.errors.entry(identity.clone()).or_default().push(finding);
+            }
+            for finding in unmounted_volumes(object, reference, &workload.pod) {
                 self.errors.entry(identity.clone()).or_default().push(finding);
             }
         }

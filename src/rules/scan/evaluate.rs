@@ -23,6 +23,7 @@ impl Estate {
         findings.extend(self.injection_errors());
         findings.extend([self.value_findings(rows), self.missing_files(rows), self.stale_pods()].concat());
         findings.extend(self.missing_secrets(rows));
+        findings.extend(self.live_findings(rows));
         for row in rows.iter().filter(|row| row.is_required()) {
             findings.extend(self.second_owner(row));
             for (user, references) in &row.users {

@@ -18,7 +18,7 @@ closed_words! {
         /// name in another namespace, or the referenced keys.
         SimilarSecret,
         /// The object that creates a Secret is not applied together with the object that uses it. It is in another overlay,
-        /// or in a file or folder that nothing includes.
+        /// or in a file or folder that nothing includes, or it is a SecretProviderClass that nothing mounts.
         MakerLeftOut,
         /// With --base: the change removes the object that creates a Secret, but the Secret is still used.
         MakerRemoved,
@@ -37,9 +37,10 @@ closed_words! {
         ContainerCannotStart,
         /// A value is almost certainly a mistake. This covers placeholders, variables that end in a line break, URL
         /// passwords that are not percent-encoded, and base64 applied twice. It also covers certificates that are malformed,
-        /// have expired or do not match their private key.
+        /// have expired or do not match their private key, and values in the cluster that SOPS has not decrypted.
         ImplausibleValue,
         /// An environment variable or an argument names a file in a mounted Secret, but the mount has no such file.
+        /// This is also reported if the path has the name of a Secret's volume that no container mounts.
         FileNotMounted,
         /// Running Pods read a Secret into environment variables, and started before its data was last written.
         StalePods,
@@ -70,6 +71,20 @@ closed_words! {
         FileSkipped,
         /// A pattern of --exclude or an entry of .covenant.yaml matches nothing.
         UnusedSetting,
+        /// A Secret exists, but the object that writes it reports a failure, so the Secret is no longer refreshed.
+        MakerFailing,
+        /// The certificate in a Secret covers none of the hosts of the Ingress or Gateway that serves it.
+        HostNotCovered,
+        /// A Pod cannot pull its image, and none of its pull Secrets has a login for that image's registry.
+        PullLoginMissing,
+        /// Applying a Secret's manifest would change a value in the cluster.
+        ValueChanges,
+        /// A Flux Kustomization without decryption applies a Secret that is encrypted by SOPS.
+        NotDecrypted,
+        /// Flux would replace the placeholders in a Tenant's delivery.keys with its own variables.
+        PlaceholderSubstituted,
+        /// Flux or Argo CD applies a Tenant or a contract with force, so an invalid edit deletes it.
+        AppliedWithForce,
     }
 }
 

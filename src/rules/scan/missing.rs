@@ -108,14 +108,19 @@ impl Estate {
         Some(finding.about(secret, None).related_to(maker.or(named).map(|maker| &maker.object)))
     }
 
-    fn why_not_made(&self, maker: &Maker) -> String {
+    pub(super) fn why_not_made(&self, maker: &Maker) -> String {
         let object = &maker.object;
-        match maker.role {
-            _ if self.failed.contains(&object.id) => {
-                format!(
-                    "{object} has failed in the cluster, and the input does not change it; its status says why"
-                )
+        if let Some(cause) = self.live.failures.cause(object) {
+            if self.settings.is_cluster {
+                return format!("{object} should make it, but reports a failure: {cause}");
             }
+            if self.failed.contains(&object.id) {
+                return format!(
+                    "{object} has failed in the cluster, and the input does not change it: {cause}"
+                );
+            }
+        }
+        match maker.role {
             Role::Merges => {
                 format!("{object} only writes into a Secret that exists; let it create the Secret")
             }

@@ -12,7 +12,9 @@ mod definition;
 mod estate;
 mod evaluate;
 mod finding;
+pub(crate) mod handling;
 mod injection;
+pub(crate) mod live;
 pub mod makers;
 mod missing;
 mod paths;
@@ -24,6 +26,7 @@ mod stale;
 mod supply;
 mod template;
 pub(crate) mod unknown;
+mod unmounted;
 mod users;
 mod values;
 

@@ -37,23 +37,14 @@ pub(super) fn mounted_paths(object: &Value, user: &User) -> Vec<MountedPath> {
     if !pod.volumes.iter().any(|volume| matches!(volume.source, VolumeSource::Secret(_))) {
         return Vec::new();
     }
-    let spec =
-        WorkloadFacts::pod_spec_path(&user.object.kind).iter().try_fold(object, |it, name| it.get(name));
-    let manifests =
-        |list| spec.into_iter().flat_map(move |spec| items_at(spec, list)).filter(|it| it.is_object());
-    let init_containers = manifests("/initContainers").zip(&pod.init_containers);
     let mut paths = Vec::new();
-    for (manifest, container) in init_containers.chain(manifests("/containers").zip(&pod.containers)) {
+    for (manifest, container) in containers(object, &user.object.kind, pod) {
         for (variable, path) in literal_paths(manifest) {
             let Some((source, file)) = resolve(path, container, pod) else { continue };
-            let origin = variable.map_or_else(
-                || format!("an argument of container {}", quote_bounded(&container.name)),
-                |name| format!("the variable {}", quote_bounded(name)),
-            );
             let listed = source.items.iter().filter_map(|item| segments(&item.path).next());
             paths.push(MountedPath {
                 user: user.object.clone(),
-                origin,
+                origin: origin(variable, container),
                 secret: SecretName::new(&user.object.namespace, &source.name),
                 file: file.to_owned(),
                 listed: listed.map(str::to_owned).collect(),
@@ -63,9 +54,30 @@ pub(super) fn mounted_paths(object: &Value, user: &User) -> Vec<MountedPath> {
     paths
 }
 
+/// Pairs each container of `pod` with its part of the manifest `object`.
+pub(super) fn containers<'a>(
+    object: &'a Value,
+    kind: &str,
+    pod: &'a PodTemplate,
+) -> impl Iterator<Item = (&'a Value, &'a Container)> + use<'a> {
+    let spec = WorkloadFacts::pod_spec_path(kind).iter().try_fold(object, |it, name| it.get(name));
+    let manifests =
+        move |list| spec.into_iter().flat_map(move |spec| items_at(spec, list)).filter(|it| it.is_object());
+    let init_containers = manifests("/initContainers").zip(&pod.init_containers);
+    init_containers.chain(manifests("/containers").zip(&pod.containers))
+}
+
+/// Says where a path appears: in `variable`, or else in an argument of `container`.
+pub(super) fn origin(variable: Option<&str>, container: &Container) -> String {
+    match variable {
+        Some(name) => format!("the variable {}", quote_bounded(name)),
+        None => format!("an argument of container {}", quote_bounded(&container.name)),
+    }
+}
+
 /// Yields the absolute paths in a container's variables and arguments, as (variable name if any, path). A path must be the
 /// entire value, or follow `--flag=`.
-fn literal_paths(container: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
+pub(super) fn literal_paths(container: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
     let variables = items_at(container, "/env");
     let variables = variables.filter_map(|it| Some((Some(word_at(it, "/name")?), word_at(it, "/value")?)));
     let arguments =
@@ -110,7 +122,7 @@ fn resolve<'a>(
     }
 }
 
-fn segments(path: &str) -> impl Iterator<Item = &str> {
+pub(super) fn segments(path: &str) -> impl Iterator<Item = &str> {
     path.split('/').filter(|name| !matches!(*name, "" | "."))
 }
 

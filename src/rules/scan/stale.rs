@@ -7,6 +7,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use serde_json::Value;
 
+use super::live::CHANGE_PASSWORD_FIRST;
 use super::users::{User, Way, controller};
 use super::{Estate, Finding, ObjectRef, ScanReason, SecretName, items_at, keys_at, word_at};
 use crate::format::shell;
@@ -99,30 +100,37 @@ impl Estate {
                 pods.insert(reader.pod);
                 *latest = written.max(*latest);
             }
-            findings.extend(
-                stale.into_iter().map(|(workload, (pods, at))| note(secret, workload, pods.len(), at)),
-            );
+            let has_password = self.live.database_passwords.are_in(secret);
+            for (workload, (pods, written)) in stale {
+                let remedy = remedy(workload, has_password);
+                let summary = summary(secret, workload, pods.len(), written);
+                let finding = Finding::error(ScanReason::StalePods, workload, summary, &remedy);
+                findings.push(finding.with_severity(Severity::Note).about(secret, None));
+            }
         }
         findings
     }
 }
 
-fn note(secret: &SecretName, workload: &ObjectRef, pods: usize, written: Timestamp) -> Finding {
+fn summary(secret: &SecretName, workload: &ObjectRef, pods: usize, written: Timestamp) -> String {
     let subject = match workload.kind.as_str() {
         "Pod" => workload.to_string(),
         _ => format!("{} of {workload}", counted(pods, "running Pod")),
     };
-    let summary = format!(
+    format!(
         "{subject} started before the last write to {secret} at {written}, and may have old variables from it"
-    );
-    let remedy = match workload.kind.as_str() {
+    )
+}
+
+fn remedy(workload: &ObjectRef, has_database_password: bool) -> String {
+    let step =
+        if has_database_password { CHANGE_PASSWORD_FIRST } else { "if that write changed a value, restart" };
+    match workload.kind.as_str() {
         kind @ ("Deployment" | "StatefulSet" | "DaemonSet") if workload.group() == "apps" => format!(
-            "if that write changed a value: kubectl --namespace {} rollout restart {}",
+            "{step}: kubectl --namespace {} rollout restart {}",
             shell::quote(&workload.namespace),
             shell::quote(&format!("{}/{}", kind.to_ascii_lowercase(), workload.name)),
         ),
-        _ => "if that write changed a value, restart the Pods".to_owned(),
-    };
-    let finding = Finding::error(ScanReason::StalePods, workload, summary, &remedy);
-    finding.with_severity(Severity::Note).about(secret, None)
+        _ => format!("{step} the Pods"),
+    }
 }

@@ -31,8 +31,7 @@ pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
     let of_value = |key: &str, value: &[u8]| match plausibility::inspect(key, value) {
         Some(Implausible::Placeholder) if is_filled_in_later => None,
         Some(Implausible::Placeholder) if value.starts_with(b"${") => Some(Suspicion::Variable),
-        // Encrypted values are expected in a repository, so they are not reported.
-        Some(Implausible::Encrypted) => None,
+        Some(Implausible::Encrypted) => Some(Suspicion::Implausible(Implausible::Encrypted)),
         _ if plausibility::is_encoded_twice(key, value) => {
             Some(Suspicion::Implausible(Implausible::EncodedTwice))
         }
@@ -105,6 +104,10 @@ impl Estate {
                     Implausible::LineBreak,
                     format!(", and {} takes it as a variable", user.object),
                 ));
+            }
+            // A manifest may be decrypted before it is applied. In the cluster, it is too late for that.
+            Suspicion::Implausible(Implausible::Encrypted) if row?.presence != Presence::Stored => {
+                return None;
             }
             Suspicion::Implausible(implausible) => implausible,
             Suspicion::Variable if self.settings.substitutes_variables => return None,

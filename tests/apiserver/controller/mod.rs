@@ -18,6 +18,7 @@ mod paused;
 mod restarts;
 mod scan;
 mod scan_kinds;
+mod scan_live;
 mod scan_pods;
 mod stored;
 mod workloads;

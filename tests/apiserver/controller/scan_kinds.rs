@@ -14,7 +14,7 @@ use crate::support::{
     COVENANT, OwnControlPlane, admin_client, eventually, eventually_or, kubectl_on, wait_for_definitions,
 };
 
-fn definition(group: &str, kind: &str, scope: &str, spec: Value) -> Value {
+pub(super) fn definition(group: &str, kind: &str, scope: &str, spec: Value) -> Value {
     let plural = kind.to_lowercase() + "s";
     let schema = json!({"type": "object", "properties": {"spec": spec, "status": free_form()}});
     json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
@@ -23,11 +23,11 @@ fn definition(group: &str, kind: &str, scope: &str, spec: Value) -> Value {
             "versions": [{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": schema}}]}})
 }
 
-fn free_form() -> Value {
+pub(super) fn free_form() -> Value {
     json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true})
 }
 
-fn object(api_version: &str, kind: &str, name: &str, mut rest: Value) -> Value {
+pub(super) fn object(api_version: &str, kind: &str, name: &str, mut rest: Value) -> Value {
     rest["apiVersion"] = json!(api_version);
     rest["kind"] = json!(kind);
     rest["metadata"]["name"] = json!(name);
@@ -42,13 +42,13 @@ fn secret(name: &str) -> Value {
     object("v1", "Secret", name, json!({"stringData": {"token": "CANARY"}}))
 }
 
-fn create(plane: &ControlPlane, namespace: &str, objects: &[Value]) {
+pub(super) fn create(plane: &ControlPlane, namespace: &str, objects: &[Value]) {
     let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
     kubectl_on(plane, &["create", "-n", namespace, "-f", "-"], Some(&list.to_string()));
 }
 
 /// Returns the report's findings as sorted `severity reason name` lines, and their messages joined into one string.
-fn findings(report: &Value) -> (Vec<String>, String) {
+pub(super) fn findings(report: &Value) -> (Vec<String>, String) {
     let all = || report["findings"].as_array().unwrap().iter().filter(|it| it["reason"] != "NoPodTemplate");
     let mut found: Vec<_> = all()
         .map(|it| format!("{} {} {}", it["severity"], it["reason"], it["name"]).replace('"', ""))

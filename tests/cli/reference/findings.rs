@@ -16,9 +16,13 @@ use crate::roots::GIT_ENVIRONMENT;
 
 /// The findings that only occur in a live cluster, each with its remedy. They have no example file; `tests/apiserver` covers
 /// them.
-const CLUSTER_ONLY: [(ScanReason, &str); 2] = [
+const CLUSTER_ONLY: [(ScanReason, &str); 6] = [
     (ScanReason::StalePods, "Restart the workload, as the note says."),
     (ScanReason::NotReadable, "Ask for the permission, or scan one namespace with `-n`."),
+    (ScanReason::MakerFailing, "Repair that object, or the store or issuer that the warning names."),
+    (ScanReason::HostNotCovered, "Issue a certificate for those hosts, or name another Secret."),
+    (ScanReason::PullLoginMissing, "If the image is private, add a login for its exact host and port."),
+    (ScanReason::ValueChanges, "If that is not intended, keep the stored value."),
 ];
 
 #[test]
@@ -32,7 +36,7 @@ fn findings() {
         let meaning = reason.explain().split_whitespace().collect::<Vec<_>>().join(" ");
         page.block(&format!("## {reason}\n\n{meaning}"));
         if let Some((_, remedy)) = CLUSTER_ONLY.iter().find(|(known, _)| known == reason) {
-            page.block(&format!("It is a note of `--server`. {remedy}"));
+            page.block(&format!("Only `--server` reports it. {remedy}"));
             continue;
         }
         let example = read(format!("tests/cli/reference/examples/{reason}.diff"));

@@ -10,6 +10,7 @@ mod deployers;
 mod environments;
 mod files;
 mod generators;
+mod handling;
 mod hints;
 mod makers;
 mod property;

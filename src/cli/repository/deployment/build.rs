@@ -120,6 +120,9 @@ impl Source {
 
     /// Applies the steps that follow kustomize or Helm.
     fn post_process(&self, build: &mut Build) -> Result<(), Stop> {
+        for object in &mut build.resources {
+            object.handling = self.handling;
+        }
         if let Method::Flux { variables: Some(variables), .. } = &self.method {
             variables.substitute(build, &self.path)?;
         }

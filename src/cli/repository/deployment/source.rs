@@ -8,6 +8,7 @@ use super::variables::Variables;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::chart::Release;
 use crate::cli::repository::problem::Problem;
+use crate::rules::scan::handling::Handling;
 
 /// What one deployer applies. All its sources together are one root.
 #[derive(Default)]
@@ -30,6 +31,8 @@ pub struct Source {
     pub default_namespace: Option<Node>,
     /// Flux's `commonMetadata`: the labels and annotations for every object.
     pub common_metadata: Node,
+    /// How Flux treats every object.
+    pub handling: Handling,
 }
 
 /// How the objects of a folder are built. `edits` are the fields that the deployer adds to the folder's kustomization.
@@ -51,7 +54,14 @@ pub enum Method {
 
 impl Source {
     pub fn new(path: &Node, folder: String, method: Method) -> Self {
-        Self { path: path.clone(), folder, method, default_namespace: None, common_metadata: Node::default() }
+        Self {
+            path: path.clone(),
+            folder,
+            method,
+            default_namespace: None,
+            common_metadata: Node::default(),
+            handling: Handling::default(),
+        }
     }
 }
 
@@ -59,9 +69,9 @@ impl Deployment {
     /// Serializes the settings as a cache key. Deployments with the same key give the same objects.
     pub fn settings(&self) -> String {
         let mut key = String::new();
-        for Source { folder, method, default_namespace, common_metadata, .. } in &self.sources {
+        for Source { folder, method, default_namespace, common_metadata, handling, .. } in &self.sources {
             let namespace = default_namespace.as_ref().map(Node::text);
-            let _ = write!(key, "{folder:?} {namespace:?} {} ", common_metadata.to_value());
+            let _ = write!(key, "{folder:?} {namespace:?} {handling:?} {} ", common_metadata.to_value());
             let _ = match method {
                 Method::Missing => writeln!(key, "missing {}", self.by),
                 Method::Flux { edits, variables, ignore } => {

@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 
 use super::envsubst::{self, Variable};
 use super::lookup::sibling;
+use crate::api::Kind;
 use crate::cli::input::yaml::{self, Node};
 use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
 use crate::cli::repository::resource::Resource;
+use crate::rules::scan::handling::has_exposed_placeholder;
 
 const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
 
@@ -71,6 +73,7 @@ impl Variables {
         };
         let mut growth = 0;
         for object in build.resources.iter_mut().filter(is_enabled) {
+            object.handling.loses_placeholders = has_placeholders_of_tenant(object);
             let mut substitute = |text: &str| {
                 if growth > MAX_OBJECT_WEIGHT || !text.contains("${") {
                     return None;
@@ -90,6 +93,12 @@ impl Variables {
         }
         Ok(())
     }
+}
+
+fn has_placeholders_of_tenant(object: &Resource) -> bool {
+    let mut templates = object.node.entries_at(&["spec", "delivery", "keys"]).iter();
+    Kind::of(object.api_version(), object.kind()) == Some(Kind::PostgreSQLTenant)
+        && templates.any(|(_, template)| template.text().is_some_and(has_exposed_placeholder))
 }
 
 /// Returns the value that the string `node` has after it became `text`.

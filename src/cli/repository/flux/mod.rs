@@ -7,10 +7,13 @@ use self::source_path::within_source;
 use super::deployment::{Method, Origin, Origins, Reader, Source, Variables, fields};
 use super::resource::Resource;
 use crate::cli::input::yaml::Node;
+use crate::rules::scan::handling::Handling;
 
 const SPEC: &[&str] = &[
     "commonMetadata",
     "components",
+    "decryption",
+    "force",
     "ignoreMissingComponents",
     "namePrefix",
     "nameSuffix",
@@ -21,10 +24,8 @@ const SPEC: &[&str] = &[
     "targetNamespace",
     // These do not change the objects that use or make Secrets.
     "buildMetadata",
-    "decryption",
     "deletionPolicy",
     "dependsOn",
-    "force",
     "healthCheckExprs",
     "healthChecks",
     "ignore",
@@ -125,5 +126,12 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
         ignore: settings.get("sourceRef").and_then(|reference| reader.origins.ignore_of(reference)),
     };
     let common_metadata = settings.get("commonMetadata").cloned().unwrap_or_default();
-    reader.deployment.sources.push(Source { common_metadata, ..Source::new(path, folder, method) });
+    let handling = Handling {
+        is_forced: settings.get("force").is_some_and(Node::is_true),
+        // A FluxInstance can add decryption with a patch, which is not followed.
+        lacks_decryption: Kind::of(object) == Some(Kind::Kustomization)
+            && settings.get("decryption").is_none(),
+        ..Handling::default()
+    };
+    reader.deployment.sources.push(Source { common_metadata, handling, ..Source::new(path, folder, method) });
 }

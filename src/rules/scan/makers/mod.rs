@@ -18,6 +18,7 @@ pub(super) use self::presumed::Presumptions;
 pub(super) use self::refused::refusal;
 pub(super) use self::sealed::sealed_for_other;
 pub(crate) use self::table::{api_versions, has_row};
+pub(super) use self::table::{of_listener, of_tls_block};
 pub use self::table::{sealed_keys, tls_secrets};
 use super::references::Mentions;
 use super::{Identity, ObjectRef, SecretName, word_at};

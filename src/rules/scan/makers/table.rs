@@ -233,12 +233,12 @@ pub fn tls_secrets(object: &Value) -> impl Iterator<Item = (Option<&str>, &str)>
 }
 
 /// Reads `secretName` from an Ingress TLS block. Contour and some other controllers accept `namespace/name` there.
-fn of_tls_block(block: &Value) -> Option<(Option<&str>, &str)> {
+pub(in crate::rules::scan) fn of_tls_block(block: &Value) -> Option<(Option<&str>, &str)> {
     let name = word(Some(block), "secretName")?;
     Some(name.split_once('/').map_or((None, name), |(namespace, name)| (Some(namespace), name)))
 }
 
-fn of_listener(listener: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
+pub(in crate::rules::scan) fn of_listener(listener: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
     let terminates = word_at(listener, "/tls/mode") != Some("Passthrough");
     items_at(listener, "/tls/certificateRefs").map(Some).filter_map(move |reference| {
         let is_used = terminates && word(reference, "kind").is_none_or(|kind| kind == "Secret");

@@ -4,6 +4,7 @@
 //! `grammar` defines the rules. `walk` applies them to an object. `schema` applies them to a kind's OpenAPI schema.
 
 mod grammar;
+mod ingress;
 mod keys;
 mod schema;
 mod walk;

@@ -4,7 +4,7 @@ use serde_json::{Map, Value};
 
 use super::grammar::{self, Field, HELM_VALUES, HelmValues, Meaning, OTHER_STORES, Shape, normalize};
 use super::keys::{self, Key, step};
-use super::{Grade, Mentions, Reference};
+use super::{Grade, Mentions, Reference, ingress};
 use crate::format::{dns_label, dns_subdomain};
 use crate::rules::scan::makers::{self, Maker};
 use crate::rules::scan::unknown::is_unknown;
@@ -277,7 +277,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Records the Secrets that annotations ask an operator to create. Annotations are not searched for references.
+    /// Records the Secrets that annotations ask an operator to create, and those that they name for an ingress controller.
     fn annotations(&mut self, field: Field<'_>, value: &Value, siblings: &Fields, scope: Scope<'_>) {
         let (annotations, tls) = match field.name {
             // Read `spec.tls` only for nested objects. `makers::table` already handles it for the top-level object.
@@ -287,8 +287,27 @@ impl<'a> Walk<'a> {
             }
             name => (name.ends_with("annotations").then_some(value), siblings.get("tls")),
         };
-        for maker in annotations.map(|it| makers::of_annotations(it, tls)).unwrap_or_default() {
+        let Some(annotations) = annotations else { return };
+        for maker in makers::of_annotations(annotations, tls) {
             self.add_output(maker, scope.namespace, scope);
+        }
+        if self.reference.kind != "Ingress" && scope.release.is_none() {
+            return;
+        }
+        for named in ingress::secrets(annotations) {
+            let map = if field.name == "metadata" { "/annotations" } else { "" };
+            let path = format!("{}{map}{}", pointer(&self.path), step(named.annotation));
+            let namespace = named.namespace.map_or(scope.namespace, |it| valid_namespace(it, scope));
+            self.found.references.push(Reference {
+                secret: SecretName::new(namespace, &expand_release_name(named.name, scope)),
+                keys: named.key.map(|key| (key.to_owned(), path.clone())).into_iter().collect(),
+                path,
+                // The Ingress may be served by a controller that ignores this annotation.
+                grade: Grade::MaybeIdle,
+                is_optional: false,
+                assumes_namespace: false,
+                is_for_kubelet: false,
+            });
         }
     }
 

@@ -25,6 +25,22 @@ pub(super) fn finding(root: &Root, row: &Row<'_>, foreign: Option<(&Foreign, &Ro
     Some(unmade(row, ScanReason::MakerLeftOut, &start, &remedy)?.related_to(Some(object)))
 }
 
+/// Reports a Secret that a SecretProviderClass would create, if none of `roots` mounts that class.
+pub(super) fn not_mounted(root: &Root, row: &Row<'_>, roots: &[Root]) -> Option<Finding> {
+    let maker = row.ineffective.iter().find(|maker| maker.role == makers::Role::WhileMounted)?;
+    let class = SecretName::new(&maker.object.namespace, &maker.object.name);
+    let may_mount = |root: &Root| root.estate.mounted_classes.iter().any(|mounted| mounted.may_be(&class));
+    if !lacks_maker(row)
+        || root.estate.is_complete()
+        || !root.unknowns.is_empty()
+        || roots.iter().any(may_mount)
+    {
+        return None;
+    }
+    let remedy = root.estate.why_not_made(maker);
+    Some(unmade(row, ScanReason::MakerLeftOut, "nothing makes", &remedy)?.related_to(Some(&maker.object)))
+}
+
 /// Reports a missing Secret whose defining manifest exists, but is not listed in any kustomization.
 fn not_listed(row: &Row<'_>, root: &Root) -> Option<Finding> {
     let (maker, file) = root.unlisted.iter().find(|(maker, _)| {

@@ -14,6 +14,7 @@ mod holdings;
 mod issuers;
 mod left_out;
 mod lending;
+mod namespace;
 mod near_miss;
 mod possible;
 mod sight;
@@ -226,6 +227,14 @@ impl Roots {
             {
                 replace(&mut findings, finding);
             }
+            if let Some(finding) = left_out::not_mounted(root, row, &self.all) {
+                replace(&mut findings, finding);
+            }
+        }
+        // Without --complete, one note is enough, because one flag mends them all.
+        let most = if root.estate.is_complete() { rows.len() } else { 1 };
+        for finding in rows.iter().filter_map(|row| namespace::finding(root, row)).take(most) {
+            replace(&mut findings, finding);
         }
         Evaluated { rows, findings, older: Vec::new(), unchanged: BTreeSet::new() }
     }
