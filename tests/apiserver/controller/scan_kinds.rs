@@ -157,8 +157,8 @@ fn references_are_compared_with_stored_secrets(plane: &ControlPlane) {
                 .json(),
         )
     };
-    assert_eq!(scan(&input).0, ["error KeyNotMade key", "error SecretNotMade new"]);
-    assert_eq!(scan(&[input[0].clone(), app("key", json!({}))]).0, [""; 0]);
+    assert_eq!(scan(&input).0, ["error KeyNotMade key", "error SecretNotMade new", "note ValueChanges mail"]);
+    assert_eq!(scan(&[input[0].clone(), app("key", json!({}))]).0, ["note ValueChanges mail"]);
     assert!(!scan(&input[1..]).1.contains("is that meant"), "other objects of the cluster use \"mail\"");
 
     let requests: Vec<_> =

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::caller::covenant;
 use super::scan_kinds::{create, definition, findings, free_form, object};
-use crate::support::{OwnControlPlane, kubectl_on};
+use crate::support::{OwnControlPlane, eventually, kubectl_on};
 
 #[test]
 fn secrets_that_exist_are_not_always_fine() {
@@ -30,7 +30,10 @@ fn secrets_that_exist_are_not_always_fine() {
 
 fn start(plane: &ControlPlane, namespace: &str, objects: &[Value]) {
     kubectl_on(plane, &["create", "namespace", namespace], None);
-    create(plane, namespace, &[object("v1", "ServiceAccount", "default", json!({}))]);
+    eventually("the namespace has its ServiceAccount", || {
+        let output = plane.kubectl(&["-n", namespace, "get", "serviceaccount", "default"], None).ok()?;
+        output.stdout.contains("default").then_some(())
+    });
     create(plane, namespace, objects);
 }
 

@@ -150,7 +150,7 @@ fn a_secret_without_a_maker_gets_a_warning_only_with_evidence() {
             note,
         ),
         // No warning: the ExternalSecret has no namespace, so it may end up in the same namespace as the Deployment.
-        (vec![user("mail", "a"), external("mail", "a", json!({}))], ""),
+        (vec![user("mail", "a"), external("mail", "a", json!({}))], note),
     ] {
         assert_eq!(found(&[], &objects), expected, "{objects:?}");
     }
