@@ -11,6 +11,7 @@ use super::resource::Resource;
 use crate::cli::exit::Failure;
 use crate::cli::input::object::Object;
 use crate::rules::scan::handling::Handling;
+use crate::rules::scan::roots::Deployer;
 use crate::rules::scan::unknown::Unknowns;
 
 /// The result of reading a folder of manifests and kustomizations.
@@ -67,6 +68,7 @@ pub struct Root {
     pub(crate) unknowns: Unknowns,
     /// The ids of the topmost roots that deploy this one. A topmost root that deploys others lists itself.
     pub(crate) entries: Vec<String>,
+    pub(crate) deployers: BTreeSet<Deployer>,
     pub(super) lineage: Lineage,
     pub(super) resources: Vec<Resource>,
     /// Objects that may have been left out of this build by mistake. Their files share a folder with this build's files, but

@@ -61,7 +61,7 @@ impl Indexer {
     /// Adds one YAML document, or one item of a `List`.
     pub fn add(&mut self, item: Item) {
         match item {
-            Item::Object(object) => self.add_object(object, Handling::default()),
+            Item::Object(object) => self.add_object(object, Handling::default(), ""),
             Item::Broken(place, problem) => self.entries.push(Entry::unreadable(&place, &problem)),
             Item::UnreadableFile(place, problem) => {
                 self.diagnostics.push(format!("{}: {problem}", place.file_and_line()));
@@ -105,8 +105,8 @@ impl Indexer {
         estate
     }
 
-    /// Adds an object that is applied in the way that `handling` describes.
-    pub fn add_object(&mut self, mut object: Object, handling: Handling) {
+    /// Adds an object that the deployer `by` applies in the way that `handling` describes.
+    pub fn add_object(&mut self, mut object: Object, handling: Handling, by: &str) {
         parse_helm_values(&mut object);
         let reference = self.reference(&object.value);
         let is_secret = (object.api_version(), object.kind()) == ("v1", "Secret");
@@ -114,9 +114,9 @@ impl Indexer {
             self.add_secret(&object, &reference);
         }
         self.index(&object, &reference);
-        self.estate.add_handling(&object.value, &reference, handling);
+        self.estate.add_handling(&object.value, &reference, handling, by);
         if is_secret && handling.lacks_decryption && secret::encrypted_keys(&object).is_some() {
-            self.estate.add_undecrypted(&reference);
+            self.estate.add_undecrypted(&reference, by);
         }
     }
 

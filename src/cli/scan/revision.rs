@@ -178,7 +178,7 @@ fn resolve(top: &Path, name: &str) -> Result<Option<String>, Failure> {
     Err(if text(&shallow.stdout) == "true" {
         Failure::new(
             format!("--base: this clone is shallow, and does not have the revision {name}"),
-            "get it with git fetch --unshallow; in CI, set fetch-depth: 0 (GitHub) or GIT_DEPTH: 0 (GitLab)",
+            "get it with git fetch --unshallow origin '+refs/heads/*:refs/remotes/origin/*'; in CI, set fetch-depth: 0 (GitHub) or GIT_DEPTH: 0 (GitLab)",
         )
     } else {
         Failure::new(

@@ -16,8 +16,9 @@ use crate::cli::paths::{Folder, Named, require_one_environment};
 use crate::cli::report::Entry;
 use crate::cli::repository::{self, Problem, ProblemKind, Repository};
 use crate::cli::secret;
+use crate::go::quote::visible;
 use crate::rules::finding::Severity;
-use crate::rules::scan::roots::{Holdings, Role, Root, Roots};
+use crate::rules::scan::roots::{Deployer, Holdings, Role, Root, Roots};
 use crate::rules::scan::unknown::Unknowns;
 use crate::rules::scan::{Estate, Settings};
 
@@ -48,6 +49,8 @@ pub struct Built {
     pub id: String,
     /// The name to show in messages.
     pub name: String,
+    /// The objects of Flux or Argo CD that deploy the root.
+    pub deployers: BTreeSet<Deployer>,
     /// Whether nothing seems to apply the root.
     pub is_stray: bool,
     /// False if `kustomize build` is known to fail for this overlay.
@@ -182,6 +185,7 @@ impl<'a> SideReader<'a> {
         self.side.roots.push(Built {
             id: id.clone(),
             name: root.name.clone(),
+            deployers: root.deployers.clone(),
             is_stray: root.is_stray,
             builds: !root.is_broken
                 && root
@@ -199,6 +203,7 @@ impl<'a> SideReader<'a> {
         root.variant_of.iter().for_each(|chart| holdings.insert_variant_of(chart));
         let mut unbuilt = None;
         if !root.is_broken {
+            let by = root.deployers.first().map(|deployer| visible(&deployer.object)).unwrap_or_default();
             for (mut object, handling) in root.objects().zip(root.handling()) {
                 if !self.settings.is_complete {
                     secret::encode_placeholders(&mut object);
@@ -207,7 +212,7 @@ impl<'a> SideReader<'a> {
                 if root.variant_of.is_some() {
                     self.indexer.add_sample(object);
                 } else {
-                    self.indexer.add_object(object, handling);
+                    self.indexer.add_object(object, handling, &by);
                 }
             }
         } else if self.joined_for.is_none() {
@@ -225,6 +230,7 @@ impl<'a> SideReader<'a> {
             id,
             name: root.name,
             chart: root.variant_of,
+            deployers: root.deployers,
             role: if root.is_stray { Role::Stray } else { Role::Applied },
             unknowns: if self.settings.is_complete { Unknowns::default() } else { root.unknowns },
             unbuilt,

@@ -31,8 +31,14 @@ pub(crate) fn has_exposed_placeholder(template: &str) -> bool {
 }
 
 impl Estate {
-    /// Checks a Tenant or a contract against the way it is applied. Call this after adding the object.
-    pub(crate) fn add_handling(&mut self, object: &Value, reference: &ObjectRef, handling: Handling) {
+    /// Checks a Tenant or a contract against the way that the object `by` applies it. Call this after adding the object.
+    pub(crate) fn add_handling(
+        &mut self,
+        object: &Value,
+        reference: &ObjectRef,
+        handling: Handling,
+        by: &str,
+    ) {
         let (secret, consequence) = match Kind::of(&reference.api_version, &reference.kind) {
             Some(Kind::PostgreSQLTenant) => (
                 self.makers.of_object(reference).first().map(Maker::target),
@@ -45,7 +51,7 @@ impl Estate {
             }
             _ => return,
         };
-        if let Some(remedy) = remedy_for_force(object, handling) {
+        if let Some(remedy) = remedy_for_force(object, handling, by) {
             let summary = format!(
                 "{reference} is applied with force, so any invalid edit deletes it, and it cannot be created again. \
                  {consequence}"
@@ -57,7 +63,7 @@ impl Estate {
         }
         if handling.loses_placeholders {
             let summary = format!(
-                "Flux takes the placeholders in delivery.keys of {reference} for its own variables, so the build fails or \
+                "{by} takes the placeholders in delivery.keys of {reference} for its own variables, so the build fails or \
                  the Secret gets empty values"
             );
             let remedy = "annotate the Tenant with kustomize.toolkit.fluxcd.io/substitute: disabled";
@@ -65,11 +71,10 @@ impl Estate {
         }
     }
 
-    /// Reports a Secret that SOPS encrypted, below a Kustomization that does not decrypt. Call this after adding the Secret.
-    pub(crate) fn add_undecrypted(&mut self, reference: &ObjectRef) {
-        let summary = format!(
-            "{reference} is encrypted by SOPS, but a Flux Kustomization without decryption applies it"
-        );
+    /// Reports a Secret that SOPS encrypted, below the Kustomization `by`, which does not decrypt.
+    /// Call this after adding the Secret.
+    pub(crate) fn add_undecrypted(&mut self, reference: &ObjectRef, by: &str) {
+        let summary = format!("{reference} is encrypted by SOPS, but {by} applies it without decryption");
         let remedy = "set spec.decryption of that Kustomization, or move the Secret out of its path";
         let secret = SecretName::new(&reference.namespace, &reference.name);
         self.warn(Finding::error(ScanReason::NotDecrypted, reference, summary, remedy), Some(secret));
@@ -82,7 +87,7 @@ impl Estate {
 }
 
 /// Says how to stop the forced apply of `object`. `None` if it is not applied with force.
-fn remedy_for_force(object: &Value, handling: Handling) -> Option<String> {
+fn remedy_for_force(object: &Value, handling: Handling, by: &str) -> Option<String> {
     let annotations = object.pointer("/metadata/annotations");
     let sync_options = word(annotations, ARGO_SYNC_OPTIONS).unwrap_or_default();
     if sync_options.split(',').any(|option| option.trim() == "Force=true") {
@@ -95,9 +100,7 @@ fn remedy_for_force(object: &Value, handling: Handling) -> Option<String> {
     if has(FLUX_APPLY_POLICY, "IfNotPresent") || has(FLUX_APPLY_POLICY, "Ignore") {
         None
     } else if handling.is_forced {
-        Some(format!(
-            "remove force from the Kustomization, and set {FLUX_FORCE}: enabled on the objects that need it"
-        ))
+        Some(format!("remove force from {by}, and set {FLUX_FORCE}: enabled on the objects that need it"))
     } else {
         has(FLUX_FORCE, "enabled").then(|| format!("remove {FLUX_FORCE} from it"))
     }

@@ -39,6 +39,8 @@ pub struct Row<'a> {
     possible: Option<&'a Possible>,
     /// Whether a key with a placeholder is taken as it is written.
     is_literal: bool,
+    /// Whether the Secret is made in only some of the environments that use it.
+    is_made_in_part: bool,
 }
 
 /// Whether a Secret exists or will be created.
@@ -142,6 +144,7 @@ impl Row<'_> {
         let is_decided = |used: &Use| used.key.as_ref().is_none_or(|key| self.lists(key) || self.lacks(key));
         match self.presence {
             Presence::Unread => Evaluation::NotReadable,
+            Presence::Made if self.is_made_in_part && self.is_required() => Evaluation::NoMaker,
             Presence::Made | Presence::Stored if !uses.all(is_decided) => Evaluation::KeysUnknown,
             Presence::Made | Presence::Stored => Evaluation::Compared,
             _ if self.presumed.is_some() => Evaluation::MakerPresumed,
@@ -324,6 +327,7 @@ impl Estate {
             content,
             possible: self.possible.get(secret),
             is_literal: self.is_literal(),
+            is_made_in_part: !is_made_elsewhere && self.borrowed.get(secret).is_some_and(|it| it.is_partial),
         }
     }
 }

@@ -19,6 +19,8 @@ pub(super) struct Borrowed {
     pub(super) makers: Vec<Maker>,
     /// All keys that `makers` provide, or `None` if the keys of any of them are unknown.
     pub(super) keys: Option<BTreeSet<String>>,
+    /// Whether the user is also deployed to an environment that gets none of `makers`.
+    pub(super) is_partial: bool,
 }
 
 /// The objects that write a Secret if a name or a namespace that is unknown turns out to be the right one.

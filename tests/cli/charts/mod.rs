@@ -4,6 +4,7 @@ mod base;
 mod deployed;
 mod guards;
 mod process;
+mod sets;
 mod undeployed;
 
 use std::path::{Path, PathBuf};

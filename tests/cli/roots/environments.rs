@@ -63,3 +63,32 @@ fn two_entries_of_one_cluster_lend_each_other_makers() {
     }
     assert_eq!(repository.scan(&["--complete"]), expected(0, ""));
 }
+
+#[test]
+fn a_path_that_one_cluster_no_longer_finds_is_an_error() {
+    let repository = Repository::new("path-typo");
+    repository.kustomization("web", "", &[("web.yaml", &deployment("web", "mail", "token"))]);
+    repository.kustomization("mail", "", &[("mail.yaml", &external("mail", "token"))]);
+    for name in ["dev", "prod"] {
+        cluster(&repository, name, &["web", "mail"]);
+    }
+    repository.commit();
+    cluster(&repository, "prod", &["wbe", "mail"]);
+    assert_eq!(
+        repository.scan(&["--base", "HEAD"]),
+        expected(1, "error RootBroken clusters/prod/parts.yaml:4 [wbe]")
+    );
+}
+
+#[test]
+fn a_skipped_step_of_a_shared_root_does_not_make_its_secret_fine() {
+    let repository = Repository::new("shared-remote");
+    let more = "- https://example.com/base\nnamespace: shop\n";
+    repository.kustomization("web", more, &[("web.yaml", &deployment("web", "mail", "token"))]);
+    repository.kustomization("mail", "namespace: shop\n", &[("mail.yaml", &external("mail", "token"))]);
+    cluster(&repository, "dev", &["web", "mail"]);
+    cluster(&repository, "prod", &["web"]);
+    let report = repository.run(&["scan", ".", "-o", "json"]).json();
+    assert_eq!(report["secrets"][0]["result"], "Warning", "{report}");
+    assert_eq!(report["summary"]["references"]["evaluated"], 0, "{report}");
+}

@@ -85,8 +85,8 @@ impl Finder<'_> {
         let variant = self.units.get(parent)?.variant;
         let key = (variant, first.folder.clone());
         let settings = deployment.settings();
-        if let Some(index) = self.deployed.get(&key).and_then(|known| known.get(&settings)) {
-            self.units.get_mut(parent)?.deploys.push(*index);
+        if let Some(index) = self.deployed.get(&key).and_then(|known| known.get(&settings)).copied() {
+            self.link(parent, index, deployment);
             return None;
         }
         let within_limits = self.check_limits(parent, &key, &first.path);
@@ -98,11 +98,20 @@ impl Finder<'_> {
         }
         let index = self.units.len();
         self.deployed.entry(key).or_default().insert(settings, index);
-        self.units.get_mut(parent)?.deploys.push(index);
         let charts = deployment.releases().map(|release| release.chart.clone()).collect();
         let origin = Origin::Deployed { by: deployment.name(), parent, charts };
         self.units.push(Unit { variant, ..Unit::new(origin, &first.folder, Output::default()) });
+        self.link(parent, index, deployment);
         Some(index)
+    }
+
+    fn link(&mut self, parent: usize, child: usize, deployment: &Deployment) {
+        if let Some(parent) = self.units.get_mut(parent) {
+            parent.deploys.push(child);
+        }
+        if let Some(child) = self.units.get_mut(child) {
+            child.deployed_by.push((deployment.by.clone(), parent));
+        }
     }
 
     fn check_limits(&self, parent: usize, key: &(Option<usize>, String), path: &Node) -> Result<(), Problem> {

@@ -61,12 +61,22 @@ struct Unit {
     deploys: Vec<usize>,
     /// What those objects deploy besides, and the scan cannot read.
     unfollowed: BTreeSet<Problem>,
+    /// The kind and name of each object that deploys this unit, with the unit that has the object.
+    deployed_by: Vec<(String, usize)>,
 }
 
 impl Unit {
     fn new(origin: Origin, folder: &str, output: Output) -> Self {
         let folder = folder.to_owned();
-        Self { origin, folder, output, variant: None, deploys: Vec::new(), unfollowed: BTreeSet::new() }
+        Self {
+            origin,
+            folder,
+            output,
+            variant: None,
+            deploys: Vec::new(),
+            unfollowed: BTreeSet::new(),
+            deployed_by: Vec::new(),
+        }
     }
 
     fn has_failed_render(&self) -> bool {

@@ -28,6 +28,15 @@ impl Draft {
 pub fn named(mut drafts: Vec<Draft>) -> Vec<Root> {
     let key = |draft: &Draft| (draft.root.folder.clone(), draft.by.clone(), draft.reached_from.clone());
     drafts.sort_by_cached_key(key);
+    // An ApplicationSet often installs one release in several clusters. Only its Applications tell those apart.
+    for same in drafts.chunk_by_mut(|left, right| key(left) == key(right)).filter(|same| same.len() > 1) {
+        for Draft { root, by, .. } in same.iter_mut().filter(|draft| draft.is_release) {
+            if let Some(deployer) = root.deployers.first() {
+                by.clone_from(&deployer.object);
+            }
+        }
+    }
+    drafts.sort_by_cached_key(key);
     for of_folder in drafts.chunk_by_mut(|left, right| left.root.folder == right.root.folder) {
         let is_only_one = of_folder.len() == 1;
         for of_deployer in of_folder.chunk_by_mut(|left, right| left.by == right.by) {

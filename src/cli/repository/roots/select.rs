@@ -15,6 +15,7 @@ use crate::cli::repository::root::{Lineage, Repository, Root};
 use crate::cli::repository::segments::{join, parent};
 use crate::cli::repository::survey::is_in_kustomization;
 use crate::cli::repository::unlisted;
+use crate::rules::scan::roots::Deployer;
 
 impl Finder<'_> {
     /// Returns the candidates that `unit` makes redundant. When Flux or Argo CD deploys a folder or a chart, its kustomizations,
@@ -110,7 +111,7 @@ impl Finder<'_> {
         let (mut deployed_files, mut left_out) = (HashSet::new(), Vec::new());
         for (index, unit) in std::mem::take(&mut self.units).into_iter().enumerate() {
             let Some(reached_from) = live.get(&index).cloned() else { continue };
-            let Unit { origin, folder, mut output, variant, unfollowed, deploys } = unit;
+            let Unit { origin, folder, mut output, variant, unfollowed, deploys, deployed_by } = unit;
             let lineage = Lineage { units: vec![index], deploys };
             self.repository.problems.extend(unfollowed);
             match origin {
@@ -145,7 +146,10 @@ impl Finder<'_> {
                     let ignored = std::mem::take(&mut output.ignored).into_iter();
                     let unscanned = ignored.filter(|(path, _)| self.candidates.contains_key(path));
                     self.repository.problems.extend(unscanned.map(|(_, problem)| problem));
-                    let root = Root { lineage, ..self.root(&folder, output) };
+                    let deployers = deployed_by.into_iter().filter_map(|(object, parent)| {
+                        Some(Deployer { object, environment: live.get(&parent)?.clone() })
+                    });
+                    let root = Root { lineage, deployers: deployers.collect(), ..self.root(&folder, output) };
                     if root.is_kustomized || !root.resources.is_empty() || !root.problems.is_empty() {
                         let is_release = !charts.is_empty();
                         drafts.push(Draft {

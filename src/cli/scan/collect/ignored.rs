@@ -3,7 +3,7 @@
 use crate::cli::config::{Ignore, Listed};
 use crate::cli::gaps::unused_setting;
 use crate::cli::report::Entry;
-use crate::rules::scan::Finding;
+use crate::rules::scan::{Finding, SecretName, without_hash};
 
 /// The entries of `scan.ignore`, and which of them have matched a finding.
 pub struct IgnoreList<'a> {
@@ -28,9 +28,13 @@ impl<'a> IgnoreList<'a> {
 
     fn matches(&mut self, finding: &Finding) -> bool {
         let Some(secret) = &finding.secret else { return false };
+        // People know a generated Secret by the name that they gave its generator.
+        let unhashed = without_hash(&secret.name).map(|name| SecretName::new(&secret.namespace, name));
         let mut is_ignored = false;
         for (entry, is_used) in &mut self.entries {
-            if entry.value.reason == finding.reason && entry.value.secrets.covers(secret) {
+            if entry.value.reason == finding.reason
+                && unhashed.iter().chain([secret]).any(|name| entry.value.secrets.covers(name))
+            {
                 *is_used = true;
                 is_ignored = true;
             }

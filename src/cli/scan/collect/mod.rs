@@ -13,7 +13,7 @@ use self::ignored::IgnoreList;
 use self::secrets::MergedSecrets;
 use super::indexer::Sources;
 use super::report::{Gap, JsonFinding, ScanReport, ScanSummary};
-use super::side::Side;
+use super::side::{Built, Side};
 use crate::cli::config::Config;
 use crate::cli::gaps::{self, Effect, Gaps};
 use crate::cli::report::{self as shared, API_VERSION, Entry};
@@ -147,15 +147,19 @@ impl Scan {
             of_roots.chain(base.clone().flat_map(|side| &side.problems)).map(|(_, it)| it.cause()).collect();
         let digests: HashMap<_, _> =
             base.clone().flat_map(|side| &side.roots).map(|root| (&root.id, root.digest)).collect();
-        let built: HashSet<_> =
-            base.flat_map(|side| &side.roots).filter(|root| root.builds).map(|root| &root.id).collect();
+        let built = base.flat_map(|side| &side.roots).filter(|root| root.builds);
+        let built_ids: HashSet<_> = built.clone().map(|root| &root.id).collect();
+        let built_by: HashSet<_> = built.flat_map(|root| &root.deployers).collect();
+        let did_build = |root: &Built| {
+            built_ids.contains(&root.id) || root.deployers.iter().any(|it| built_by.contains(it))
+        };
         let of_roots =
             self.side.roots.iter().flat_map(|root| root.problems.iter().map(move |it| (it, Some(root))));
         let (mut new, mut old) = (Gaps::default(), Gaps::default());
         for ((effect, problem), root) in of_roots.chain(self.side.problems.iter().map(|it| (it, None))) {
             // Decide whether this problem broke a build that worked at the `--base` revision. A file encrypted with
             // git-crypt does not count, because the build still works for anyone who has the key.
-            let is_newly_broken = root.is_some_and(|root| !root.builds && built.contains(&root.id))
+            let is_newly_broken = root.is_some_and(|root| !root.builds && did_build(root))
                 && problem.kind != ProblemKind::Encrypted
                 && (!problem.kind.is_of_chart() || problem.kind == ProblemKind::Render)
                 && (*effect != Effect::NotFollowed || problem.kind == ProblemKind::Patch);

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use super::near_miss::Vocabulary;
-use super::{Evaluated, Holdings, Root, Roots, is_about_maker, lacks_maker, row_of};
+use super::{Deployer, Evaluated, Holdings, Root, Roots, is_about_maker, lacks_maker, row_of};
 use crate::rules::finding::Severity;
 use crate::rules::scan::makers::Reach;
 use crate::rules::scan::unknown::{Unknowns, may_be};
@@ -26,6 +26,7 @@ pub struct Baseline {
 /// The scan results for one root in the base revision.
 #[derive(Debug, Default)]
 pub(super) struct BaseRoot {
+    pub deployers: BTreeSet<Deployer>,
     pub holdings: Holdings,
     pub unknowns: Unknowns,
     /// The names, namespaces and keys that held a placeholder.
@@ -127,6 +128,7 @@ impl BaseRoot {
         let unplaced = root.placed_names().into_iter().filter(|(_, is_placed)| !is_placed);
         let users = root.estate.users.values().map(|user| &user.object);
         Self {
+            deployers: root.deployers.clone(),
             holdings: root.holdings.clone(),
             unknowns: root.unknowns.clone(),
             placeholders: root.estate.placeholders(),

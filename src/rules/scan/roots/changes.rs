@@ -83,8 +83,10 @@ impl<'a> Changes<'a> {
         for row in rows.iter().filter(|row| !reported.contains(row.secret)) {
             let secret = root.unhashed(row.secret);
             let was_unmade = lacks_maker(row) && self.baseline.unmade.contains(&secret);
-            if known.contains(row.secret) || !row.is_required() || former.used.contains(&secret) || was_unmade
-            {
+            // A Secret whose presumed maker is gone deserves a note, like one that is newly used.
+            let has_lost_guess = former.presumed.contains(&secret) && row.evaluation() == Evaluation::NoMaker;
+            let is_old = (former.used.contains(&secret) || was_unmade) && !has_lost_guess;
+            if known.contains(row.secret) || !row.is_required() || is_old {
                 unchanged.insert(row.secret);
             } else if row.evaluation() == Evaluation::NoMaker {
                 notes.extend(maker_unknown(root, former, row));
@@ -164,8 +166,12 @@ impl<'a> Changes<'a> {
     }
 }
 
-/// Finds the old version of a root that was moved or renamed: the removed root that shares the most objects with it.
+/// Finds the old version of a root that was moved or renamed: the removed root that has the same deployer, or
+/// else the one that shares the most objects with it.
 fn moved<'a>(root: &Root, gone: &[&'a BaseRoot]) -> Option<&'a BaseRoot> {
+    if let Some(former) = gone.iter().find(|former| !former.deployers.is_disjoint(&root.deployers)) {
+        return Some(former);
+    }
     let shared = gone.iter().map(|former| (former.holdings.shared_with(&root.holdings), *former));
     shared.filter(|(count, _)| *count > 0).max_by_key(|(count, _)| *count).map(|(_, former)| former)
 }

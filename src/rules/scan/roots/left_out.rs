@@ -13,8 +13,12 @@ pub(super) fn finding(root: &Root, row: &Row<'_>, foreign: Option<(&Foreign, &Ro
         return None;
     }
     if lacks_maker(row) {
+        if root.unknowns.may_hide_makers() {
+            return None;
+        }
         return not_listed(row, root).or_else(|| in_other_root(root, row, foreign?));
     }
+    // The unknown objects of the root itself do not matter here. They are the same in the environment that needs the maker.
     let (Foreign { object, unserved, .. }, holder) = foreign.filter(|_| !row.is_made_elsewhere)?;
     let environment = unserved.as_ref()?;
     let remedy = format!(

@@ -59,7 +59,8 @@ impl<'a> Lenders<'a> {
         // A placeholder may stand for another text in each root.
         let is_known = |secret: &&SecretName| !root.estate.is_unknown(secret) && !root.may_be_deployed_unseen;
         for secret in root.estate.referenced().into_iter().filter(is_known) {
-            let mut borrowed = Borrowed { makers: Vec::new(), keys: Some(BTreeSet::new()) };
+            let mut borrowed =
+                Borrowed { makers: Vec::new(), keys: Some(BTreeSet::new()), is_partial: false };
             if root.estate.own_makers(secret).is_empty() {
                 foreign
                     .extend(self.creators(root, secret, &mut borrowed).map(|maker| (secret.clone(), maker)));
@@ -106,6 +107,7 @@ impl<'a> Lenders<'a> {
             }
         }
         let unserved = unserved.first().map(|environment| environment.name.clone());
+        borrowed.is_partial = in_reach.is_some() && unserved.is_some();
         in_reach.map(|maker| Foreign { unserved, ..maker }).or(out_of_reach)
     }
 

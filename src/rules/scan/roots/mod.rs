@@ -61,6 +61,7 @@ pub struct Root {
     pub unbuilt: Option<Box<Estate>>,
     /// The ids of the topmost roots that deploy this one. A topmost root that deploys others lists itself.
     pub entries: Vec<String>,
+    pub(crate) deployers: BTreeSet<Deployer>,
     /// The environments that `entries` start. [`Roots::new`] fills them in.
     pub(crate) environments: Vec<Rc<Environment>>,
     /// Whether nothing is known to deploy the root, but a file that was not read may. Its environment is then unknown.
@@ -74,6 +75,16 @@ pub struct Root {
     /// Objects that would create a Secret, but are in a neighbouring file that no kustomization includes. Each is paired
     /// with the file's path.
     pub unlisted: Vec<(Maker, String)>,
+}
+
+/// An object of Flux or Argo CD that deploys a root. It identifies the root across revisions even if the change gives the root
+/// another path, release or `id`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Deployer {
+    /// The object's kind and name.
+    pub(crate) object: String,
+    /// The folder from which the object is reached. Clusters often have objects of the same name.
+    pub(crate) environment: String,
 }
 
 /// How certain it is that a set of manifests, such as an overlay, is applied to a cluster.
@@ -220,10 +231,10 @@ impl Roots {
             let suggests_lent = finding.related.as_ref().is_some_and(|maker| lent.contains(&maker.id));
             finding.reason != ScanReason::SimilarSecret || !suggests_lent && !self.may_hide_names(root)
         });
-        for row in rows.iter().filter(|_| !root.unknowns.may_hide_makers()) {
+        for row in &rows {
             let foreign = foreign.get(row.secret).and_then(|maker| Some((maker, self.all.get(maker.root)?)));
             if let Some(finding) =
-                left_out::finding(root, row, foreign).filter(|_| !self.may_hide_names(root))
+                left_out::finding(root, row, foreign).filter(|_| !self.has_unread_input(root))
             {
                 replace(&mut findings, finding);
             }
@@ -242,9 +253,13 @@ impl Roots {
     /// Whether the repository may make or use any Secret in the environment of `root` without the scan seeing it. If so, it
     /// cannot be said that a name is wrong.
     fn may_hide_names(&self, root: &Root) -> bool {
+        root.unknowns.has(&[Unknown::Templates]) || self.has_unread_input(root)
+    }
+
+    /// Whether a file or a name in the environment of `root` is unknown.
+    fn has_unread_input(&self, root: &Root) -> bool {
         let mut unread = self.with_unread_files.iter().filter_map(|index| self.all.get(*index));
-        root.unknowns.has(&[Unknown::Templates, Unknown::File, Unknown::Names])
-            || unread.any(|other| root.borrows_from(other))
+        root.unknowns.has(&[Unknown::File, Unknown::Names]) || unread.any(|other| root.borrows_from(other))
     }
 
     /// Whether a skipped file or step could change what a finding of `root` says.
