@@ -48,7 +48,9 @@ pub(super) fn retire(facts: &Facts<'_>, seen: &Seen<'_>) -> State {
         // The reset may have made the old login the only open one.
         return State::Blocked(Cause::After(Duty::SetPassword));
     }
-    let Some(delivered_at) = delivered_at else { return record_delivery(facts, seen) };
+    let Some(delivered_at) = delivered_at.or_else(|| released_at(facts)) else {
+        return record_delivery(facts, seen);
+    };
     let retirement = Retirement { previous: &previous, delivered_at, limits, now: facts.now };
     let role = seen.role(database, &previous);
     if !role.is_some_and(|role| role.can_login) {
@@ -76,6 +78,12 @@ pub(super) fn retire(facts: &Facts<'_>, seen: &Seen<'_>) -> State {
         Some(secret) if secret.username == previous => waits(Waiting::undelivered(delivered_at, facts.now)),
         _ => State::Runnable(Action::Retire(Some(previous))),
     }
+}
+
+/// When the Tenant was deleted. If no delivery was recorded before, none will follow, so `maxOverlap` counts from then.
+fn released_at(facts: &Facts<'_>) -> Option<Timestamp> {
+    let release = facts.database.status.release.as_ref().filter(|_| facts.tenant.is_none())?;
+    rfc3339::parse(release.released_at.as_deref()?)
 }
 
 /// The wait of a Database without a Tenant, whose Pods Covenant can no longer find.

@@ -74,7 +74,9 @@ pub(super) fn provision(facts: &Facts<'_>, seen: &Seen<'_>) -> State {
 fn may_create(facts: &Facts<'_>, step: Creation) -> bool {
     let database = facts.database;
     let is_named = database.former_uid.is_some() && !database.is_being_handed_back();
-    facts.scope == Scope::Provision || (step == Creation::TakeOver && is_named && facts.is_released())
+    // A kept database that was loaded from a dump is open to everyone, and nothing needs to be created to restrict it.
+    let is_for_kept = step == Creation::Open || (step == Creation::TakeOver && is_named);
+    facts.scope == Scope::Provision || (is_for_kept && facts.is_released())
 }
 
 /// The rotation state to store, if the stored one has a former Tenant's answers or outdated overlap limits. The stored

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
-use crate::controller::database::provision::DropAction;
+use crate::controller::database::provision::{Creation, DropAction};
 use crate::controller::database::rotation::Method;
 
 const fn set_password(opens_owner: bool, relocates: bool) -> Action {
@@ -99,6 +99,32 @@ fn max_overlap_spares_the_login_that_the_secret_holds() {
     case.overdue();
     case.findings.secret = Some(SecretLogin { username: "_shop".to_owned(), ..SecretLogin::default() });
     assert_eq!(case.next(), None);
+}
+
+#[test]
+fn max_overlap_counts_from_the_release_if_no_delivery_was_recorded() {
+    let close = Action::Retire(Some("_shop".to_owned()));
+    for (released_at, expected) in [("1970-01-01T02:00:00Z", None), ("1970-01-01T01:00:00Z", Some(close))] {
+        let mut case = Case { tenant: None, scope: Scope::Access, ..Case::new().verified() };
+        case.overdue();
+        case.rotation.overlap.as_mut().unwrap().delivered_at = None;
+        release(&mut case.database, "Retain");
+        case.database.status.release.as_mut().unwrap().released_at = Some(released_at.to_owned());
+        assert_eq!(case.next(), expected);
+        assert!(!case.duties().is_done(Duty::Retire));
+    }
+}
+
+#[test]
+fn a_released_database_that_was_loaded_from_a_dump_can_get_a_new_password() {
+    let mut case = Case { tenant: None, scope: Scope::Access, ..Case::new() };
+    release(&mut case.database, "Retain");
+    case.database.requests.rotate = Some("1".to_owned());
+    let loaded = case.found.database.as_mut().unwrap();
+    (loaded.oid, loaded.is_public) = (23, true);
+    assert_eq!(case.next(), Some(Action::Create(Creation::Open)));
+    case.found.database.as_mut().unwrap().is_public = false;
+    store_next(&mut case);
 }
 
 #[test]
