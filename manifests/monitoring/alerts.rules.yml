@@ -283,7 +283,7 @@ groups:
           max by (kind, reason) (
           covenant_not_ready{reason=~"InvalidSpec|Conflict|ImportRefused|InstanceNotFound|InstanceDeleting|DatabaseDeleting"}
           or covenant_not_ready{reason=~"NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable"}
-          or covenant_not_ready{reason=~"ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing"}
+          or covenant_not_ready{reason=~"ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing|Dropping"}
           ) > 0
         for: 1h
         labels:

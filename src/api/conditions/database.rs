@@ -17,6 +17,9 @@ closed_words! {
         /// On a Tenant with `spec.rotation`: True when no rotation is due, and only the login in the Tenant's Secret is
         /// enabled. False: the reason says what the rotation is waiting for. Does not affect Ready.
         RotationComplete,
+        /// On a Database that is being deleted: True from just before the drop's first change on the server. Until then, the
+        /// annotation `abandon` keeps everything. Afterwards it only skips the remaining steps.
+        DropStarted,
     }
 }
 
@@ -145,6 +148,8 @@ ready_reasons! {
         /// spec is fixed.
         InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
+        /// False: the database and its roles are being dropped, or the drop is waiting for a connection to the server.
+        Dropping: Progressing => "wait a moment; if this persists, check its Instance",
     }
 }
 

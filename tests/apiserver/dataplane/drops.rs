@@ -60,10 +60,8 @@ fn a_blocked_drop_closes_both_logins_and_says_what_is_left() {
     }
     world.sql("postgres", &statements(&waiting).concat());
 
-    // An attempt that the session has just refused may still be reported, so wait for the progress first.
-    world.until_says(DATABASE, &database, "the database \"shop\" is gone");
     let blocked = message(&world.lab.until_reason(DATABASE, &database, "DropBlocked"));
-    assert!(blocked.contains("abandon"), "{blocked}");
+    assert!(blocked.contains("the database \"shop\" is gone") && blocked.contains("abandon"), "{blocked}");
     world.sql("other", &statements(&blocked).concat());
     world.lab.until_gone(DATABASE, &database);
     assert_eq!(

@@ -26,7 +26,7 @@ impl Worker<'_> {
         let mut status = self.database.status.clone();
         let condition = |type_, status, reason| Wanted { type_, status, reason, message: STARTED.to_owned() };
         let wanted = [
-            condition(READY, ConditionStatus::False, DatabaseReason::ServerNotObserved.as_str()),
+            condition(READY, ConditionStatus::False, DatabaseReason::Dropping.as_str()),
             condition(DROP_STARTED, ConditionStatus::True, "ReclaimPolicyDelete"),
         ];
         status.conditions =
@@ -144,6 +144,8 @@ impl Worker<'_> {
 /// Converts the error of a drop step into a failure that says how far the drop got and what blocks it.
 fn blocked(remains: &Remains, blockers: &DropBlockers, error: PgError) -> Stop {
     let is_mismatch = matches!(error.kind, PgErrorKind::Exists | PgErrorKind::Missing);
+    // The session that refused the step may have ended since, or Covenant may now be allowed to end it.
+    let had_session = error.kind == PgErrorKind::InUse && blockers.all.is_empty();
     match Stop::from(error) {
         Stop::Failed(_, error) if is_mismatch => {
             let message =
@@ -152,8 +154,25 @@ fn blocked(remains: &Remains, blockers: &DropBlockers, error: PgError) -> Stop {
         }
         Stop::Failed(_, error) => {
             let (reason, message) = remains.report(blockers, &error);
-            Stop::Failed(reason, message)
+            Stop::Failed(if had_session { DatabaseReason::DropBlockedBySessions } else { reason }, message)
         }
         other => other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_session_that_has_ended_since_is_still_the_reason() {
+        for (kind, expected) in [
+            (PgErrorKind::InUse, DatabaseReason::DropBlockedBySessions),
+            (PgErrorKind::Other, DatabaseReason::DropBlocked),
+        ] {
+            let error = PgError { kind, message: "refused".to_owned() };
+            let stop = blocked(&Remains::default(), &DropBlockers::default(), error);
+            assert!(matches!(stop, Stop::Failed(reason, _) if reason == expected), "{stop:?}");
+        }
     }
 }

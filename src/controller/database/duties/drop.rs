@@ -4,12 +4,12 @@
 //! comes either before the start, and everything is kept, or after it, and the drop stops at its next step.
 
 use super::{Action, Cause, Facts, Seen, State};
-use crate::api::conditions::DatabaseReason;
+use crate::api::conditions::{DatabaseCondition, DatabaseReason};
 use crate::controller::database::binding::Database;
 use crate::controller::database::provision::{DropAction, DropCause, Remains, lost_marker, next_drop_action};
 
 /// The type of the Database's condition that records the start of its drop.
-pub(crate) const DROP_STARTED: &str = "DropStarted";
+pub(crate) const DROP_STARTED: &str = DatabaseCondition::DropStarted.as_str();
 
 impl Database {
     /// Whether the drop may have changed something on the server. This record never causes a drop by itself.

@@ -190,6 +190,6 @@ fn dropped(planner: &Planner<'_>, end: &Step) -> Step {
         }
         (observation, _) if is_announced && *observation != Observation::NotYet => Step::Act(Act::Drop),
         // Say so before the backend is called. It may wait long for a connection, and no status is written meanwhile.
-        _ => waits(DatabaseReason::ServerNotObserved, texts::DROP_QUEUED),
+        _ => waits(DatabaseReason::Dropping, texts::DROP_QUEUED),
     }
 }

@@ -55,7 +55,7 @@ fn deleted_database_is_dropped_only_if_the_crds_are_installed() {
         (Crds::NotRead, "Act(ReadCrds)"),
         (Crds::Unreadable, "ReportStatus Deleting/DeletionBlocked"),
         (Crds::Deleted, "RemoveDatabaseFinalizer"),
-        (Crds::Installed, "ReportStatus Deleting/ServerNotObserved"),
+        (Crds::Installed, "ReportStatus Deleting/Dropping"),
     ] {
         assert_eq!(shown(&plan_database(&database, &graph(&database), &context(crds), now())), expected);
     }
