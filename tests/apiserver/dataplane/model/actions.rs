@@ -2,6 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
+use super::reader::LIBRARY;
 use super::record::{Consumer, Fate, Obligation, Record, Task};
 use super::run::Run;
 use super::state::Stage;
@@ -62,6 +63,7 @@ impl Run<'_> {
                 self.clients.delete_secret(self[name].tenant());
                 self[name].has_hidden_work = true;
             }
+            Action::Read(access) => self.read(name, access),
             Action::Suffer(damage) => self.suffer(name, damage),
             Action::Repair => self.repair(name),
             Action::DeleteTenant { policy, is_held } => self.delete_tenant(name, policy, is_held),
@@ -123,6 +125,10 @@ impl Run<'_> {
         };
         spec["secretName"] = json!(record.tenant());
         spec["rotation"] = spec_of(rotation);
+        // While a new database is created, the model still has the access of the former one.
+        if self.state[name].stage != Stage::Absent && self.state[name].access.is_some() {
+            spec["delivery"] = json!({"database": LIBRARY});
+        }
         let tenant = json!({"apiVersion": format!("{GROUP}/v1alpha1"), "kind": TENANT,
             "metadata": {"name": record.tenant(), "annotations": annotations}, "spec": spec});
         lab.post(GROUP, "v1alpha1", TENANT, Some(&lab.namespace), &tenant)
@@ -216,6 +222,13 @@ impl Run<'_> {
         self.world.lab.delete(TENANT, self[name].tenant());
         if self.state[name].damage.is_some_and(Damage::blocks_delivery) {
             self.repair(name);
+        }
+        let expected = &self.state[name];
+        let may_switch =
+            expected.rotation == Rotation::Off || expected.values(Annotation::TenantRotate).is_open;
+        if may_switch && expected.may_cut_overlap() {
+            // Without a Tenant, `maxOverlap` also closes a login whose successor was never delivered.
+            self[name].allow_lock_out();
         }
         self[name].owed_after_hand_back = self.unanswered_annotations(name);
         self[name].has_hidden_work |= !self[name].owed.is_empty();

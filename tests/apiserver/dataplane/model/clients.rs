@@ -27,6 +27,7 @@ pub struct Login {
     pub secret: String,
     pub username: String,
     pub password: String,
+    pub database: String,
 }
 
 impl Login {
@@ -36,6 +37,7 @@ impl Login {
             secret: secret.metadata.name.clone()?,
             username: text("username")?,
             password: text("password")?,
+            database: text("database")?,
         })
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::state::{Stage, State};
-use super::steps::{Action, Step};
+use super::steps::{Access, Action, Step};
 use super::{SEEDS, STEPS, draw, parse_seeds};
 
 /// Describes a step without its numbers and flags. A drop and a re-opening count as other kinds while the twin is in use.
@@ -19,10 +19,24 @@ fn kind(step: Step, before: &State, after: &State) -> String {
         Action::Request(annotation, _) => format!("{annotation:?}"),
         Action::TakeBack { annotation, .. } => format!("TakeBack({annotation:?})"),
         Action::Repair => format!("Repair({:?})", before[name].damage),
+        Action::Read(access) => format!("Read({access:?}) after {:?}", before[name].access),
+        Action::DeleteDatabase(policy) => format!("DeleteDatabase({policy:?}) when {:?}", before[name].stage),
         Action::Create(_) => "Create".to_owned(),
         Action::Bind(_) => "Bind".to_owned(),
         _ => format!("{action:?}"),
     }
+}
+
+/// Describes a rotation, a revocation or a deletion of a reader whose shared database refuses it.
+fn kind_when_refused(step: Step, before: &State) -> Option<String> {
+    let Step::On(name, action) = step else { return None };
+    let kind = match action {
+        Action::Request(annotation, _) => format!("{annotation:?}"),
+        Action::DeleteTenant { policy, .. } => format!("DeleteTenant({policy:?})"),
+        _ => return None,
+    };
+    let is_refused = before[name].stage == Stage::Bound && before[name].access == Some(Access::Refused);
+    is_refused.then(|| format!("{kind} of a refused reader"))
 }
 
 fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
@@ -33,6 +47,7 @@ fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
             let before = state.clone();
             state.apply(step);
             kinds.insert(kind(step, &before, &state));
+            kinds.extend(kind_when_refused(step, &before));
             state.settle();
         }
     }

@@ -4,14 +4,15 @@
 
 use super::state::{Database, Stage, State};
 use super::steps::{
-    Action, Annotation, Application, Damage, Name, Outage, Policy, Remedy, Rotation, Scope, Step,
+    Access, Action, Annotation, Application, Damage, Name, Outage, Policy, Remedy, Rotation, Scope, Step,
 };
 
 /// Generates at least `count` steps. Extra steps remove the obstacles that are left, so that every request can finish.
 pub fn steps(seed: u64, count: usize) -> Vec<Step> {
     let (mut random, mut state, mut steps) = (Random(seed), State::default(), Vec::new());
+    let (mut reader, mut drawn) = (Reader::new(seed), 0);
     loop {
-        let is_over = steps.len() >= count;
+        let is_over = drawn >= count;
         // The manual promises little for a restored Database that was never verified, so the remedy comes next.
         let mut urgent = Name::ALL.into_iter().filter(|name| is_over || state[*name].is_unverified);
         let step = match urgent.find_map(|name| Some(Step::On(name, remedy(&state[name], &mut random)?))) {
@@ -23,6 +24,42 @@ pub fn steps(seed: u64, count: usize) -> Vec<Step> {
         state.apply(step);
         state.settle();
         steps.push(step);
+        drawn += 1;
+        steps.extend(reader.next(&state));
+    }
+}
+
+/// Adds the steps of a reader to two of three seeds. It has a generator of its own, because a reader's access must make no
+/// difference to any other step.
+struct Reader {
+    random: Random,
+    is_wanted: bool,
+    access: Option<Access>,
+}
+
+impl Reader {
+    fn new(seed: u64) -> Self {
+        let mut random = Random(!seed);
+        Self { is_wanted: random.below(3) > 0, random, access: None }
+    }
+
+    fn next(&mut self, state: &State) -> Option<Step> {
+        let shop = &state[Name::Shop];
+        self.access.take_if(|_| shop.stage == Stage::Absent);
+        // A change of the Tenant would make the backup outdated.
+        let is_possible = shop.stage == Stage::Bound
+            && shop.damage.is_none()
+            && state.outage.is_none()
+            && !state.has_backup;
+        let (rarity, access) = match self.access {
+            None => (2, self.random.pick(&[(1, Access::Granted), (1, Access::Refused)])),
+            Some(Access::Granted) => (4, Access::Refused),
+            Some(Access::Refused) => (6, Access::Granted),
+        };
+        (self.is_wanted && is_possible && self.random.below(rarity) == 0).then(|| {
+            self.access = Some(access);
+            Step::On(Name::Shop, Action::Read(access))
+        })
     }
 }
 
@@ -149,7 +186,9 @@ fn is_possible(action: Action, database: &Database, outage: Option<Outage>) -> b
             outage == Outage::RolesLocked
                 && !revocations.any(|annotation| database.values(annotation).is_open)
         }
-        Action::Suffer(_) | Action::Repair | Action::ReceiveGrant | Action::DropOwned => false,
+        Action::Suffer(_) | Action::Repair | Action::ReceiveGrant | Action::DropOwned | Action::Read(_) => {
+            false
+        }
         Action::Request(..)
         | Action::Start(_)
         | Action::Stop

@@ -5,7 +5,8 @@
 //!
 //! - `steps` defines the actions and outages, and `draw` generates a sequence of them from a seed.
 //! - `state` predicts their result according to the manual.
-//! - `run` executes them, with `actions`, `obstacles` and `restores`. `faults` makes the controller's requests fail.
+//! - `run` executes them, with `actions`, `obstacles`, `reader` and `restores`.
+//!   `faults` makes the controller's requests fail.
 //! - `record` tracks *obligations*: effects that a step has requested and that Covenant has yet to produce.
 //! - `promises` checks what must always hold, and `waiting` checks what must eventually happen.
 //! - `clients` observes the Secrets and the server for those checks.
@@ -17,6 +18,7 @@ mod draw;
 mod faults;
 mod obstacles;
 mod promises;
+mod reader;
 mod record;
 mod restores;
 mod run;
@@ -34,7 +36,7 @@ use steps::Step;
 
 /// The default seeds. Together they have every kind of step, which `coverage` checks, and many different pairs of a request
 /// and an obstacle. A change of the weights in `draw` changes the steps of every seed.
-const SEEDS: &str = "7269,9061,9383,9981,8014,199,7530,9758";
+const SEEDS: &str = "7269,9061,9383,9981,8014,199,7530,130";
 const STEPS: usize = 40;
 
 /// Parses a list of seeds, such as `7` or `7,100-139`.

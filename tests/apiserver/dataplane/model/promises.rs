@@ -11,7 +11,7 @@ use super::clients::{Catalog, Login};
 use super::record::{Fate, Objects, Obligation, Task, has_value};
 use super::run::Run;
 use super::steps::{Damage, Name, Outage};
-use super::waiting::is_ready;
+use super::waiting::{has_reason, is_ready};
 use crate::binding::lab::{DATABASE, TENANT};
 use crate::dataplane::team::rotation;
 use crate::support::{COVENANT, program};
@@ -45,6 +45,7 @@ impl Run<'_> {
         let snapshot = Snapshot { objects, catalog: self.read_catalog() };
         for (name, delivered) in Name::ALL.into_iter().zip(delivered) {
             self.check_events(name, &events);
+            self.check_refusal(name, &snapshot.of(name).tenant);
             self.check_deliveries(name, snapshot.of(name), &delivered);
             if let Some(catalog) = &snapshot.catalog {
                 self.check_data(name, snapshot.of(name), catalog);
@@ -121,6 +122,10 @@ impl Run<'_> {
     /// Asserts that every request that Covenant reports as done has really taken effect.
     fn check_reports(&mut self, name: Name, snapshot: &Snapshot) {
         let objects = snapshot.of(name);
+        assert!(
+            objects.phase() != "Deleting" || !has_reason(&objects.database, "ServerNotObserved"),
+            "The status is accurate: the drop of {name:?} is shown as a pending verification"
+        );
         for owed in self[name].owed.clone() {
             let is_reported = match owed.task {
                 Task::Request(annotation, value) => {
@@ -219,7 +224,7 @@ impl Run<'_> {
     }
 
     pub fn still_open(&mut self, logins: &[Login], catalog: &Catalog) -> Option<String> {
-        logins.iter().find_map(|Login { secret, username, password }| {
+        logins.iter().find_map(|Login { secret, username, password, .. }| {
             let roles = self.clients.roles_with(password, catalog);
             (!roles.is_empty()).then(|| {
                 format!("a password that {secret:?} had for {username:?} before still logs in as {roles:?}")

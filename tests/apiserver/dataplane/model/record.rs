@@ -114,6 +114,8 @@ pub struct Record {
     pub role_history: Vec<Vec<Role>>,
     /// Whether the test has brought old passwords back on the server.
     pub has_old_passwords: bool,
+    /// Whether Covenant has reported that the shared database refuses the login, and no access was granted since.
+    pub has_reported_refusal: bool,
 }
 
 impl Record {

@@ -3,7 +3,7 @@
 
 use std::ops::{Index, IndexMut};
 
-use super::steps::{Action, Annotation, Damage, Name, Outage, Policy, Remedy, Rotation, Scope, Step};
+use super::steps::{Access, Action, Annotation, Damage, Name, Outage, Policy, Remedy, Rotation, Scope, Step};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Stage {
@@ -59,6 +59,8 @@ pub struct Database {
     /// Whether this database's role has privileges in another database. PostgreSQL refuses to drop the role while it has
     /// them.
     pub has_grant: bool,
+    /// `None` unless the Tenant is a reader.
+    pub access: Option<Access>,
     pub damage: Option<Damage>,
     /// Whether Covenant must notice the damage soon. It tests a login only once an hour, or after a restart.
     pub is_noticed: bool,
@@ -160,6 +162,7 @@ impl Database {
             Action::ReceiveGrant => self.has_grant = true,
             Action::DropOwned => self.has_grant = false,
             Action::DeleteSecret => {}
+            Action::Read(access) => self.access = Some(access),
             Action::Suffer(damage) => {
                 self.damage = Some(damage);
                 self.is_noticed = !matches!(damage, Damage::PasswordChanged | Damage::LoginDisabled);

@@ -97,6 +97,13 @@ pub enum Application {
     Session,
 }
 
+/// Whether a *reader*, a Tenant with `spec.delivery.database`, may connect to that database.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Access {
+    Granted,
+    Refused,
+}
+
 /// An obstacle that affects both databases. It lasts until [`Step::Recover`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outage {
@@ -204,6 +211,8 @@ pub enum Action {
     /// An administrator runs `DROP OWNED` to undo `ReceiveGrant`, so that the role can be dropped.
     DropOwned,
     DeleteSecret,
+    /// Makes the Tenant a reader, or changes a reader's access. The database's later Tenants are readers too.
+    Read(Access),
     Suffer(Damage),
     /// Undoes the damage.
     Repair,

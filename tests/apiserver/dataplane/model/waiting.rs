@@ -5,11 +5,12 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::promises::Snapshot;
+use super::reader::reports_refusal;
 use super::record::{Data, Fate, Objects, Task, has_value};
 use super::run::Run;
 use super::state::{Database, Stage};
-use super::steps::{Action, Annotation, Damage, Name, Outage, Rotation, Step};
-use crate::binding::lab::ready;
+use super::steps::{Access, Action, Annotation, Damage, Name, Outage, Rotation, Step};
+use crate::binding::lab::{message, ready};
 use crate::dataplane::team::rotation;
 
 /// How long the controller may take for one step. Its longest pause is 45 seconds, during an overlap.
@@ -39,7 +40,7 @@ pub fn is_ready(object: &Value) -> bool {
         && object["status"]["observedGeneration"] == object["metadata"]["generation"]
 }
 
-fn has_reason(object: &Value, expected: &str) -> bool {
+pub fn has_reason(object: &Value, expected: &str) -> bool {
     ready(object).is_some_and(|(_, reason)| reason == expected)
 }
 
@@ -145,8 +146,30 @@ impl Run<'_> {
             } else {
                 Ok(())
             };
+            let progress = progress.and_then(|()| self.shows_waiting_request(name, snapshot));
             progress.map_err(|what| format!("{name:?}: {what}"))
         })
+    }
+
+    /// Whether the Database's message names its pending request, if it has one.
+    fn shows_waiting_request(&self, name: Name, snapshot: &Snapshot) -> Progress {
+        // No status is written while the reconcile waits for the server.
+        let is_silent = matches!(
+            self.state.outage,
+            Some(Outage::Controller | Outage::SlowServer { .. } | Outage::RolesLocked)
+        );
+        let database = &snapshot.of(name).database;
+        let is_pending = [Annotation::DatabaseRotate, Annotation::DatabaseRevoke]
+            .iter()
+            .any(|annotation| database.pointer(annotation.pending()).is_some());
+        let is_named = ["the revocation is not done", "the new password is not verified yet"]
+            .iter()
+            .any(|note| message(database).contains(note));
+        let is_deleting = database["metadata"]["deletionTimestamp"].is_string();
+        require(
+            is_silent || is_deleting || !is_pending || is_named,
+            "the Database names the request that waits",
+        )
     }
 
     /// Makes the checks strict again for a database that has settled.
@@ -157,6 +180,7 @@ impl Run<'_> {
         if expected.stage == Stage::Bound {
             let is_rotating = expected.may_hold_overlap()
                 && (expected.rotation == Rotation::Off || expected.values(Annotation::TenantRotate).is_open);
+            self[name].has_reported_refusal = expected.access == Some(Access::Refused);
             self.clients.catch_up();
             self[name].lasting = self.clients.delivered(&self[name].tenants).pop().filter(|_| !is_rotating);
             self[name].may_lock_out = false;
@@ -262,6 +286,7 @@ impl Run<'_> {
              WHERE datname = current_database() AND pg_get_userbyid(datdba) = current_user"
         );
         let session = self.clients.connect(&login.username, &login.password, &self[name].owner);
+        let session = session.filter(|_| self.can_read(name, &login));
         let rows = session.map(|session| self.clients.query(&session, &query));
         let Some(Ok([marker, database_oid, role_oid])) = rows.as_ref().map(|rows| rows.as_deref()) else {
             // The login may have failed because a delayed rotation has just finished. If the Secret now has a different
@@ -270,7 +295,7 @@ impl Run<'_> {
                 return self.use_database(name);
             }
             return Err(format!(
-                "{:?} logs in, owns its database and reads the marker; it got {rows:?}",
+                "{:?} logs in wherever it may, owns its database and reads the marker; it got {rows:?}",
                 login.username
             ));
         };
@@ -310,6 +335,13 @@ fn reached(expected: &Database, objects: &Objects) -> Progress {
         }
         Stage::Available => {
             require(objects.phase() == "Available" && is_ready(database), "the Database is Available")?;
+        }
+        Stage::Bound if expected.access == Some(Access::Refused) => {
+            let is_reported = is_ready(database) && reports_refusal(tenant);
+            require(
+                objects.are_bound() && is_reported,
+                "the Tenant says that the shared database refuses it",
+            )?;
         }
         Stage::Bound => {
             let are_ready = is_ready(database) && is_ready(tenant);
