@@ -11,15 +11,18 @@
     reason = "a program for people who measure"
 )]
 
+#[path = "support/repository.rs"]
+mod repository;
 #[path = "support/usage.rs"]
 mod usage;
 
 use std::fmt::Write as _;
+use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Command, ExitCode};
 
-use usage::{peak_of, seconds_of_children};
+use repository::{commit, new_folder, report, run, write};
+use usage::{Cost, cost_of, measure};
 
 /// Each chart is deployed once in every environment.
 const CHARTS: usize = 100;
@@ -80,13 +83,6 @@ spec:
   ports: [{port: 80}]
 "#;
 
-/// What a command cost: seconds of CPU with its children, elapsed seconds, and its own peak memory in MiB.
-struct Cost {
-    cpu: f64,
-    elapsed: f64,
-    peak: f64,
-}
-
 fn main() -> ExitCode {
     // Skip the benchmark under `cargo test --all-targets`, which runs this program without `--bench`.
     if !std::env::args().any(|argument| argument == "--bench") {
@@ -96,9 +92,9 @@ fn main() -> ExitCode {
     let renders = charts * ENVIRONMENTS.len();
     let top = repository(charts);
     let helm = helm_alone(&top, charts);
-    let plain = scan(&top, &[], renders);
+    let (plain, peak) = scan(&top, &[], renders);
     write(&top, "charts/app-0/values-dev.yaml", "environment: dev\nreplicas: 9\n");
-    let compared = scan(&top, &["--base", "HEAD"], renders);
+    let (compared, peak_compared) = scan(&top, &["--base", "HEAD"], renders);
     let figures = [
         (
             format!("cpu\t{renders} renders: {:.2} s, Helm alone {:.2} s", plain.cpu, helm.cpu),
@@ -111,19 +107,15 @@ fn main() -> ExitCode {
             0.7,
         ),
         (format!("time\twith --base: {:.2} s", compared.elapsed), compared.elapsed / plain.elapsed, 1.2),
-        ("memory\tMiB".to_owned(), plain.peak, 256.0),
-        ("memory\tMiB with --base".to_owned(), compared.peak, 256.0),
+        ("memory\tMiB".to_owned(), peak, 256.0),
+        ("memory\tMiB with --base".to_owned(), peak_compared, 256.0),
     ];
-    for (figure, value, limit) in &figures {
-        println!("{figure}\t{value:.3}\tat most {limit}");
-    }
-    if figures.iter().all(|(_, value, limit)| value <= limit) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    report(&figures)
 }
 
 /// Generates a Git repository with one commit: the charts, and an Application for each chart and environment.
 fn repository(charts: usize) -> PathBuf {
-    let top = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("bench-charts-{charts}"));
-    let _ = std::fs::remove_dir_all(&top);
+    let top = new_folder(&format!("bench-charts-{charts}"));
     for number in 0..charts {
         let name = format!("app-{number}");
         let chart = format!("charts/{name}");
@@ -149,14 +141,7 @@ fn repository(charts: usize) -> PathBuf {
             write(&top, &format!("clusters/{environment}/{name}.yaml"), &application(&name, environment));
         }
     }
-    run(&top, "git", &["init", "-q"]);
-    run(&top, "git", &["add", "."]);
-    let settings = ["-c", "user.name=bench", "-c", "user.email=bench@example.com", "-c", "gc.auto=0"];
-    run(
-        &top,
-        "git",
-        &[&settings[..], &["commit", "-qm", "Generate", "--no-gpg-sign", "--no-verify"]].concat(),
-    );
+    commit(&top);
     top
 }
 
@@ -168,47 +153,29 @@ fn application(name: &str, environment: &str) -> String {
     )
 }
 
-fn write(top: &Path, path: &str, text: &str) {
-    let path = top.join(path);
-    std::fs::create_dir_all(path.parent().expect("a parent")).expect("a folder");
-    std::fs::write(path, text).expect("a file");
-}
-
-fn run(folder: &Path, program: &str, arguments: &[&str]) {
-    let status = Command::new(program).args(arguments).current_dir(folder).stdout(Stdio::null()).status();
-    assert!(status.expect("it starts").success(), "{program} {arguments:?}");
-}
-
+/// Renders every release in sequence, as a user's script would: with Go's default settings.
 fn helm_alone(top: &Path, charts: usize) -> Cost {
-    let started = Instant::now();
-    let before = seconds_of_children();
-    for number in 0..charts {
-        let name = format!("app-{number}");
-        let chart = format!("charts/{name}");
-        for environment in ENVIRONMENTS {
-            let values = format!("{chart}/values-{environment}.yaml");
-            run(top, "helm", &["template", &name, &chart, "--namespace", &name, "--values", &values]);
+    cost_of(|| {
+        for number in 0..charts {
+            let name = format!("app-{number}");
+            let chart = format!("charts/{name}");
+            for environment in ENVIRONMENTS {
+                let values = format!("{chart}/values-{environment}.yaml");
+                run(top, "helm", &["template", &name, &chart, "--namespace", &name, "--values", &values]);
+            }
         }
-    }
-    Cost { cpu: seconds_of_children() - before, elapsed: started.elapsed().as_secs_f64(), peak: 0.0 }
+    })
 }
 
-fn scan(top: &Path, flags: &[&str], renders: usize) -> Cost {
-    let started = Instant::now();
-    let before = seconds_of_children();
+/// Returns the cost of a scan, and its peak memory in MiB.
+fn scan(top: &Path, flags: &[&str], renders: usize) -> (Cost, f64) {
+    let output = top.with_extension("txt");
     let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
     command.args(["scan", ".", "--helm", "--complete", "--quiet"]).args(flags).current_dir(top);
-    let mut child = command.stdout(Stdio::piped()).spawn().expect("it starts");
-    let mut peak: f64 = 0.0;
-    while child.try_wait().expect("it runs").is_none() {
-        peak = peak.max(peak_of(child.id()).unwrap_or_default());
-        std::thread::sleep(Duration::from_millis(5));
-    }
-    let output = child.wait_with_output().expect("it ends");
-    let cost = Cost { cpu: seconds_of_children() - before, elapsed: started.elapsed().as_secs_f64(), peak };
+    let measured = measure(command.stdout(File::create(&output).expect("a file")));
     // A scan that skipped some releases would be fast too.
-    let summary = String::from_utf8_lossy(&output.stdout);
+    let summary = std::fs::read_to_string(output).expect("a summary");
     let pods = format!("{} Pod templates", renders * SERVICES.len());
-    assert!(output.status.success() && summary.replace(',', "").contains(&pods), "{command:?}: {summary}");
-    cost
+    assert!(summary.replace(',', "").contains(&pods), "{command:?}: {summary}");
+    measured
 }

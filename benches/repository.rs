@@ -11,15 +11,17 @@
     reason = "a program for people who measure"
 )]
 
+#[path = "support/repository.rs"]
+mod repository;
 #[path = "support/usage.rs"]
 mod usage;
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
-use std::time::Duration;
 
-use usage::{peak_of, seconds_of_children};
+use repository::{commit, new_folder, report, run, write};
+use usage::{cost_of, measure};
 
 /// The default number of applications. With six overlays each, the total matches the largest public repositories.
 const APPLICATIONS: usize = 106;
@@ -36,13 +38,7 @@ fn main() -> ExitCode {
     }
     let applications = std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(APPLICATIONS);
     let (small, large) = (repository(applications), repository(10 * applications));
-    let before = seconds_of_children();
-    for number in 0..applications {
-        for environment in ENVIRONMENTS {
-            run(&small, "kubectl", &["kustomize", &format!("apps/app-{number}/{environment}")]);
-        }
-    }
-    let kustomize = seconds_of_children() - before;
+    let kustomize = cost_of(|| build_each_overlay(&small, applications)).cpu;
     let ((once, peak), (tenfold, peak_tenfold)) =
         (scan(&small, &["--complete"]), scan(&large, &["--complete"]));
     let (compared, peak_compared) = scan(&small, &["--complete", "--base", "HEAD"]);
@@ -66,30 +62,25 @@ fn main() -> ExitCode {
         ("memory\tMiB".to_owned(), peak, 256.0),
         ("memory\tMiB with --base".to_owned(), peak_compared, 512.0),
     ];
-    for (figure, value, limit) in &figures {
-        println!("{figure}\t{value:.3}\tat most {limit}");
-    }
-    if figures.iter().all(|(_, value, limit)| value <= limit) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    report(&figures)
 }
 
 /// Generates a Git repository with one commit. Each application has a base and one overlay for each environment. Its image
 /// pull Secret comes from a separate kustomization, `platform`.
 fn repository(applications: usize) -> PathBuf {
-    let top = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("bench-repository-{applications}"));
-    let _ = std::fs::remove_dir_all(&top);
-    let write = |path: &str, text: &str| {
-        let path = top.join(path);
-        std::fs::create_dir_all(path.parent().expect("a parent")).expect("a folder");
-        std::fs::write(path, text).expect("a file");
-    };
+    let top = new_folder(&format!("bench-repository-{applications}"));
     let mut platform = String::new();
     for number in 0..applications {
         let name = format!("app-{number}");
-        write(&format!("apps/{name}/base/kustomization.yaml"), "resources: [all.yaml]\n");
-        write(&format!("apps/{name}/base/all.yaml"), &base(&name));
+        write(&top, &format!("apps/{name}/base/kustomization.yaml"), "resources: [all.yaml]\n");
+        write(&top, &format!("apps/{name}/base/all.yaml"), &base(&name));
         for environment in ENVIRONMENTS {
-            write(&format!("apps/{name}/{environment}/kustomization.yaml"), &overlay(&name, environment));
-            write(&format!("apps/{name}/{environment}/patch.yaml"), &patch(environment));
+            write(
+                &top,
+                &format!("apps/{name}/{environment}/kustomization.yaml"),
+                &overlay(&name, environment),
+            );
+            write(&top, &format!("apps/{name}/{environment}/patch.yaml"), &patch(environment));
         }
         let _ = write!(
             platform,
@@ -97,35 +88,24 @@ fn repository(applications: usize) -> PathBuf {
              spec: {{target: {{template: {{type: kubernetes.io/dockerconfigjson}}}}, dataFrom: [{{extract: {{key: registry}}}}]}}\n"
         );
     }
-    write("platform/kustomization.yaml", "resources: [all.yaml]\n");
-    write("platform/all.yaml", &platform);
-    run(&top, "git", &["init", "-q"]);
-    run(&top, "git", &["add", "."]);
-    let settings = ["-c", "user.name=bench", "-c", "user.email=bench@example.com", "-c", "gc.auto=0"];
-    run(
-        &top,
-        "git",
-        &[&settings[..], &["commit", "-qm", "Generate", "--no-gpg-sign", "--no-verify"]].concat(),
-    );
+    write(&top, "platform/kustomization.yaml", "resources: [all.yaml]\n");
+    write(&top, "platform/all.yaml", &platform);
+    commit(&top);
     top
 }
 
 /// Generates folders that share one namespace. Each uses a Secret that nothing makes, and makes one that nothing uses. So
 /// every Secret is a candidate for every suggestion.
 fn lacking(roots: usize) -> PathBuf {
-    let top = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("bench-lacking-{roots}"));
-    let _ = std::fs::remove_dir_all(&top);
+    let top = new_folder(&format!("bench-lacking-{roots}"));
     for number in 0..roots {
-        let folder = top.join(format!("app-{number}"));
         let container = format!("{{name: app, envFrom: [{{secretRef: {{name: outside-{number}}}}}]}}");
         let objects = format!(
             "apiVersion: v1\nkind: Pod\nmetadata: {{name: web-{number}}}\nspec: {{containers: [{container}]}}\n---\n\
              apiVersion: v1\nkind: Secret\nmetadata: {{name: unused-login-{number}}}\n"
         );
-        std::fs::create_dir_all(&folder).expect("a folder");
-        std::fs::write(folder.join("all.yaml"), objects).expect("a file");
-        std::fs::write(folder.join("kustomization.yaml"), "namespace: shop\nresources: [all.yaml]\n")
-            .expect("a file");
+        write(&top, &format!("app-{number}/all.yaml"), &objects);
+        write(&top, &format!("app-{number}/kustomization.yaml"), "namespace: shop\nresources: [all.yaml]\n");
     }
     run(&top, "git", &["init", "-q"]);
     top
@@ -174,19 +154,23 @@ fn patch(environment: &str) -> String {
     )
 }
 
-fn run(folder: &Path, program: &str, arguments: &[&str]) {
-    let status = Command::new(program).args(arguments).current_dir(folder).stdout(Stdio::null()).status();
-    assert!(status.expect("it starts").success(), "{program} {arguments:?}");
+fn build_each_overlay(top: &Path, applications: usize) {
+    for number in 0..applications {
+        for environment in ENVIRONMENTS {
+            run(top, "kubectl", &["kustomize", &format!("apps/app-{number}/{environment}")]);
+        }
+    }
 }
 
 /// Like [`scan`], for a scan that is too short for the clock of the CPU time. Returns the mean of many runs.
 fn short_scan(folder: &Path) -> (f64, f64) {
     const RUNS: u32 = 30;
-    let before = seconds_of_children();
-    for _ in 0..RUNS {
-        run(folder, env!("CARGO_BIN_EXE_covenant"), &["scan", "."]);
-    }
-    ((seconds_of_children() - before) / f64::from(RUNS), scan(folder, &[]).1)
+    let cost = cost_of(|| {
+        for _ in 0..RUNS {
+            run(folder, env!("CARGO_BIN_EXE_covenant"), &["scan", "."]);
+        }
+    });
+    (cost.cpu / f64::from(RUNS), scan(folder, &[]).1)
 }
 
 /// Runs `covenant scan` several times. Returns the lowest CPU time in seconds, including `git` subprocesses, and the peak
@@ -194,16 +178,11 @@ fn short_scan(folder: &Path) -> (f64, f64) {
 fn scan(folder: &Path, flags: &[&str]) -> (f64, f64) {
     let (mut least, mut peak) = (f64::MAX, 0.0_f64);
     for _ in 0..ROUNDS {
-        let before = seconds_of_children();
         let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
         command.args(["scan", "."]).args(flags).current_dir(folder).stdout(Stdio::null());
-        let mut child = command.spawn().expect("it starts");
-        while child.try_wait().expect("it runs").is_none() {
-            peak = peak.max(peak_of(child.id()).unwrap_or_default());
-            std::thread::sleep(Duration::from_millis(2));
-        }
-        assert!(child.wait().expect("it ends").success(), "{command:?}");
-        least = least.min(seconds_of_children() - before);
+        let (cost, memory) = measure(&mut command);
+        least = least.min(cost.cpu);
+        peak = peak.max(memory);
     }
     (least, peak)
 }
