@@ -169,7 +169,7 @@ impl<'a> ContractSource<'a> {
             let remedy = format!("\"{name}\" {place} has a name that kustomize made; {RENAMED_BY_KUSTOMIZE}");
             return Part::at(&at, summary, &remedy);
         }
-        let Some(Fact { object, is_readable }) = source else {
+        let Some(Fact { object, is_readable, .. }) = source else {
             let is_made = kind == "Secret" && self.facts.has_maker(self.namespace, name);
             let remedy =
                 if is_missing && !is_made { self.remedy_for_missing(kind, name) } else { remedy.to_string() };

@@ -45,6 +45,8 @@ pub struct Fact {
     pub object: Object,
     /// False if the manifest is malformed, or is an ExternalSecret in an unsupported API version.
     pub is_readable: bool,
+    /// Whether the object comes from a chart that nothing deploys. The values of such a Secret are meant to be replaced.
+    pub is_sample: bool,
 }
 
 impl InputFacts {
@@ -74,19 +76,23 @@ impl InputFacts {
         if source.is_none_or(|fact| fact.object.kind() == "ExternalSecret") {
             facts.produced_keys = makers::combined_keys(&makers);
             facts.made_by = makers.first().map(|maker| maker.object.to_string());
-        } else if let Some(Fact { object, is_readable: true }) = source {
+        } else if let Some(Fact { object, is_readable: true, is_sample }) = source {
             match (object.kind(), secret::encrypted_keys(object)) {
                 ("SealedSecret", _) => {
                     facts.sealed_keys = makers::sealed_keys(&object.value);
                     facts.made_by = Some(ObjectRef::new(&object.value, namespace, 0).to_string());
                 }
                 (_, Some(keys)) => facts.sealed_keys = Some(keys),
+                (_, None) if *is_sample => {
+                    facts.produced_keys = makers::combined_keys(&makers);
+                    facts.made_by = Some("a Helm chart".to_owned());
+                }
                 (_, None) => facts.secret = secret::parse(object).map_or(Lookup::NotInInput, Lookup::Found),
             }
         }
         forget_unknown_keys(&mut facts);
         let read = |kind, name: Option<&str>| match name.and_then(|name| self.get(kind, namespace, name)) {
-            Some(Fact { object, is_readable: true }) => Lookup::Found(&object.value),
+            Some(Fact { object, is_readable: true, .. }) => Lookup::Found(&object.value),
             _ => Lookup::NotInInput,
         };
         let producer = contract.external_secret.map(|reference| read("ExternalSecret", reference.name));

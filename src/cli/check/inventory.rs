@@ -49,7 +49,7 @@ impl Inventory {
     /// Adds one YAML document, or one item of a `List`.
     pub fn add(&mut self, item: Item) {
         match item {
-            Item::Object(object) => self.add_object(object),
+            Item::Object(object) => self.add_object(object, false),
             Item::Broken(place, problem) => self.report(Entry::unreadable(&place, &problem)),
             Item::UnreadableFile(place, problem) => {
                 self.diagnostics.push(format!("{}: {problem}", place.file_and_line()));
@@ -73,7 +73,8 @@ impl Inventory {
         }
     }
 
-    fn add_object(&mut self, object: Object) {
+    /// Adds an object. See [`Fact::is_sample`].
+    pub fn add_object(&mut self, object: Object, is_sample: bool) {
         let class = classify(&object);
         if let Some(first) = object.repeated.first() {
             let problem = repeated_keys(&object.repeated);
@@ -100,7 +101,7 @@ impl Inventory {
             Class::Misspelled(finding) => {
                 self.report(Entry { verdict: Some(Verdict::Invalid), ..self.entry(&object, vec![finding]) });
             }
-            Class::Fact => self.add_fact(object),
+            Class::Fact => self.add_fact(object, is_sample),
             Class::MisspelledFact(finding) => self.report(self.entry(&object, vec![finding])),
             Class::Other => self.skipped += 1,
         }
@@ -124,12 +125,16 @@ impl Inventory {
         self.objects.insert(index, (kind, object));
     }
 
-    fn add_fact(&mut self, object: Object) {
+    fn add_fact(&mut self, object: Object, is_sample: bool) {
         let namespace = self.namespace_of(&object).to_owned();
         if let Some(before) = object.name().and_then(|name| self.facts.get(object.kind(), &namespace, name)) {
             self.report_if_referred(&object, vec![duplicate_warning(&before.object.place)]);
         }
-        let errors = secret::errors(&object);
+        let mut errors = secret::errors(&object);
+        if is_sample {
+            // Only an error about a value has a key.
+            errors.retain(|error| error.key.is_none());
+        }
         // An ExternalSecret can be evaluated only if Covenant is configured to read its API version.
         let versions = &self.installation.external_secret_api_versions;
         let is_read =
@@ -138,7 +143,7 @@ impl Inventory {
         if !errors.is_empty() {
             self.report(self.entry(&object, errors));
         }
-        self.facts.insert(Fact { object, is_readable }, &namespace);
+        self.facts.insert(Fact { object, is_readable, is_sample }, &namespace);
     }
 
     /// Adds the previous version of an object, from `--old`.

@@ -17,6 +17,29 @@ fn defaults_are_rendered_and_their_placeholders_are_not_reported() {
 }
 
 #[test]
+fn check_validates_the_values_of_a_secret_only_if_its_chart_is_deployed() {
+    let repository = Repository::new("check-placeholders");
+    let contract = "apiVersion: secrets.codepop.tech/v1alpha1
+kind: SecretContract
+metadata: {name: db}
+spec:
+  secretRef: {name: db}
+  requiredKeys: [{name: password, minLength: 16}]
+";
+    repository
+        .chart("web", "")
+        .file("web/values.yaml", "password: changeme\n")
+        .file("web/templates/contract.yaml", contract)
+        .file("web/templates/db.yaml", &secret("db", "password: {{ .Values.password }}"));
+    let run = repository.run(&["check", ".", "--helm"]);
+    assert!(run.code == 0 && run.out.contains("values are not checked"), "{}", run.out);
+
+    repository.deploy("{}");
+    let run = repository.run(&["check", ".", "--helm"]);
+    assert!(run.code == 1 && run.out.contains("fewer than 16 bytes"), "{}", run.out);
+}
+
+#[test]
 fn the_release_is_not_named_after_the_chart() {
     let repository = Repository::new("release-name");
     let name = r#"{{ if contains "web" .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-web{{ end }}"#;

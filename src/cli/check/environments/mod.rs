@@ -183,27 +183,30 @@ impl Environments {
             .flat_map(|((_, root), _)| root.objects().map(move |it| (Item::Object(it), Some(root))));
         for (item, root) in std::mem::take(&mut self.plain).into_iter().map(|item| (item, None)).chain(built)
         {
-            if let Item::Object(object) = &item {
-                if let Some(root) = root.filter(|_| is_one_of_several) {
-                    merged.set_root(object, &root.name);
-                }
-                if !alternatives.is_empty() {
-                    shared.insert(object, &self.namespace);
-                }
+            let Item::Object(object) = item else {
+                common.add(item);
+                continue;
+            };
+            let is_sample = root.is_some_and(|root| root.variant_of.is_some());
+            if let Some(root) = root.filter(|_| is_one_of_several) {
+                merged.set_root(&object, &root.name);
             }
-            common.add(item);
+            if !alternatives.is_empty() {
+                shared.insert(&object, is_sample, &self.namespace);
+            }
+            common.add_object(object, is_sample);
         }
         self.add_previous(&mut common, "");
         merged.add_common(evaluate(common, server)?);
         for ((folder, root), _) in &alternatives {
             let own: Vec<_> = root.objects().collect();
             let mut inventory = Inventory::new(self.installation.clone(), &self.namespace);
-            shared
-                .relevant_to(&own, &self.namespace)
-                .for_each(|object| inventory.add(Item::Object(object.clone())));
+            for (object, is_sample) in shared.relevant_to(&own, &self.namespace) {
+                inventory.add_object(object.clone(), *is_sample);
+            }
             inventory.skipped = 0;
             for object in own {
-                inventory.add(Item::Object(object));
+                inventory.add_object(object, root.variant_of.is_some());
             }
             self.add_previous(&mut inventory, folder);
             merged.add_root(evaluate(inventory, None)?, &root.name);
@@ -234,23 +237,28 @@ impl Environments {
 /// and Tenants form one group with the key `None`, because they can conflict across namespaces.
 #[derive(Default)]
 struct Shared {
-    objects: HashMap<Option<String>, Vec<Object>>,
+    /// Each object, with whether it comes from a chart that nothing deploys.
+    objects: HashMap<Option<String>, Vec<(Object, bool)>>,
     /// The namespaces that have a contract.
     with_contract: HashSet<Option<String>>,
 }
 
 impl Shared {
-    fn insert(&mut self, object: &Object, namespace: &str) {
+    fn insert(&mut self, object: &Object, is_sample: bool, namespace: &str) {
         let scope = scope(object, namespace);
         if kind_of(object) == Some(Kind::SecretContract) {
             self.with_contract.insert(scope.clone());
         }
-        self.objects.entry(scope).or_default().push(object.clone());
+        self.objects.entry(scope).or_default().push((object.clone(), is_sample));
     }
 
     /// Selects the shared objects that are needed to evaluate one overlay. An object is shared if it belongs to every
     /// environment. `own` holds the overlay's objects.
-    fn relevant_to(&self, own: &[Object], namespace: &str) -> impl Iterator<Item = &Object> + use<'_> {
+    fn relevant_to(
+        &self,
+        own: &[Object],
+        namespace: &str,
+    ) -> impl Iterator<Item = &(Object, bool)> + use<'_> {
         let scopes = own.iter().map(|object| (scope(object, namespace), kind_of(object).is_some()));
         let scopes = scopes.filter(|(scope, is_ours)| *is_ours || self.with_contract.contains(scope));
         let mut scopes: BTreeSet<_> = scopes.map(|(scope, _)| scope).collect();
