@@ -39,6 +39,8 @@ impl Program {
             .current_dir(&home);
         // One Helm runs on each core. With a thread for each core as well, their stacks would count towards the memory limit.
         command.env("GOMAXPROCS", "2");
+        // Collecting garbage less often saves a third of a typical render. Go collects more often near its soft limit.
+        command.env("GOGC", "400").env("GOMEMLIMIT", "512MiB");
         command
     }
 
