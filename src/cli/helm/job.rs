@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use super::workspace::{StoredChart, Workspace, digest};
 use crate::format::dns_subdomain;
 
-const MAX_RELEASE_NAME: usize = 53;
+pub const MAX_RELEASE_NAME: usize = 53;
 
 /// Everything that the output of a render depends on.
 pub struct Job {

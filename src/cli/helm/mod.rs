@@ -31,7 +31,7 @@ use tokio::runtime::{self, Runtime};
 use tokio::sync::{OnceCell, Semaphore};
 
 pub use self::error::{Cause, RenderError};
-pub use self::job::{Job, is_release_name};
+pub use self::job::{Job, MAX_RELEASE_NAME, is_release_name};
 use self::program::Program;
 use self::progress::Progress;
 use self::workspace::Workspace;

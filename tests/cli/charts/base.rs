@@ -56,11 +56,12 @@ fn without_the_flag_a_skipped_template_may_make_the_secret() {
 #[test]
 fn a_render_with_unchanged_inputs_runs_once() {
     let repository = Repository::with_chart("once");
+    let second = application("web", "{releaseName: second, valueFiles: [values-second.yaml]}");
     repository
         .deploy("{}")
-        .file("apps/other.yaml", &application("other", "{valueFiles: [../apps/prod.yml]}"));
-    repository.chart("other", "").file("apps/prod.yml", "replicas: 2\n");
-    repository.commit().file("apps/prod.yml", "replicas: 3\n");
+        .file("apps/second.yaml", &second.replace("{name: web", "{name: second"))
+        .file("web/values-second.yaml", "replicas: 2\n");
+    repository.commit().file("web/values-second.yaml", "replicas: 3\n").file("web/README.md", "# Web\n");
     let programs = repository.path("../outside");
     let log = programs.join("calls");
     let script =
@@ -72,4 +73,23 @@ fn a_render_with_unchanged_inputs_runs_once() {
     assert_eq!(run.code, 0, "{}{}", run.out, run.err);
     // Both releases at the base revision, and then the one whose values changed.
     assert_eq!(std::fs::read_to_string(log).unwrap().matches("template").count(), 3);
+}
+
+#[test]
+fn a_changed_file_is_rendered_again_if_the_values_read_it() {
+    let repository = Repository::with_chart("files-in-values");
+    repository
+        .deploy(r#"{valuesObject: {auth: {key: '{{ .Files.Get "key" }}'}}}"#)
+        .file("web/templates/pod.yaml", &pod("mail", "{{ tpl .Values.auth.key . }}"))
+        .file("web/key", "token")
+        .commit()
+        .file("web/key", "bearer");
+    repository.scan(BASE).assert(1, &["error KeyNotMade web/templates/pod.yaml:12"]);
+}
+
+#[test]
+fn a_changed_values_file_that_no_release_has_is_named() {
+    let repository = Repository::with_chart("unused-values");
+    repository.deploy("{}").commit().file("web/values-prod.yaml", "auth: {key: bearer}\n");
+    assert_eq!(repository.scan(BASE).assert(0, &[]).json["summary"]["changedNotRead"], 1);
 }

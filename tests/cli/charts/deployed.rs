@@ -96,6 +96,55 @@ spec:
         .assert_note("web.yaml:8: these values are not in");
 }
 
+/// A HelmRelease of the chart `web`. `chart` is added to `spec.chart.spec`, and `more` to `spec`.
+fn helm_release(name: &str, chart: &str, more: &str) -> String {
+    format!(
+        "apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {{name: {name}, namespace: shop}}
+spec:
+  chart: {{spec: {{chart: ./web, sourceRef: {{kind: GitRepository, name: flux-system}}, {chart}}}}}
+  {more}
+"
+    )
+}
+
+#[test]
+fn the_values_files_of_flux_replace_the_defaults() {
+    let repository = Repository::with_chart("flux-files");
+    repository
+        .file("web/templates/pod.yaml", &pod("{{ .Values.auth.name | default \"none\" }}", "token"))
+        .file("web/prod.yaml", "auth: {key: token}\n");
+    for (files, secret) in [
+        ("web/prod.yaml", "shop/none NoMaker"),
+        ("web/values.yaml, web/prod.yaml", "shop/mail NoMaker"),
+        ("values.yaml", "shop/mail NoMaker"),
+    ] {
+        repository.file("cluster/web.yaml", &helm_release("web", &format!("valuesFiles: [{files}]"), ""));
+        assert_eq!(repository.scan(&[]).secrets(), [secret], "{files}");
+    }
+}
+
+#[test]
+fn a_target_path_of_flux_overrides_inline_values() {
+    let repository = Repository::with_chart("flux-target");
+    let values = "values: {auth: {name: inline}}\n  \
+                  valuesFrom: [{kind: ConfigMap, name: names, valuesKey: auth, targetPath: auth.name}]";
+    let names =
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: names, namespace: shop}\ndata: {auth: target}\n";
+    repository.file("cluster/web.yaml", &format!("{}---\n{names}", helm_release("web", "", values)));
+    assert_eq!(repository.scan(&[]).secrets(), ["shop/target NoMaker"]);
+}
+
+#[test]
+fn flux_shortens_a_long_release_name() {
+    let repository = Repository::with_chart("flux-long-name");
+    repository
+        .file("web/templates/pod.yaml", &pod("{{ .Release.Name }}", "token"))
+        .file("cluster/web.yaml", &helm_release(&"a".repeat(54), "", ""));
+    assert_eq!(repository.scan(&[]).secrets(), [format!("shop/{}-a3f01b693925 NoMaker", "a".repeat(40))]);
+}
+
 #[test]
 fn kustomize_transforms_what_a_local_chart_renders() {
     let repository = Repository::with_chart("kustomize");

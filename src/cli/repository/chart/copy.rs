@@ -3,7 +3,7 @@
 use std::io;
 
 use super::load::{DECLARATIONS, document};
-use super::model::{Chart, Source};
+use super::model::{Chart, Source, VALUES};
 use crate::cli::helm::ChartFiles;
 use crate::cli::input::source::MAX_BYTES;
 use crate::cli::input::yaml::Node;
@@ -12,22 +12,44 @@ use crate::cli::repository::loader::Loader;
 use crate::cli::repository::segments::{file_name, join};
 
 /// Reads the files of the private copy: the chart, with its dependencies in `charts`.
-pub fn contents(loader: &mut Loader<'_>, chart: &Chart) -> io::Result<ChartFiles> {
-    let mut collector = Collector { loader, files: ChartFiles::new(), bytes: 0 };
+///
+/// A file that only `.Files` can reach is left out if nothing mentions that object. A change to the values file of one
+/// environment then leaves the renders of the others valid. Values can mention it too, for `tpl`.
+pub fn contents(loader: &mut Loader<'_>, chart: &Chart, values_use_files: bool) -> io::Result<ChartFiles> {
+    let mut collector = Collector { loader, files: ChartFiles::new(), extras: ChartFiles::new(), bytes: 0 };
     collector.add_chart(chart, "")?;
-    Ok(collector.files)
+    let Collector { mut files, extras, .. } = collector;
+    let has_archive = chart.archives().next().is_some();
+    if values_use_files || has_archive || files.values().any(|content| may_use_files(content)) {
+        files.extend(extras);
+    }
+    Ok(files)
+}
+
+pub fn may_use_files(text: &[u8]) -> bool {
+    const NAME: &[u8] = b"Files";
+    text.windows(NAME.len()).any(|word| word == NAME)
+}
+
+/// Whether a render depends on this path in a chart, even without `.Files`.
+fn is_essential(path: &str) -> bool {
+    path.starts_with("templates/") || DECLARATIONS.contains(&path) || [VALUES, ".helmignore"].contains(&path)
 }
 
 struct Collector<'a, 'b> {
     loader: &'a mut Loader<'b>,
     files: ChartFiles,
+    /// The files that are not essential.
+    extras: ChartFiles,
     bytes: usize,
 }
 
 impl Collector<'_, '_> {
     fn add_chart(&mut self, chart: &Chart, folder: &str) -> io::Result<()> {
         for (path, file) in &chart.files {
-            self.add_file(join(folder, path), file)?;
+            let content = self.read(file)?;
+            let files = if is_essential(path) { &mut self.files } else { &mut self.extras };
+            files.insert(join(folder, path), content);
         }
         self.strike_absent_dependencies(chart, folder);
         let subcharts = join(folder, "charts");
@@ -41,14 +63,17 @@ impl Collector<'_, '_> {
                 Source::Folder(subchart) => {
                     self.add_chart(subchart, &join(&subcharts, &index.to_string()))?;
                 }
-                Source::Archive(file) => self.add_file(join(&subcharts, file_name(file)), file)?,
+                Source::Archive(file) => {
+                    let content = self.read(file)?;
+                    self.files.insert(join(&subcharts, file_name(file)), content);
+                }
                 Source::Absent => {}
             }
         }
         Ok(())
     }
 
-    fn add_file(&mut self, path: String, file: &str) -> io::Result<()> {
+    fn read(&mut self, file: &str) -> io::Result<Vec<u8>> {
         let paths = &self.loader.paths;
         let is_download = paths.files.is_ignored(file);
         let content = if is_download {
@@ -60,8 +85,7 @@ impl Collector<'_, '_> {
         if self.bytes > MAX_BYTES {
             return Err(io::ErrorKind::FileTooLarge.into());
         }
-        self.files.insert(path, content);
-        Ok(())
+        Ok(content)
     }
 
     /// Helm refuses a chart that lacks a declared dependency, even a disabled one.

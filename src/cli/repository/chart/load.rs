@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use super::guard;
-use super::model::{Chart, Dependency, Source};
+use super::model::{Chart, Dependency, Source, VALUES};
 use super::values::merge;
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
@@ -50,15 +50,13 @@ fn nested_chart(loader: &mut Loader<'_>, folder: &str, depth: usize) -> Rc<Chart
     let mut chart = Chart { folder: folder.to_owned(), size: files.len(), files, ..Chart::default() };
     chart.metadata = document(loader, &chart, "Chart.yaml");
     chart.dependencies = dependencies(loader, &chart, depth);
-    let mut defaults = chart.metadata.with_entries([]);
     for dependency in &chart.dependencies {
         if let Source::Folder(subchart) = &dependency.source {
-            defaults = defaults.with(dependency.key(), subchart.defaults.clone());
             chart.size = chart.size.saturating_add(subchart.size);
             chart.problem = chart.problem.take().or_else(|| subchart.problem.clone());
         }
     }
-    chart.defaults = merge(&defaults, &document(loader, &chart, "values.yaml"));
+    chart.defaults = merge(&chart.defaults_of_subcharts(), &document(loader, &chart, VALUES));
     if chart.size > MAX_FILES {
         chart.problem = problem(TOO_LARGE);
     }

@@ -6,7 +6,10 @@ use std::rc::Rc;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::problem::Problem;
 
-#[derive(Default)]
+/// The file that holds a chart's default values.
+pub const VALUES: &str = "values.yaml";
+
+#[derive(Clone, Default)]
 pub struct Chart {
     pub folder: String,
     /// The content of `Chart.yaml`.
@@ -44,6 +47,24 @@ pub enum Source {
 impl Chart {
     pub fn name(&self) -> &str {
         self.metadata.text_at(&["name"])
+    }
+
+    /// The defaults of the dependencies that are folders, each under its key.
+    pub fn defaults_of_subcharts(&self) -> Node {
+        let mut defaults = self.metadata.with_entries([]);
+        for dependency in &self.dependencies {
+            if let Source::Folder(subchart) = &dependency.source {
+                defaults = defaults.with(dependency.key(), subchart.defaults.clone());
+            }
+        }
+        defaults
+    }
+
+    /// Returns a copy that has no `values.yaml`.
+    pub fn without_values(&self) -> Self {
+        let mut chart = Self { defaults: self.defaults_of_subcharts(), ..self.clone() };
+        chart.files.remove(VALUES);
+        chart
     }
 
     /// The files that make objects, without the chart's tests.

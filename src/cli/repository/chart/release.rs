@@ -18,6 +18,8 @@ pub struct Release {
     pub namespace: Option<Node>,
     /// A later entry overrides an earlier one, and all override the chart's own `values.yaml`.
     pub values: Vec<Values>,
+    /// Whether `values` take the place of the chart's own `values.yaml`.
+    pub replaces_defaults: bool,
     pub api_versions: Vec<String>,
     pub kube_version: Option<String>,
     /// Set only if nothing deploys the chart: `defaults`, or the path of a values file in the chart.
@@ -44,7 +46,8 @@ impl Release {
     pub fn settings(&self) -> String {
         let values: Vec<Value> = self.values.iter().map(Values::settings).collect();
         let namespace = self.namespace.as_ref().map(Node::to_value);
-        json!([self.name, namespace, values, self.api_versions, self.kube_version, self.variant]).to_string()
+        let Self { name, replaces_defaults, api_versions, kube_version, variant, .. } = self;
+        json!([name, namespace, values, replaces_defaults, api_versions, kube_version, variant]).to_string()
     }
 }
 

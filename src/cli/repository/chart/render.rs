@@ -4,10 +4,11 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::rc::Rc;
 
-use super::model::Chart;
+use super::model::{Chart, VALUES};
 use super::output::{self, StandIns};
 use super::release::{Release, Values};
-use super::state::Renderer;
+use super::state::{CopyKey, Renderer};
+use super::undeployed::is_variant;
 use super::values::{self, Overrides};
 use super::{copy, load, unrendered};
 use crate::api::Message;
@@ -79,9 +80,10 @@ impl<'a> Prepared<'a> {
         if release.variant.is_none() {
             loader.charts.used.insert(release.chart.clone());
         }
+        let chart = load::chart(loader, &release.chart);
         Self {
             release,
-            chart: load::chart(loader, &release.chart),
+            chart: if release.replaces_defaults { Rc::new(chart.without_values()) } else { chart },
             overrides: values::overrides(loader, &release.values),
             stand_ins: StandIns::new(release),
         }
@@ -95,16 +97,38 @@ impl<'a> Prepared<'a> {
         if !is_release_name(self.stand_ins.name()) {
             return Err(Problem::at(ProblemKind::Render, &self.release.at, INVALID_NAME));
         }
-        let chart =
-            stored(loader, renderer, &self.chart).map_err(|cause| self.failure(loader, cause.into()))?;
+        let values = self.overrides.values.to_value().to_string();
+        let chart = self.store(loader, renderer, &values);
         Ok(Job {
-            chart,
+            chart: chart.map_err(|cause| self.failure(loader, cause.into()))?,
             release: self.stand_ins.name().to_owned(),
             namespace: self.stand_ins.namespace().unwrap_or(&renderer.namespace).to_owned(),
-            values: self.overrides.values.to_value().to_string(),
+            values,
             api_versions: [renderer.api_versions.as_slice(), &self.release.api_versions].concat(),
             kube_version: self.release.kube_version.clone(),
         })
+    }
+
+    /// Makes the private copy of the chart, for a render with `values`. The result is cached.
+    fn store(
+        &self,
+        loader: &mut Loader<'_>,
+        renderer: &Renderer,
+        values: &str,
+    ) -> Result<StoredChart, Cause> {
+        let key = CopyKey {
+            folder: self.chart.folder.clone(),
+            replaces_defaults: self.release.replaces_defaults,
+            values_use_files: copy::may_use_files(values.as_bytes()),
+        };
+        if let Some(known) = loader.charts.stored.get(&key) {
+            return known.clone();
+        }
+        let files = copy::contents(loader, &self.chart, key.values_use_files);
+        let stored = files.and_then(|files| renderer.helm.store(&files));
+        let stored = stored.map_err(|error| Cause::NotRun(error.kind()));
+        loader.charts.stored.insert(key, stored.clone());
+        stored
     }
 
     /// The values as the templates see them.
@@ -123,7 +147,9 @@ impl<'a> Prepared<'a> {
                 build.resources = objects;
                 let absent = unrendered::absent_dependencies(&self.chart, &values);
                 unrendered::add_absent(build, self.release, &values, &absent);
-                let files = self.chart.with_subcharts().into_iter().flat_map(|chart| chart.files.values());
+                // The values file of another environment lies in the chart, but this release does not show what it does.
+                let files = self.chart.with_subcharts().into_iter().flat_map(|chart| &chart.files);
+                let files = files.filter(|(path, _)| !is_variant(path)).map(|(_, file)| file);
                 for file in files.chain(self.chart.archives()).chain(&self.overrides.files) {
                     build.mark_read(loader.paths.location.display(file));
                 }
@@ -140,7 +166,7 @@ impl<'a> Prepared<'a> {
 
     fn add_unrendered(&self, loader: &mut Loader<'_>, build: &mut Build) {
         unrendered::add_all(loader, build, self.release, &self.chart, &self.values());
-        for file in self.chart.files.get("values.yaml").into_iter().chain(&self.overrides.files) {
+        for file in self.chart.files.get(VALUES).into_iter().chain(&self.overrides.files) {
             build.mark_read(loader.paths.location.display(file));
         }
     }
@@ -227,15 +253,4 @@ impl<'a> Prepared<'a> {
         }
         command
     }
-}
-
-/// Makes the private copy of a chart. The result is cached.
-fn stored(loader: &mut Loader<'_>, renderer: &Renderer, chart: &Chart) -> Result<StoredChart, Cause> {
-    if let Some(known) = loader.charts.stored.get(&chart.folder) {
-        return known.clone();
-    }
-    let stored = copy::contents(loader, chart).and_then(|files| renderer.helm.store(&files));
-    let stored = stored.map_err(|error| Cause::NotRun(error.kind()));
-    loader.charts.stored.insert(chart.folder.clone(), stored.clone());
-    stored
 }

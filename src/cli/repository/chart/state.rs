@@ -22,5 +22,13 @@ pub struct Charts {
     /// The folders of the charts that Argo CD, Flux or kustomize name.
     pub used: BTreeSet<String>,
     pub(super) loaded: HashMap<String, Rc<Chart>>,
-    pub(super) stored: HashMap<String, Result<StoredChart, Cause>>,
+    pub(super) stored: HashMap<CopyKey, Result<StoredChart, Cause>>,
+}
+
+/// Everything that the private copy of a chart depends on.
+#[derive(PartialEq, Eq, Hash)]
+pub(super) struct CopyKey {
+    pub folder: String,
+    pub replaces_defaults: bool,
+    pub values_use_files: bool,
 }

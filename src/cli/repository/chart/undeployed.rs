@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use super::load;
+use super::model::VALUES;
 use super::release::{DEFAULTS, Release, Values};
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Loader;
@@ -27,9 +28,8 @@ pub fn top_level(loader: &mut Loader<'_>, folders: BTreeSet<String>) -> Vec<Stri
 pub fn is_part(loader: &mut Loader<'_>, file: &str) -> bool {
     ancestors(file).skip(1).any(|folder| {
         let path = below(file, folder).unwrap_or_default();
-        let is_chart_file = path.starts_with("templates/")
-            || matches!(path, "Chart.yaml" | "values.yaml")
-            || is_variant(path);
+        let is_chart_file =
+            path.starts_with("templates/") || matches!(path, "Chart.yaml" | VALUES) || is_variant(path);
         is_chart_file && load::is_chart(&mut loader.paths, folder)
     })
 }
@@ -55,7 +55,7 @@ pub fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
     let mut variants: Vec<_> = chart.files.iter().filter(|(path, _)| is_variant(path)).collect();
     // Of several links to one file, keep the one next to `values.yaml`.
     variants.sort_by_key(|(path, _)| path.contains('/'));
-    let mut seen: HashSet<&String> = chart.files.get("values.yaml").into_iter().collect();
+    let mut seen: HashSet<&String> = chart.files.get(VALUES).into_iter().collect();
     let mut releases = vec![defaults.clone()];
     for (path, file) in variants.into_iter().filter(|(_, file)| seen.insert(file)) {
         let at = Node::in_file(loader.paths.location.display(file));
@@ -66,7 +66,7 @@ pub fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
 }
 
 /// Whether a path in a chart is `values-*.yaml` or `ci/*values.yaml`.
-fn is_variant(path: &str) -> bool {
+pub fn is_variant(path: &str) -> bool {
     let Some(stem) = path.strip_suffix(".yaml").or_else(|| path.strip_suffix(".yml")) else { return false };
     match stem.split_once('/') {
         None => stem.starts_with("values-"),

@@ -1,10 +1,16 @@
 //! Reads a Flux HelmRelease: its chart, if that is in this repository, and its values.
 
+use std::fmt::Write as _;
+
+use sha2::{Digest as _, Sha256};
+
 use super::source_path::within_source;
+use crate::cli::helm::MAX_RELEASE_NAME;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::chart::{self, Release, Values};
 use crate::cli::repository::deployment::{Method, Reader, Source, fields, sibling, stated};
 use crate::cli::repository::resource::Resource;
+use crate::rules::scan::unknown::is_unknown;
 
 const SPEC: &[&str] = &[
     "chart",
@@ -62,13 +68,7 @@ pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Opti
     reader.skip_unknown(Some(spec), "spec", SPEC);
     reader.skip_unknown(spec.field(&["chart", "spec"]), "spec.chart.spec", CHART);
     let settings = spec.field(&["chart", "spec"]).cloned().unwrap_or_default();
-    let siblings = &reader.holder.resources;
-    let mut values: Vec<_> = spec
-        .items_at(&["valuesFrom"])
-        .iter()
-        .map(|reference| values_from(reference, object, siblings))
-        .collect();
-    values.extend(spec.get("values").filter(|inline| inline.is_map()).cloned().map(Values::Inline));
+    let values = values(object, spec, &reader.holder.resources);
 
     let Some((path, folder)) = folder.filter(|(_, folder)| chart::is_chart(&mut reader.loader.paths, folder))
     else {
@@ -86,12 +86,18 @@ pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Opti
     };
     let namespace =
         stated(spec, &["targetNamespace"]).or_else(|| stated(&object.node, &["metadata", "namespace"]));
+    let files = match settings.items_at(&["valuesFiles"]) {
+        // Flux takes this for the chart's own file, although other entries are relative to the repository.
+        [only] if within_source(only) == "values.yaml" => &[],
+        files => files,
+    };
     let release = Release {
         chart: folder.clone(),
         at: path.clone(),
         name: release_name(object, spec),
         namespace: namespace.cloned(),
-        values: settings.items_at(&["valuesFiles"]).iter().map(file).chain(values).collect(),
+        values: files.iter().map(file).chain(values).collect(),
+        replaces_defaults: !files.is_empty(),
         ..Release::default()
     };
     let common_metadata = spec.get("commonMetadata").cloned().unwrap_or_default();
@@ -103,11 +109,31 @@ pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Opti
 }
 
 fn release_name(object: &Resource, spec: &Node) -> String {
-    match (spec.text_at(&["releaseName"]), spec.text_at(&["targetNamespace"])) {
+    let name = match (spec.text_at(&["releaseName"]), spec.text_at(&["targetNamespace"])) {
         ("", "") => object.name().to_owned(),
         ("", namespace) => format!("{namespace}-{}", object.name()),
         (name, _) => name.to_owned(),
+    };
+    if name.len() <= MAX_RELEASE_NAME || is_unknown(&name) {
+        return name;
     }
+    // Flux replaces the end of a name that is too long for Helm with twelve digits of its hash.
+    let mut short: String = name.chars().take(MAX_RELEASE_NAME - 13).chain(['-']).collect();
+    for byte in Sha256::digest(&name).iter().take(6) {
+        let _ = write!(short, "{byte:02x}");
+    }
+    short
+}
+
+/// Returns the values in Flux's order of precedence, the weakest first. An entry with a `targetPath` overrides even the
+/// inline values.
+fn values(object: &Resource, spec: &Node, siblings: &[Resource]) -> Vec<Values> {
+    let referenced = spec.items_at(&["valuesFrom"]).iter().map(|it| values_from(it, object, siblings));
+    let (targeted, mut values): (Vec<_>, Vec<_>) =
+        referenced.partition(|it| matches!(it, Values::Set { .. }));
+    values.extend(spec.get("values").filter(|inline| inline.is_map()).cloned().map(Values::Inline));
+    values.extend(targeted);
+    values
 }
 
 /// Reads one entry of `valuesFrom`. The values in a Secret are never read, because a template could put them into a name.

@@ -159,7 +159,7 @@ fn release(paths: &mut Paths<'_>, kustomization: &Kustomization, entry: &Node) -
         values: by_precedence(entry, file, inline, additional),
         api_versions: entry.items_at(&["apiVersions"]).iter().filter_map(Node::scalar).collect(),
         kube_version: text("kubeVersion"),
-        variant: None,
         chart,
+        ..Release::default()
     })
 }

@@ -39,7 +39,7 @@ pub fn not_read(side: &Side, base: &Side, gaps: &Gaps) -> Vec<Gap> {
             _ if in_broken_root.contains(path) => "its root cannot be built",
             Content::Other => continue,
             _ if file.is_deleted => "it is deleted, and was not scanned before",
-            Content::Chart => "its Helm chart is not rendered",
+            Content::Chart => "no Helm release was rendered with it",
             Content::Manifests => "it is not part of any root",
         };
         not_read.push(Gap { file: path.to_owned(), line: 1, message: message.to_owned(), roots: Vec::new() });
