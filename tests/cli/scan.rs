@@ -155,6 +155,18 @@ fn short_names_and_byproducts_are_similar_only_after_a_small_typing_error() {
 }
 
 #[test]
+fn names_that_share_two_scattered_words_are_not_similar() {
+    for (made, expected) in [
+        ("sso-server-web", "warning SimilarSecret"),
+        ("shop-sso-client", "warning SimilarSecret"),
+        ("shop-sso-web", "note MakerUnknown"),
+    ] {
+        let objects = [external(made, "token", json!({})), web(taking("sso-client-web", &["token"]))];
+        assert_eq!(found(&[], &objects), expected, "{made}");
+    }
+}
+
+#[test]
 fn a_key_that_is_not_a_string_is_reported_as_such() {
     let mut pod = taking("mail", &["a"]);
     pod["containers"][0]["env"][0]["valueFrom"]["secretKeyRef"]["key"] = json!(123);

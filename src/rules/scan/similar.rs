@@ -134,7 +134,7 @@ impl<'a> Candidates<'a> {
                 let is_alike = match &candidate.taken {
                     _ if candidate.is_byproduct && osa_distance(&secret.name, name) > 1 => false,
                     Some(taken) => shared >= 3 && !keys.is_empty() && taken == keys,
-                    None => is_mistyped || (shared >= 2 && !share_one_word(&secret.name, name)),
+                    None => is_mistyped || (shared >= 2 && share_words(&secret.name, name)),
                 };
                 found.extend(is_alike.then(|| (candidate.taken.is_some(), !is_mistyped, other)));
             }
@@ -154,15 +154,17 @@ impl<'a> Candidates<'a> {
     }
 }
 
-/// Whether two names have too little in common to be confused, like `shop-db` and `shop-mail`. They share at most one word,
-/// and each has a word of its own. "secret" does not count as a word.
-fn share_one_word(name: &str, other: &str) -> bool {
+/// Whether two names have enough in common to be confused: one has all words of the other, or they share two words that are
+/// adjacent, or are the first and the last. `shop-db` and `shop-mail` do not, nor do `sso-client-web` and `shop-sso-web`.
+/// "secret" does not count as a word.
+fn share_words(name: &str, other: &str) -> bool {
     let [words, others] = [name, other].map(|name| {
-        name.split(['-', '.', '_'])
-            .filter(|word| !matches!(*word, "secret" | "secrets"))
-            .collect::<HashSet<_>>()
+        name.split(['-', '.', '_']).filter(|word| !matches!(*word, "secret" | "secrets")).collect::<Vec<_>>()
     });
-    words.intersection(&others).count() < 2 && !words.is_subset(&others) && !others.is_subset(&words)
+    let is_within = |part: &[&str], whole: &[&str]| part.iter().all(|word| whole.contains(word));
+    let share_pair = words.windows(2).any(|pair| others.windows(2).any(|other| other == pair));
+    let share_ends = words.first() == others.first() && words.last() == others.last();
+    is_within(&words, &others) || is_within(&others, &words) || share_pair || share_ends
 }
 
 /// Splits a name at each hyphen, and returns the prefixes and suffixes: `a-b-c` gives `a`, `b-c`, `a-b` and `c`.
