@@ -305,3 +305,18 @@ fn defaults_that_lack_the_name_of_an_environment_break_nothing() {
         .file("root/values-prod.yaml", "made: bearer\n");
     repository.scan(&["--complete"]).assert(1, &["error KeyNotMade web/values.yaml:3"]);
 }
+
+#[test]
+fn environments_are_in_the_namespace_that_their_bootstrap_chart_names() {
+    let repository = Repository::with_chart("bootstrap-namespace");
+    let root = application("root", "{valueFiles: ['values-{{ .Values.environment }}.yaml']}");
+    let maker = external("mail", "bearer").replace("  namespace: shop\n", "");
+    repository
+        .chart("bootstrap", "")
+        .file("bootstrap/templates/root.yaml", &root)
+        .chart("root", "")
+        .file("root/templates/web.yaml", &application("web", "{}"))
+        .file("root/templates/mail.yaml", &maker)
+        .file("root/values-prod.yaml", "replicas: 2\n");
+    repository.scan(&[]).assert(1, &["error KeyNotMade web/values.yaml:3"]);
+}

@@ -29,5 +29,5 @@ mod values;
 pub use load::is_chart;
 pub use release::{DEFAULTS, Release, Values};
 pub use render::{build, prefetch};
-pub use undeployed::{is_part, may_deploy, top_level, undeployed};
+pub use undeployed::{has_variants, is_part, may_deploy, top_level, undeployed};
 pub use values::merged_values;

@@ -78,7 +78,7 @@ pub fn prefetch(loader: &mut Loader<'_>, releases: &[Release]) {
 impl<'a> Prepared<'a> {
     fn new(loader: &mut Loader<'_>, release: &'a Release) -> Self {
         if release.variant.is_none() {
-            loader.charts.used.insert(release.chart.clone());
+            loader.charts.used.insert(release.chart.clone(), release.namespace.clone());
         }
         let chart = load::chart(loader, &release.chart);
         Self {

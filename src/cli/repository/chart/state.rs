@@ -1,10 +1,11 @@
 //! How charts are read, and which ones have been read.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::rc::Rc;
 
 use super::model::Chart;
 use crate::cli::helm::{Cause, Helm, StoredChart};
+use crate::cli::input::yaml::Node;
 
 /// What `--helm` renders charts with.
 pub struct Renderer {
@@ -19,8 +20,8 @@ pub struct Renderer {
 pub struct Charts {
     /// `None` without `--helm`.
     pub renderer: Option<Rc<Renderer>>,
-    /// The folders of the charts that Argo CD, Flux or kustomize name.
-    pub used: BTreeSet<String>,
+    /// The folders of the charts that Argo CD, Flux or kustomize name, each with the namespace of its last release.
+    pub used: HashMap<String, Option<Node>>,
     pub(super) loaded: HashMap<String, Rc<Chart>>,
     pub(super) stored: HashMap<CopyKey, Result<StoredChart, Cause>>,
 }

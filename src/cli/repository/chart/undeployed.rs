@@ -41,6 +41,11 @@ pub fn may_deploy(loader: &mut Loader<'_>, folder: &str) -> bool {
     files.any(|file| loader.text(file).is_ok_and(|text| DEPLOYERS.iter().any(|kind| text.contains(kind))))
 }
 
+/// Whether the chart has values files for environments or tests.
+pub fn has_variants(loader: &mut Loader<'_>, folder: &str) -> bool {
+    load::chart(loader, folder).files.keys().any(|path| is_variant(path))
+}
+
 /// Returns one release with the chart's defaults, and one for each values file of an environment or a test.
 pub fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
     let chart = load::chart(loader, folder);
@@ -49,6 +54,8 @@ pub fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
         at: Node::in_file(loader.paths.location.display(&join(folder, "Chart.yaml"))),
         // A release that is named after its chart would hide mistakes in the names of objects.
         name: DEFAULT_RELEASE.to_owned(),
+        // A bootstrap chart may name this one, but with an environment that comes from outside the repository.
+        namespace: loader.charts.used.get(folder).cloned().flatten(),
         variant: Some(DEFAULTS.to_owned()),
         ..Release::default()
     };

@@ -134,13 +134,7 @@ pub fn find(
     }
     let loose = finder.add_manifests(survey.loose);
     finder.follow_deployments();
-    // Start with the charts that may deploy others, so that those are not also rendered alone.
-    let (deploying, others): (Vec<_>, Vec<_>) =
-        survey.charts.into_iter().partition(|folder| chart::may_deploy(&mut finder.builder.loader, folder));
-    for charts in [deploying, others] {
-        finder.add_variants(charts);
-        finder.follow_deployments();
-    }
+    finder.add_undeployed_charts(survey.charts);
     finder.into_repository(loose)
 }
 
@@ -176,10 +170,34 @@ impl Finder<'_> {
         loose
     }
 
-    /// Adds a candidate for each variant of those `charts` that nothing has deployed so far.
-    fn add_variants(&mut self, mut charts: Vec<String>) {
+    /// Adds those `charts` that nothing deploys, and what they deploy.
+    ///
+    /// Starts with the charts that may deploy others, so that those are not also rendered alone. Among them, a chart
+    /// without environments comes first, because it may name the namespace of a chart with environments.
+    fn add_undeployed_charts(&mut self, charts: Vec<String>) {
         let loader = &mut self.builder.loader;
-        charts.retain(|folder| !loader.charts.used.contains(folder));
+        let (mut bootstrap, mut with_environments, mut others) = (Vec::new(), Vec::new(), Vec::new());
+        for folder in charts {
+            if loader.charts.used.contains_key(&folder) {
+                continue;
+            }
+            if !chart::may_deploy(loader, &folder) {
+                others.push(folder);
+            } else if chart::has_variants(loader, &folder) {
+                with_environments.push(folder);
+            } else {
+                bootstrap.push(folder);
+            }
+        }
+        self.add_variants(&bootstrap);
+        self.add_variants(&with_environments);
+        others.retain(|folder| !self.builder.loader.charts.used.contains_key(folder));
+        self.add_variants(&others);
+    }
+
+    /// Adds a candidate for each variant of `charts`, and follows what they deploy.
+    fn add_variants(&mut self, charts: &[String]) {
+        let loader = &mut self.builder.loader;
         let releases: Vec<_> = charts.iter().flat_map(|folder| chart::undeployed(loader, folder)).collect();
         let builds = chart::build(loader, &releases);
         for (Release { chart, variant, .. }, build) in releases.into_iter().zip(builds) {
@@ -189,5 +207,6 @@ impl Finder<'_> {
             self.units.push(Unit { variant: Some(index), ..unit });
             self.variants.entry(chart).or_default().push(index);
         }
+        self.follow_deployments();
     }
 }
