@@ -13,6 +13,7 @@
 
 #[path = "support/repository.rs"]
 mod repository;
+#[expect(dead_code, reason = "this benchmark needs no elapsed time")]
 #[path = "support/usage.rs"]
 mod usage;
 
