@@ -10,7 +10,8 @@ use super::root::Root;
 /// Tells each kustomize build which objects it may have left out by mistake, by filling in `Root::unlisted`.
 ///
 /// `left_out` holds the objects that no kustomization includes. A build gets such an object if the object's file is in the
-/// build's folder, or next to one of the build's manifests.
+/// build's folder, or next to one of the build's manifests. A subfolder of which no build has a file, such as a new
+/// `secrets`, counts as part of its parent.
 pub fn assign(roots: &mut [Root], left_out: &[Resource]) {
     if left_out.is_empty() {
         return;
@@ -18,9 +19,12 @@ pub fn assign(roots: &mut [Root], left_out: &[Resource]) {
     // Skip files that are part of a build after all. A file that only a KSOPS generator loads is in `left_out`, because no
     // kustomization lists it directly.
     let built: HashSet<_> = roots.iter().flat_map(|root| &root.resources).filter_map(file_of).collect();
+    let of_roots = roots.iter().map(|root| Path::new(&root.folder));
+    let in_use: HashSet<_> = built.iter().copied().filter_map(folder_of).chain(of_roots).collect();
     let mut by_folder: HashMap<&Path, Vec<&Resource>> = HashMap::new();
     for object in left_out {
         if let Some(folder) = file_of(object).filter(|file| !built.contains(file)).and_then(folder_of) {
+            let folder = folder.parent().filter(|_| !in_use.contains(folder)).unwrap_or(folder);
             by_folder.entry(folder).or_default().push(object);
         }
     }

@@ -339,6 +339,14 @@ fn a_maker_in_an_unlisted_file_is_left_out_unless_it_is_an_example() {
 }
 
 #[test]
+fn an_unlisted_maker_is_found_in_a_subfolder() {
+    let repository = Repository::with_overlays("unlisted-below", &[]);
+    repository.overlay("prod", "namespace: shop\n", &[]);
+    repository.file("base/secrets/mail.yaml", &external("mail", "token"));
+    assert_eq!(repository.scan(&[]), expected(0, "warning MakerLeftOut base/web.yaml:10 [prod]"));
+}
+
+#[test]
 fn the_files_of_ksops_are_read() {
     let repository = Repository::with_overlays("ksops", &[]);
     let secret = |name| {
