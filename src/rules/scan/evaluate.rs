@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::makers::{Maker, Reach, Role};
+use super::makers::{Maker, Reach, Role, refusal};
 use super::references::Grade;
 use super::unknown::may_be;
 use super::users::{Use, User, Way};
@@ -28,7 +28,7 @@ impl Estate {
             findings.extend(self.second_owner(row));
             for (user, references) in &row.users {
                 findings.extend(self.missing_keys(row, user, references));
-                findings.extend(ignored_pull_secret(row, user, references));
+                findings.extend(ignored_pull_secret(row, user, references, self.settings.is_cluster));
                 findings.extend(unfit_variables(row, user, references));
             }
         }
@@ -138,12 +138,14 @@ impl Estate {
     }
 }
 
-fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use]) -> Option<Finding> {
+fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use], is_cluster: bool) -> Option<Finding> {
     let pulls = references.iter().filter(|used| used.way == Way::ImagePull);
     let (severity, type_) = (pulls.map(|used| used.severity()).min()?, row.type_()?);
     let flaw = if SecretFacts::PULL_TYPES.contains(&type_) {
         let key = format!(".{}", type_.rsplit('/').next()?);
-        if !row.lacks(&key) {
+        // In manifests, a Secret that the API server would refuse already has an error at its maker.
+        let is_reported = !is_cluster && row.makers.iter().any(|maker| refusal(maker).is_some());
+        if !row.lacks(&key) || is_reported {
             return None;
         }
         format!("the API server refuses a Secret of that type without the key \"{key}\"")

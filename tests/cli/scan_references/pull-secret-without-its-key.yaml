@@ -1,6 +1,6 @@
-# The API server refuses this type without the key .dockerconfigjson.
+# The API server refuses this type without the key .dockerconfigjson. That is one error, at the maker.
 # flags: --complete
-# findings: error SecretNotMade, error PullSecretIgnored
+# findings: error SecretNotMade
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
 metadata: {name: pull, namespace: shop}
