@@ -134,10 +134,16 @@ impl Estate {
 
 fn suggestion(secret: &SecretName, meant: &SecretName, maker: Option<&Maker>, is_used: bool) -> String {
     let made = maker.map_or_else(|| "the cluster has".to_owned(), |maker| format!("{} makes", maker.object));
-    if meant.namespace == secret.namespace {
+    if meant.namespace == secret.namespace && without_hash(&meant.name) == Some(&secret.name) {
+        format!(
+            "it is generated as {}, and kustomize adds the hash only in fields that it knows: check the position of this \
+             field, or set disableNameSuffixHash",
+            quote_bounded(&meant.name)
+        )
+    } else if meant.namespace == secret.namespace {
         let users = if is_used { "which others use" } else { "which nothing uses" };
-        // A manifest names a generated Secret without its hash, and kustomize adds it. If kustomize did not, show the hash.
-        let name = without_hash(&meant.name).filter(|name| *name != secret.name).unwrap_or(&meant.name);
+        // A manifest names a generated Secret without its hash, and kustomize adds it.
+        let name = without_hash(&meant.name).unwrap_or(&meant.name);
         format!("{made} {}, {users}: is that meant?", quote_bounded(name))
     } else {
         format!(

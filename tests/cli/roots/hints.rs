@@ -85,6 +85,17 @@ fn a_generated_secret_is_suggested_without_its_hash() {
 }
 
 #[test]
+fn a_reference_that_did_not_get_the_hash_is_explained() {
+    let repository = Repository::new("unhashed");
+    let generator = "secretGenerator: [{name: mail, literals: [token=CANARY]}]\n";
+    let custom =
+        "apiVersion: example.com/v1\nkind: Mailer\nmetadata: {name: web}\nspec: {secretRef: {name: mail}}\n";
+    repository.kustomization("app", generator, &[("web.yaml", custom)]);
+    let text = repository.run(&["scan", "."]).out;
+    assert!(text.contains("it is generated as \"mail-") && text.contains("disableNameSuffixHash"), "{text}");
+}
+
+#[test]
 fn a_certificate_is_not_suggested_for_variables() {
     let repository = made_outside("fit");
     let pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: api}\nspec: {containers: [{envFrom: [{secretRef: {name: api}}]}]}\n";
