@@ -50,6 +50,45 @@ fn a_root_of_two_clusters_needs_a_maker_in_both() {
 }
 
 #[test]
+fn repairing_another_cluster_does_not_make_a_missing_secret_new() {
+    let repository = Repository::new("repaired-cluster");
+    let mail = external("mail", "token");
+    repository.kustomization(
+        "web",
+        "namespace: shop\n",
+        &[("web.yaml", &deployment("web", "mail", "token"))],
+    );
+    repository.kustomization("secrets", "- nowhere.yaml\nnamespace: shop\n", &[("mail.yaml", &mail)]);
+    cluster(&repository, "dev", &["secrets"]);
+    cluster(&repository, "prod", &["web"]);
+    repository.commit().kustomization("secrets", "namespace: shop\n", &[("mail.yaml", &mail)]);
+    assert_eq!(
+        repository.scan(&["--base", "HEAD"]),
+        expected(0, "note MakerLeftOut web/web.yaml:10 [web]; note RootBroken")
+    );
+}
+
+#[test]
+fn a_moved_root_is_compared_with_its_own_cluster() {
+    let repository = Repository::new("moved-roots");
+    let mail = external("mail", "token");
+    let web = deployment("web", "mail", "token");
+    repository.kustomization("secrets", "namespace: shop\n", &[("mail.yaml", &mail)]);
+    let deploy = |folder: &str| {
+        for name in ["dev", "prod"] {
+            repository.kustomization(&format!("{folder}/{name}"), "namespace: shop\n", &[("web.yaml", &web)]);
+        }
+        // Only prod has a maker.
+        cluster(&repository, "dev", &[&format!("{folder}/dev")]);
+        cluster(&repository, "prod", &[&format!("{folder}/prod"), "secrets"]);
+    };
+    deploy("old");
+    repository.commit().git(&["rm", "-rq", "old"]);
+    deploy("new");
+    assert_eq!(repository.scan(&["--base", "HEAD"]), expected(0, ""));
+}
+
+#[test]
 fn two_entries_of_one_cluster_lend_each_other_makers() {
     let repository = Repository::new("two-entries");
     repository.kustomization(

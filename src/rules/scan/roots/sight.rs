@@ -82,7 +82,10 @@ impl<'a> Sight<'a> {
             return true;
         }
         let mut others = self.gained.values();
-        let was_hidden_nearby = own.is_some() || others.any(|(other, _)| root.borrows_from(other));
+        // `MakerLeftOut` rests on a maker in a root that this one does not borrow from.
+        let rests_on_any_root = finding.reason == ScanReason::MakerLeftOut;
+        let was_hidden_nearby =
+            own.is_some() || rests_on_any_root || others.any(|(other, _)| root.borrows_from(other));
         // The scan of the base revision missed a root altogether if it could not read the object that deploys it.
         let is_new_root = former.holdings.is_empty();
         let was_unread = |(_, gone): &(&Root, Unknowns)| gone.has(&[Unknown::File, Unknown::Names]);
