@@ -41,7 +41,7 @@ pub struct ChangedFile {
     pub content: Content,
 }
 
-/// What a file probably holds, judged by its path and text.
+/// What a file probably holds, according to its path and text.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Content {
     /// A part of a Helm chart.
@@ -68,13 +68,14 @@ impl Changes {
         }
         let candidates: BTreeSet<_> = tracked.into_iter().chain(untracked).collect();
         for path in candidates.iter().filter(|path| folder.scans(path)) {
-            let (old, new) = (text(revision, path), text(work_tree, path));
+            let (old, new) = (bytes(revision, path), bytes(work_tree, path));
             if old == new {
                 continue;
             }
             let is_deleted = new.is_none();
             let files: &dyn Files = if is_deleted { revision } else { work_tree };
-            let content = content(files, Path::new(path), &new.or(old).unwrap_or_default());
+            let bytes = new.or(old).unwrap_or_default();
+            let content = content(files, Path::new(path), str::from_utf8(&bytes).unwrap_or_default());
             self.files.push(ChangedFile { path: location.display(path), is_deleted, content });
         }
         Ok(())
@@ -89,12 +90,14 @@ impl Changes {
 }
 
 /// Reads a file for comparison, or returns `None` if there is no such file. Git may convert line ends during a checkout, so
-/// they are normalized.
-fn text(files: &dyn Files, path: &str) -> Option<String> {
+/// carriage returns are removed.
+fn bytes(files: &dyn Files, path: &str) -> Option<Vec<u8>> {
     if files.kind(path) != Some(FileKind::File) {
         return None;
     }
-    Some(String::from_utf8_lossy(&files.read(path).unwrap_or_default()).replace("\r\n", "\n"))
+    let mut bytes = files.read(path).unwrap_or_default();
+    bytes.retain(|byte| *byte != b'\r');
+    Some(bytes)
 }
 
 fn content(files: &dyn Files, path: &Path, text: &str) -> Content {
