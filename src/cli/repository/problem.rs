@@ -16,7 +16,7 @@ pub enum ProblemKind {
     Remote,
     /// A Helm chart in a kustomization, which Covenant does not render.
     Chart,
-    /// A generator, transformer, custom OpenAPI schema or Argo CD plugin, which Covenant does not run.
+    /// A generator, transformer or custom OpenAPI schema, or a field of Flux or Argo CD, which Covenant does not follow.
     Plugin,
     /// A kustomization's `replacements`, which Covenant does not apply.
     Replacements,

@@ -66,6 +66,32 @@ pub struct Built {
     pub files: BTreeSet<Arc<str>>,
 }
 
+impl Built {
+    fn new(id: String, root: &repository::Root, is_strict: bool) -> Self {
+        let mut problems = Vec::new();
+        for problem in &root.problems {
+            let effect = Effect::of(problem, Some(root), is_strict);
+            // The skipped steps of a failed build do not matter, because its objects are not scanned.
+            if !root.is_broken || effect != Effect::NotFollowed {
+                problems.push((effect, problem.clone()));
+            }
+        }
+        let fails_build =
+            |problem: &Problem| matches!(problem.kind, ProblemKind::Patch | ProblemKind::Render);
+        Self {
+            id,
+            name: root.name.clone(),
+            deployers: root.deployers.clone(),
+            is_stray: root.is_stray,
+            builds: !root.is_broken && !root.problems.iter().any(fails_build),
+            digest: root.digest(),
+            problems,
+            is_scanned: !root.is_broken,
+            files: root.files_read(),
+        }
+    }
+}
+
 /// Feeds the objects of the work tree or the `--base` revision to the indexer, one overlay at a time.
 pub struct SideReader<'a> {
     indexer: &'a mut Indexer,
@@ -175,28 +201,7 @@ impl<'a> SideReader<'a> {
         if self.settings.is_complete {
             root.require_all_files();
         }
-        let effect = |problem: &Problem| {
-            (Effect::of(problem, Some(&root), self.settings.is_complete), problem.clone())
-        };
-        // If the build failed, report only its errors. Its skipped steps do not matter, because the objects of a failed
-        // build are not scanned.
-        let problems =
-            root.problems.iter().map(effect).filter(|(it, _)| !root.is_broken || *it != Effect::NotFollowed);
-        self.side.roots.push(Built {
-            id: id.clone(),
-            name: root.name.clone(),
-            deployers: root.deployers.clone(),
-            is_stray: root.is_stray,
-            builds: !root.is_broken
-                && root
-                    .problems
-                    .iter()
-                    .all(|problem| !matches!(problem.kind, ProblemKind::Patch | ProblemKind::Render)),
-            digest: root.digest(),
-            problems: problems.collect(),
-            is_scanned: !root.is_broken,
-            files: root.files_read(),
-        });
+        self.side.roots.push(Built::new(id.clone(), &root, self.settings.is_complete));
         // Assume that `${NAME}` gets substituted. Flux or a deploy script may do that without any sign in the repository.
         self.open(true);
         let mut holdings = Holdings::default();

@@ -98,6 +98,35 @@ fn flux_substitutes_variables_in_keys() {
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade web/web.yaml:10 [web]"));
 }
 
+#[test]
+fn variables_from_a_config_map_of_another_root_are_unknown() {
+    let repository = Repository::new("variables-elsewhere");
+    let settings =
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {SECRET: queue, KEY: url}\n";
+    let post_build = "postBuild: {substituteFrom: [{kind: ConfigMap, name: settings}]}";
+    repository.kustomization("settings", "", &[("settings.yaml", settings)]);
+    repository.file("cluster/web.yaml", &flux_kustomization(&format!("path: web, {post_build}")));
+    repository.file("web/mail.yaml", &external("mail", "token"));
+    // Taking the defaults would pass the first reference, and fail the second.
+    for (secret, key) in [("'${SECRET:=mail}'", "token"), ("mail", "'${KEY:=tokn}'")] {
+        repository.file("web/web.yaml", &deployment("web", secret, key));
+        let summary = &repository.run(&["scan", ".", "-o", "json"]).json()["summary"];
+        let counts = [&summary["errors"], &summary["warnings"], &summary["references"]["evaluated"]];
+        assert_eq!(counts, [0, 0, 0], "{secret} {key}");
+    }
+}
+
+#[test]
+fn a_changed_file_of_a_git_generator_counts_as_read() {
+    let repository = Repository::new("generator-file");
+    let set = application_set("generators: [{git: {files: [{path: 'teams/*.yaml'}]}}]");
+    repository.file("cluster/web.yaml", &set).file("web/mail.yaml", &external("mail", "token"));
+    repository.file("teams/shop.yaml", "size: 1\n").commit();
+    assert_eq!(repository.file("teams/shop.yaml", "size: 2\n").scan(&["--base", "HEAD"]), expected(0, ""));
+    repository.file("teams/shop.yml", "size: 2\n");
+    assert_eq!(repository.scan(&["--base", "HEAD"]), expected(0, "note FileSkipped"));
+}
+
 const VALUES: &str = "env:\n- name: TOKEN\n  valueFrom:\n    secretKeyRef: {name: mail, key: tokn}\n";
 
 #[test]

@@ -31,7 +31,7 @@ const SPEC: &[&str] = &[
     "revisionHistoryLimit",
     "syncPolicy",
 ];
-/// The work tree stands for every `targetRevision`.
+/// `targetRevision` is ignored: the scan always reads the work tree.
 const SOURCE: &[&str] = &[
     "chart",
     "directory",
@@ -165,9 +165,10 @@ fn with_overrides(reader: &mut Reader<'_, '_>, source: &Node, folder: &str, appl
             Some(overrides) => merge(&source, &overrides.node, None).ok().flatten(),
             None => continue,
         };
-        match merged {
-            Some(merged) => source = merged,
-            None => drop(reader.deployment.skipped.insert(fields::not_followed(&source, &name))),
+        if let Some(merged) = merged {
+            source = merged;
+        } else {
+            reader.deployment.skipped.insert(fields::not_followed(&source, &name));
         }
     }
     source

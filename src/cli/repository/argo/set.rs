@@ -3,8 +3,6 @@
 //! The `list`, `git`, `matrix` and `merge` generators are run. The others need a cluster or the network. Each of them counts as
 //! one Application with unknown parameters. If such a parameter is part of a path, each folder that fits gives it a value.
 
-use std::collections::BTreeSet;
-
 use super::expanded::Expanded;
 use super::git;
 use super::source::sources;
@@ -47,8 +45,7 @@ pub fn expand(loader: &mut Loader<'_>, set: &Resource) -> Expanded {
     let mut expansion = Expansion {
         loader,
         syntax: if spec.get("goTemplate").is_some_and(Node::is_true) { Syntax::Go } else { Syntax::Plain },
-        skipped: fields::unknown(spec, "spec", SPEC).collect(),
-        result: Expanded::default(),
+        result: Expanded { skipped: fields::unknown(spec, "spec", SPEC).collect(), ..Expanded::default() },
         set,
         weight: 0,
     };
@@ -56,19 +53,18 @@ pub fn expand(loader: &mut Loader<'_>, set: &Resource) -> Expanded {
         expansion.result.unfollowed.insert(limit);
         Vec::new()
     });
-    let Expansion { mut result, mut skipped, .. } = expansion;
+    let mut result = expansion.result;
     if applications.is_empty() {
-        result.unfollowed.append(&mut skipped);
+        result.unfollowed.append(&mut result.skipped);
     }
-    Expanded { applications: applications.into_iter().map(Resource::generated).collect(), skipped, ..result }
+    result.applications = applications.into_iter().map(Resource::generated).collect();
+    result
 }
 
 struct Expansion<'e, 'a> {
     loader: &'e mut Loader<'a>,
     set: &'e Resource,
     syntax: Syntax,
-    /// The fields that may change any of the Applications, and were not followed.
-    skipped: BTreeSet<Problem>,
     result: Expanded,
     weight: usize,
 }
@@ -122,18 +118,24 @@ impl Expansion<'_, '_> {
                 "matrix" => (self.matrix(generator)?, &["generators"]),
                 "merge" => (self.merge(generator)?, &["generators", "mergeKeys"]),
                 "selector" => {
-                    self.skipped.insert(fields::not_followed(generator, "the selector of a generator"));
+                    self.result
+                        .skipped
+                        .insert(fields::not_followed(generator, "the selector of a generator"));
                     continue;
                 }
                 _ => {
                     let what = format!("the {} generator", fields::printable(kind));
                     self.result.unfollowed.insert(fields::not_followed(generator, &what));
-                    self.skipped.extend(fields::if_set(generator, "template", "the template of a generator"));
+                    self.result.skipped.extend(fields::if_set(
+                        generator,
+                        "template",
+                        "the template of a generator",
+                    ));
                     rows.push(self.with_values(generator, Parameters::partial())?);
                     continue;
                 }
             };
-            self.skipped.extend(fields::unknown(generator, kind, known));
+            self.result.skipped.extend(fields::unknown(generator, kind, known));
             for row in generated {
                 rows.push(self.with_values(generator, row)?);
             }

@@ -110,7 +110,7 @@ impl Origins {
         self.most_found = self.most_found.max(evidence.found.len());
     }
 
-    /// Whether `origin` is this repository, judging by the paths that were recorded.
+    /// Whether the recorded paths show that `origin` is this repository.
     pub fn is_local(&self, origin: &Origin) -> bool {
         let count =
             |origin| self.evidence.get(origin).map_or((0, 0), |it| (it.found.len(), it.missing.len()));

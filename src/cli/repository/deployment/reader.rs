@@ -31,11 +31,10 @@ impl Reader<'_, '_> {
             Located::Found(folder, _) | Located::Missing(folder) if self.deployment.skipped.is_empty() => {
                 self.deployment.sources.push(Source::new(node, folder, Method::Missing));
             }
-            _ => drop(self.deployment.unfollowed.insert(Problem::at(
-                ProblemKind::Remote,
-                node,
-                OTHER_REPOSITORY,
-            ))),
+            _ => {
+                let problem = Problem::at(ProblemKind::Remote, node, OTHER_REPOSITORY);
+                self.deployment.unfollowed.insert(problem);
+            }
         }
         None
     }

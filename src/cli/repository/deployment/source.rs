@@ -13,12 +13,13 @@ use crate::rules::scan::handling::Handling;
 /// What one deployer applies. All its sources together are one root.
 #[derive(Default)]
 pub struct Deployment {
+    /// The deployer's name in reports.
     pub by: String,
     /// The folders and charts in this repository. If several define an object, the last one wins.
     pub sources: Vec<Source>,
     /// The fields that may change the objects of `sources`, and were not followed.
     pub skipped: BTreeSet<Problem>,
-    /// Whatever else the deployer applies and the scan cannot read, such as a path in another repository.
+    /// The sources that the scan cannot read, such as a path in another repository.
     pub unfollowed: BTreeSet<Problem>,
 }
 

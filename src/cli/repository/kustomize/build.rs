@@ -72,7 +72,7 @@ pub struct Build {
     /// names each changed file that no build has read.
     pub files: BTreeSet<Arc<str>>,
     /// The files of generators that are missing, and that Git ignores. The build continues without their content, because
-    /// whoever applies it by hand has them.
+    /// the person who applies it has them.
     pub kept_out: BTreeSet<Problem>,
 }
 

@@ -58,37 +58,45 @@ impl Builder<'_> {
         Ok(())
     }
 
-    /// Kustomize parses a strategic merge patch like a resource, but converts a JSON patch to JSON as kubectl would.
     fn load_patch(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Option<Rc<Parsed>> {
-        let patch = self.load_patch_as(build, folder, entry, Dialect::Kustomize)?;
-        if patch.documents.first().is_some_and(|tree| tree.node.is_list()) {
-            return self.load_patch_as(build, folder, entry, Dialect::Kubectl);
-        }
-        Some(patch)
-    }
-
-    fn load_patch_as(
-        &mut self,
-        build: &mut Build,
-        folder: &str,
-        entry: &Node,
-        dialect: Dialect,
-    ) -> Option<Rc<Parsed>> {
-        let given =
-            |field| entry.get(field).filter(|value| value.text().is_some_and(|text| !text.is_empty()));
-        let inline = match (entry.text(), given("path"), given("patch")) {
-            (Some(text), ..) if text.contains(": ") || text.contains('\n') => entry,
-            (Some(_), ..) => return self.parse_as(build, folder, entry, dialect),
-            (None, Some(path), None) => return self.parse_as(build, folder, path, dialect),
-            (None, None, Some(inline)) => inline,
-            _ => {
-                build.report(ProblemKind::Patch, entry, NO_PATCH);
-                return None;
+        let Some(source) = PatchSource::of(entry) else {
+            build.report(ProblemKind::Patch, entry, NO_PATCH);
+            return None;
+        };
+        let mut parse = |dialect| match source {
+            PatchSource::File(path) => self.parse_as(build, folder, path, dialect),
+            PatchSource::Inline(text) => {
+                let parsed = Parsed::inline_as(text, dialect);
+                build.problems.extend(parsed.problems.iter().cloned());
+                Some(Rc::new(parsed))
             }
         };
-        let parsed = Parsed::inline_as(inline, dialect);
-        build.problems.extend(parsed.problems.iter().cloned());
-        Some(Rc::new(parsed))
+        // Kustomize parses a strategic merge patch like a resource, but converts a JSON patch to JSON as kubectl would.
+        let patch = parse(Dialect::Kustomize)?;
+        let is_json_patch = patch.documents.first().is_some_and(|tree| tree.node.is_list());
+        if is_json_patch { parse(Dialect::Kubectl) } else { Some(patch) }
+    }
+}
+
+/// The field that holds a patch, or the path of its file.
+#[derive(Clone, Copy)]
+enum PatchSource<'a> {
+    File(&'a Node),
+    Inline(&'a Node),
+}
+
+impl<'a> PatchSource<'a> {
+    /// Returns `None` if `entry` has neither a path nor a patch, or both.
+    fn of(entry: &'a Node) -> Option<Self> {
+        let given =
+            |field| entry.get(field).filter(|value| value.text().is_some_and(|text| !text.is_empty()));
+        match (entry.text(), given("path"), given("patch")) {
+            (Some(text), ..) if text.contains(": ") || text.contains('\n') => Some(Self::Inline(entry)),
+            (Some(_), ..) => Some(Self::File(entry)),
+            (None, Some(path), None) => Some(Self::File(path)),
+            (None, None, Some(text)) => Some(Self::Inline(text)),
+            _ => None,
+        }
     }
 }
 

@@ -55,11 +55,11 @@ struct Unit {
     folder: String,
     output: Output,
     /// The [`Origin::Variant`] that this unit is, or that deploys it. The variants of a chart share no units, because each
-    /// stands for an environment.
+    /// is a separate environment.
     variant: Option<usize>,
     /// The units that the Flux and Argo CD objects in `output` deploy.
     deploys: Vec<usize>,
-    /// What those objects deploy besides, and the scan cannot read.
+    /// The sources and generators of those objects that the scan cannot read.
     unfollowed: BTreeSet<Problem>,
     /// The kind and name of each object that deploys this unit, with the unit that has the object.
     deployed_by: Vec<(String, usize)>,
