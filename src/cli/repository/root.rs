@@ -43,6 +43,7 @@ impl Repository {
 
 /// A set of objects that are applied together, such as the output of one overlay or a folder that Flux deploys.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent of each other")]
 pub struct Root {
     /// An identifier that is unique in the repository, and stable between Git revisions.
     pub id: String,
@@ -69,6 +70,8 @@ pub struct Root {
     /// The ids of the topmost roots that deploy this one. A topmost root that deploys others lists itself.
     pub(crate) entries: Vec<String>,
     pub(crate) deployers: BTreeSet<Deployer>,
+    /// Whether a Flux Kustomization applies the objects.
+    pub(super) is_applied_by_flux: bool,
     pub(super) lineage: Lineage,
     pub(super) resources: Vec<Resource>,
     /// Objects that may have been left out of this build by mistake. Their files share a folder with this build's files, but
@@ -107,6 +110,12 @@ impl Root {
     /// build's files, but no kustomization includes them.
     pub fn unlisted_objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.unlisted.iter().map(Resource::to_object)
+    }
+
+    /// Whether an object that states no namespace may still get one when it is applied, as with `kubectl apply -n`. Flux sets
+    /// none but `targetNamespace`, which the build has applied.
+    pub(crate) fn may_get_namespace(&self) -> bool {
+        !self.is_applied_by_flux || self.unknowns.may_change_objects()
     }
 
     /// Fails the build if a generator lacks a file that is kept out of Git.

@@ -233,6 +233,7 @@ impl<'a> SideReader<'a> {
         }
         self.close(Root {
             id,
+            assumes_namespace: root.may_get_namespace(),
             name: root.name,
             chart: root.variant_of,
             deployers: root.deployers,
@@ -263,6 +264,7 @@ impl<'a> SideReader<'a> {
         self.close(Root {
             name: "the named files".to_owned(),
             role: Role::Named,
+            assumes_namespace: true,
             holdings,
             ..Root::default()
         });
@@ -280,7 +282,7 @@ impl<'a> SideReader<'a> {
     /// Finishes the overlay that `open` started, and adds it to `self.roots`. Its findings move from the indexer to
     /// `self.side`.
     fn close(&mut self, mut root: Root) {
-        root.assumes_namespace = self.indexer.assumes_namespace;
+        root.assumes_namespace &= self.indexer.assumes_namespace;
         if root.unknowns.may_change_secrets() {
             // Report a Secret's invalid values as warnings, not errors. The scan skipped a build step, and that step might
             // replace the values.

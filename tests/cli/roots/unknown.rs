@@ -60,6 +60,18 @@ fn a_namespace_that_nothing_states_is_not_the_wrong_one() {
 }
 
 #[test]
+fn flux_gives_no_namespace_to_an_object_that_states_none() {
+    let repository = Repository::new("unstated-in-flux");
+    let deploy = |more| repository.kustomization("cluster", more, &[("app.yaml", &flux("app", "app", ""))]);
+    let web = in_namespace("shop", &deployment("web", "mail", "token"));
+    repository.file("README.md", "").commit();
+    repository.kustomization("app", "", &[("web.yaml", &web), ("mail.yaml", &external("mail", "token"))]);
+    assert_eq!(deploy("").scan(&BASE), expected(0, "warning SimilarSecret app/web.yaml:10 [app]"));
+    // The skipped step may set `targetNamespace`.
+    assert_eq!(deploy(REPLACEMENTS).scan(&BASE), expected(0, "note NotFollowed"));
+}
+
+#[test]
 fn a_step_that_can_change_a_deployer_is_unknown_in_what_it_deploys() {
     let repository = Repository::new("inherited");
     let web = deployment("web", "mail", "token");

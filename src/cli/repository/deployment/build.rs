@@ -31,6 +31,7 @@ impl Deployment {
             }
         }
         let mut output = all.unwrap_or_default();
+        output.is_applied_by_flux = self.sources.iter().any(|it| matches!(it.method, Method::Flux { .. }));
         let build = &mut output.build;
         build.problems.extend(self.skipped.iter().cloned());
         // Flux and Argo CD have only what is in Git, unless a plugin provides more.

@@ -20,6 +20,8 @@ pub struct Output {
     /// The manifests and kustomizations in the folder that Flux ignores, each with the line that says so.
     pub ignored: BTreeMap<String, Problem>,
     pub is_kustomized: bool,
+    /// Whether a Flux Kustomization applies the objects.
+    pub is_applied_by_flux: bool,
     /// Maps each generated name with a hash suffix to the name without the suffix.
     pub hashed_names: BTreeMap<String, String>,
 }

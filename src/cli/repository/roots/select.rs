@@ -190,6 +190,7 @@ impl Finder<'_> {
             build: Build { resources, mut problems, inputs, files, kept_out, .. },
             mut plain_problems,
             is_kustomized,
+            is_applied_by_flux,
             hashed_names,
             ..
         } = output;
@@ -201,6 +202,7 @@ impl Finder<'_> {
             name: folder.clone(),
             folder,
             is_kustomized,
+            is_applied_by_flux,
             is_broken,
             problems: problems.into_iter().collect(),
             hashed_names,
