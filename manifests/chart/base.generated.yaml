@@ -1024,7 +1024,8 @@ crds/postgresqlinstances.yaml: |
                       x-kubernetes-validations:
                       - message: >-
                           must be a DNS name in lower case: labels of at most 63 letters, digits and '-',
-                          joined by '.', without a dot at the end (e.g. 'db.example.com')
+                          joined by '.', without a dot at the end (e.g. 'db.example.com'); a port belongs
+                          in endpoint.port
                         rule: >-
                           self.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?([.][a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$') || isIP(self)
                     hostaddr:

@@ -49,7 +49,8 @@ closed_words! {
         Binding,
         /// The Tenant is bound to its Database: each object refers to the other.
         Bound,
-        /// The Secret is delivered, but an extension of spec.extensions is not installed yet.
+        /// The Secret is delivered, but an extension of spec.extensions is not installed yet, or the login cannot connect
+        /// to spec.delivery.database.
         Provisioning,
         /// The credential was verified and written to the Tenant's Secret.
         Ready,

@@ -44,7 +44,7 @@ pub const PLAIN_CHARACTERS: &str = "must not hold '%', '?', '#', a backslash or 
 /// Reported when `credentialRef.path` begins with `data/` or `metadata/`, the API prefixes of OpenBao's KV engine.
 pub const LOGICAL_PATH: &str = "must be the path inside the mount as people write it, without the store's own 'data/' or 'metadata/' in front";
 /// Reported when an Instance's `host` is not a DNS name.
-pub const HOST_IS_A_DNS_NAME: &str = "must be a DNS name in lower case: labels of at most 63 letters, digits and '-', joined by '.', without a dot at the end (e.g. 'db.example.com')";
+pub const HOST_IS_A_DNS_NAME: &str = "must be a DNS name in lower case: labels of at most 63 letters, digits and '-', joined by '.', without a dot at the end (e.g. 'db.example.com'); a port belongs in endpoint.port";
 /// Reported when an Instance's `host` looks like an IP address where a DNS name is required.
 pub const HOST_IS_NOT_AN_ADDRESS: &str = "must be a DNS name whose last label is not all digits; an address belongs in hostaddr, or needs addressPolicy Resolve";
 /// Reported when an Instance has `addressPolicy` Pinned but no `hostaddr`.

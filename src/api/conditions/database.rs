@@ -118,8 +118,8 @@ ready_reasons! {
         /// administrator allows it. The administrator can hand it back to a new Tenant of the same name, or re-open it for
         /// any Tenant. The message prints the command.
         Released: Degraded
-            => "hand it back or re-open it with the command in the message (needs the verb reopen), or delete it; with \
-                reclaimPolicy Retain, its data and names stay on the server",
+            => "run the command in the message (needs the verb reopen), which hands it back once a Tenant of the same name \
+                waits, and otherwise re-opens it; or delete it: with reclaimPolicy Retain, its data and names stay on the server",
         /// False: it is unclear who owns the database. Either the database or its role also belongs to another owner, or the
         /// Database's link to its Tenant was changed without admission checks. An administrator must resolve this; the
         /// message has the details.
@@ -194,8 +194,8 @@ ready_reasons! {
         /// False: the database no longer accepts the login in the Tenant's Secret: the password was changed or the login was
         /// disabled on the server.
         CredentialRefused: Degraded
-            => "do what the message says; a new value of the annotation database.ayatori.ddupan.top/revoke on the Tenant sets a \
-                new password",
+            => "do what the message says; if the password is wrong, a new value of the annotation \
+                database.ayatori.ddupan.top/revoke on the Tenant sets another",
         /// False: the server's certificate cannot be verified with the host and CA in the Tenant's Secret, for example
         /// because the certificate or the CA has expired.
         ConnectionNotSecure: Degraded => "ask the platform team to correct the certificate or the CA of the Instance",
@@ -207,7 +207,7 @@ ready_reasons! {
         /// False: the Secret is delivered, but its login cannot connect to the database in `spec.delivery.database`, or was not
         /// tried there yet.
         DatabaseNotAccessible: Progressing
-            => "have the owner of that database run the GRANT in the message; the controller retries within a minute",
+            => "do what the message says; the controller retries within a minute",
         /// False: the name of the Tenant's Secret is taken by a Secret that was not created for this Tenant. Covenant does
         /// not modify that Secret.
         SecretNameTaken: Degraded => "delete the Secret that is in the way, or set another spec.secretName while the Tenant is Pending",

@@ -40,7 +40,8 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
         };
         for problem in &mut report.problems {
             let list = || server.list(Kind::PostgreSQLTenant, Some(namespace)).unwrap_or_default();
-            let tenant = tenants.entry(namespace.clone()).or_insert_with(list).iter().find(creates_secret);
+            let tenants = tenants.entry(namespace.clone()).or_insert_with(list);
+            let tenant = tenants.iter().find(creates_secret);
             let mut maker = None;
             let remedy = if let Some(tenant) = tenant {
                 of_delivered(&problem.reason, contract, tenant)
@@ -57,9 +58,19 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
                     problem.faults = vec![format!("Secret \"{secret}\" does not exist")];
                 }
                 problem.faults.extend(maker.and_then(|maker| failure_of(maker, namespace)));
+            } else if problem.reason == ContractReason::SecretNotFound.as_str() {
+                problem.faults.extend(tenants.iter().find_map(|tenant| mistaken_for(tenant, secret)));
             }
         }
     }
+}
+
+/// Names the Secret of `tenant`, if a contract has the name of that Tenant as its `secret`.
+fn mistaken_for(tenant: &Value, secret: &str) -> Option<String> {
+    let delivered = text_at(tenant, "/status/secretName");
+    let is_mistaken = text_at(tenant, "/metadata/name") == secret && !delivered.is_empty();
+    is_mistaken
+        .then(|| format!("PostgreSQLTenant \"{secret}\" delivers Secret \"{delivered}\": is that meant?"))
 }
 
 fn list_makers(server: &Server, namespace: &str) -> Vec<Value> {

@@ -205,9 +205,14 @@ fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Res
         server.get(kind, in_kind, name).map_err(|failure| unreadable(kind, "get", namespace, failure))?;
     let Some(object) = found else {
         let title = in_kind.map_or_else(|| name.clone(), |namespace| format!("{namespace}/{name}"));
-        let get =
-            in_kind.map_or_else(String::new, |namespace| format!(" --namespace {}", shell::quote(namespace)));
-        let remedy = format!("kubectl get {}{get} lists the existing ones", kind.resource());
+        let remedy = match in_kind {
+            Some(namespace) => format!(
+                "kubectl get {} --namespace {} lists the existing ones, and -A those of all namespaces",
+                kind.resource(),
+                shell::quote(namespace)
+            ),
+            None => format!("kubectl get {} lists the existing ones", kind.resource()),
+        };
         return Err(Failure::new(format!("there is no {kind} {title}"), remedy));
     };
     Ok(vec![Subject { is_named: true, ..Subject::new(kind, object) }])

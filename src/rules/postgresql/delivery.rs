@@ -24,7 +24,7 @@ const MAX_ENTRIES: usize = 32;
 pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
     identifier::check(
         RULE,
-        Purpose::Database,
+        Purpose::ExistingDatabase,
         raw::text(delivery, "database"),
         "spec.delivery.database",
         findings,
@@ -138,7 +138,7 @@ mod tests {
     #[test]
     fn each_mistake_is_named() {
         for (delivery, expected) in [
-            (json!({"database": "Orders-DB"}), "for example 'orders_db'"),
+            (json!({"database": "Orders-DB"}), "use the name in PostgreSQL"),
             (json!({"database": "template1"}), "spec.delivery.database: Invalid value"),
             (json!({"caPath": "ca.crt"}), "absolute path"),
             (json!({"caPath": "/bindings/db/"}), "absolute path of the file"),

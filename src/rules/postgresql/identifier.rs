@@ -10,6 +10,8 @@ use crate::rules::id::RuleId;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
     Database,
+    /// A database that something else creates. A similar name would not exist, so none is suggested.
+    ExistingDatabase,
     Role,
 }
 
@@ -17,7 +19,7 @@ impl Purpose {
     /// Whether the name is a built-in database or a reserved role.
     pub(super) fn is_reserved(self, name: &str) -> bool {
         match self {
-            Self::Database => texts::RESERVED_DATABASES.contains(&name),
+            Self::Database | Self::ExistingDatabase => texts::RESERVED_DATABASES.contains(&name),
             Self::Role => name.starts_with("pg_") || texts::RESERVED_ROLES.contains(&name),
         }
     }
@@ -54,12 +56,18 @@ pub(super) fn check(
 ) {
     let Some(name) = name.filter(|name| !name.is_empty()) else { return };
     if name.chars().count() <= 63 && !fits(name) {
-        let detail = format!("{}{}", texts::identifier(), proposal(name, |_| false, "db_"));
+        let advice = match purpose {
+            Purpose::ExistingDatabase => {
+                "; use the name in PostgreSQL, which is the key database of its owner's Secret".to_owned()
+            }
+            Purpose::Database | Purpose::Role => proposal(name, |_| false, "db_"),
+        };
+        let detail = format!("{}{advice}", texts::identifier());
         findings.push(invalid(RuleId::FieldPattern, field, name, detail));
     }
     if purpose.is_reserved(name) {
         let detail = match purpose {
-            Purpose::Database => texts::database_not_reserved(),
+            Purpose::Database | Purpose::ExistingDatabase => texts::database_not_reserved(),
             Purpose::Role => texts::role_not_reserved(),
         };
         findings.push(invalid(reserved_rule, field, name, detail));

@@ -43,12 +43,12 @@ fn refusal(error: &PgError, name: &str, owner: &str) -> Option<String> {
     Some(match error.kind {
         PgErrorKind::NotPermitted => format!(
             "The login may not connect to the database {database} of spec.delivery.database. The owner of that database grants \
-             access, starting with: GRANT CONNECT ON DATABASE {database} TO {};",
+             access to it and to its tables, as in the manual's recipe for a reader, starting with: GRANT CONNECT ON DATABASE {database} TO {};",
             identifier(owner)
         ),
         PgErrorKind::Missing => format!(
-            "The database {database} of spec.delivery.database does not exist on this server. Correct the name, or wait until it \
-             is created."
+            "The database {database} of spec.delivery.database does not exist on this server. Use its name in PostgreSQL, which \
+             is the key database of its owner's Secret, or wait until it is created."
         ),
         PgErrorKind::DatabaseClosed | PgErrorKind::LoginNotAllowed => format!(
             "The database {database} of spec.delivery.database refuses the login. Ask an administrator of the server: {}",

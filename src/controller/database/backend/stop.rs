@@ -6,6 +6,7 @@ use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::binding::{Database, Observation};
 use crate::controller::database::credentials::{CLUSTER_MOUNT, StoreError};
 use crate::controller::database::postgres::{PgError, PgErrorKind};
+use crate::format::sql::identifier;
 
 /// The error that ends an attempt to provision, verify or drop a database.
 #[derive(Debug)]
@@ -97,9 +98,15 @@ impl Stop {
                      role LOGIN (ALTER ROLE … LOGIN), or admits it in pg_hba.conf"
                 ),
             ),
-            PgErrorKind::NotPermitted | PgErrorKind::DatabaseClosed => {
-                Self::Failed(DatabaseReason::CredentialRefused, text)
-            }
+            PgErrorKind::DatabaseClosed => Self::Failed(
+                DatabaseReason::CredentialRefused,
+                format!(
+                    "{text}. Unless this is intended, an administrator of the server runs: ALTER DATABASE {} \
+                     ALLOW_CONNECTIONS true;",
+                    identifier(&database.database)
+                ),
+            ),
+            PgErrorKind::NotPermitted => Self::Failed(DatabaseReason::CredentialRefused, text),
             PgErrorKind::Missing => Self::Failed(DatabaseReason::DatabaseLost, text),
             _ => Self::Unreachable(text),
         }

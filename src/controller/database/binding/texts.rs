@@ -127,8 +127,9 @@ pub(super) fn not_bindable(name: &str) -> String {
     format!(
         "{0} cannot be bound now: it does not exist, is not verified, or is not free. Target: {0}. Step: checking whether it \
          can be bound. Sure: this tenant has no right to it and nothing was written to it. Not sure: which of these it is, \
-         beyond what the reason says. To check: the name in spec.databaseRef, which can still be changed; else ask the platform's \
-         administrators, who can see the PostgreSQLDatabase. The tenant is bound automatically once possible.",
+         beyond what the reason says. To check: spec.databaseRef, which can still be changed, takes the object's name and not \
+         the name in PostgreSQL; else ask the platform's administrators, who can see the PostgreSQLDatabase. The tenant is \
+         bound automatically once possible.",
         database(name)
     )
 }

@@ -138,7 +138,9 @@ pub(super) fn conditions(
             (RotationReason::Complete, "Only the delivered login is open.".to_owned())
         }
         Observation::Unreachable { message } | Observation::Failed { message, .. } if is_unfinished => {
-            (RotationReason::RotationBlocked, format!("The rotation waits: {}", texts::foreign(message)))
+            let is_revocation = tenant.requests.wants_revocation(&status.answered());
+            let request = if is_revocation { "revocation" } else { "rotation" };
+            (RotationReason::RotationBlocked, format!("The {request} waits: {}", texts::foreign(message)))
         }
         // Covenant closes no login while the stored one does not work, so it cannot promise that only one is open.
         Observation::Failed { reason: DatabaseReason::CredentialRefused, message } => (
