@@ -2,6 +2,11 @@
 //!
 //! Without a failed pull there is no warning: the image may be public, or the node may have a login of its own.
 
+#![expect(
+    clippy::zero_sized_map_values,
+    reason = "JSON has the logins in a map, and their values must not be copied"
+)]
+
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
