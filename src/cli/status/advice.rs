@@ -3,11 +3,14 @@
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
-use super::restarts::NEED_RESTART;
 use crate::api::conditions::{ConditionStatus, PodsCondition, PodsReason, READY};
 use crate::api::secret_contract::WorkloadStatus;
 use crate::api::{names, raw};
 use crate::format::shell::quote;
+
+/// The reasons whose remedy is a restart.
+pub(super) const NEED_RESTART: [PodsReason; 3] =
+    [PodsReason::PodsOutdated, PodsReason::RestartReverted, PodsReason::NoRecord];
 
 /// A condition that is not True, with its error messages and remedy.
 #[derive(Debug, Serialize)]

@@ -4,16 +4,13 @@ use std::collections::HashMap;
 
 use serde_json::json;
 
+use super::advice::NEED_RESTART;
 use super::subject::Subject;
-use crate::api::conditions::{PodsCondition, PodsReason};
+use crate::api::conditions::PodsCondition;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cli::server::Server;
 use crate::rules::scan::live::{CHANGE_PASSWORD_FIRST, DatabasePasswords};
 use crate::rules::scan::{ObjectRef, SecretName};
-
-/// The reasons whose remedy is a restart.
-pub(super) const NEED_RESTART: [PodsReason; 3] =
-    [PodsReason::PodsOutdated, PodsReason::RestartReverted, PodsReason::NoRecord];
 
 pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
     let mut by_namespace = HashMap::new();
