@@ -75,13 +75,17 @@ struct Reconcile<'a> {
     /// The error of the last failed request. The reconcile continues so that it can update the status, and then returns this
     /// error.
     error: Option<RequestError>,
+    /// When this reconcile began, or its last backend call ended. Only checks that were due by then are run. Otherwise a slow
+    /// API server would let each result expire before it is in the status.
+    planned_at: Instant,
     steps: usize,
     conflicts: u32,
 }
 
 impl<'a> Reconcile<'a> {
     fn new(shared: &'a Shared, kind: Kind, key: ObjectKey) -> Self {
-        let failed_write = shared.store.lock().failed_write(&key, Instant::now());
+        let now = Instant::now();
+        let failed_write = shared.store.lock().failed_write(&key, now);
         Self {
             shared,
             kind,
@@ -92,6 +96,7 @@ impl<'a> Reconcile<'a> {
             delivery: None,
             failed_write,
             error: None,
+            planned_at: now,
             steps: 0,
             conflicts: 0,
             key,
@@ -131,7 +136,7 @@ impl<'a> Reconcile<'a> {
     }
 
     fn plan(&mut self) -> Plan {
-        self.shared.store.lock().plan(&self.key, &mut self.context, self.delivery.as_ref(), Instant::now())
+        self.shared.store.lock().plan(&self.key, &mut self.context, self.delivery.as_ref(), self.planned_at)
     }
 
     /// Ends a reconcile that cannot make progress, and schedules a retry with backoff.
@@ -285,6 +290,7 @@ impl<'a> Reconcile<'a> {
                 self.context.withdrawal = withdrawn.state;
             }
         }
+        self.planned_at = Instant::now();
     }
 
     /// Reports the changes that a backend call made, and returns the call's result. Each change is logged and counted in a

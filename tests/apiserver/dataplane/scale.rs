@@ -1,5 +1,4 @@
-//! Tests provisioning many Tenants while other servers are unresponsive or slow, and checks that no output contains a
-//! password.
+//! Tests provisioning while other servers or the API server are slow, and checks that no output contains a password.
 
 use std::fs::File;
 use std::path::PathBuf;
@@ -9,14 +8,16 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use covenant::api::names;
 use serde_json::{Value, json};
 
 use super::wire::Wire;
 use super::world::{World, instance_spec, majors, new_database, on_each, plain_server, server};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT};
-use crate::support::Finished as _;
+use crate::fault::{Cut, Fault, Write};
 use crate::support::health::{ask, free_port};
 use crate::support::postgresql::Frozen;
+use crate::support::{Finished as _, eventually};
 
 /// The number of Tenants to create on the healthy server.
 const MANY: usize = 60;
@@ -81,6 +82,26 @@ fn many_tenants_beside_a_dead_and_a_slow_server() {
     for number in 0..5 {
         world.lab.until_reason(TENANT, &format!("dead{number}"), "Ready");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_slow_api_server_causes_no_further_checks() {
+    let world = World::new("slow-api", *majors().last().unwrap());
+    let (rig, reads_of) = (&world.lab.rig, |path| move |read: &Write| read.target.contains(path));
+    // This is longer than the pause before the second check of a database that is not verified.
+    rig.on_reads(usize::MAX, Fault::Delay(Duration::from_secs(1)), reads_of("/postgresqldatabases/"));
+    // Each check begins by reading the stored credential.
+    let checks =
+        rig.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), reads_of(names::CREDENTIALS_NAMESPACE));
+    // Stop after the first check has been reported.
+    let is_report = |write: &Write| write.body.pointer("/status/attempt").is_some();
+    let report = rig.on(1, rig.cut_at(Cut::Everything), is_report);
+    world.lab.create(TENANT, "shop", &new_database());
+    eventually("the first check is reported", || (rig.hits(report) > 0).then_some(()));
+    assert_eq!(rig.hits(checks), 1);
+    rig.clear();
+    rig.heal();
 }
 
 /// The `covenant-controller` binary, running with `--log-level=trace`. The process is killed on drop.
