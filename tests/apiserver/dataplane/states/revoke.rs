@@ -60,6 +60,9 @@ fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
         lab.until_gone(TENANT, "returned");
         lab.create(TENANT, "returned", &new_database());
         lab.until_reason(TENANT, "returned", "Conflict");
+        // The new Tenant has no right to the database yet, so its own request can only be named.
+        world.ask(TENANT, "returned", "revoke", "early");
+        lab.until(TENANT, "returned", "noted", |tenant| message(tenant).contains("requested revocation"));
         let outage = lab.admission_away(Narrowing::Shipped);
         world.ask(DATABASE, database, "hand-back", "now");
         outage

@@ -24,6 +24,8 @@ const IMPORT: &str = "Covenant never changes the password of an imported databas
 
 const NOT_ROTATED: &str = "the requested rotation is not done";
 
+const NOT_CONFIRMED: &str = "the requested revocation is confirmed only once the Secret is delivered";
+
 /// The Database of a Tenant that has had a Secret, if the two name each other.
 fn delivered_from<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
     let tenant = planner.tenant;
@@ -50,9 +52,8 @@ pub(super) fn with_requests(
     mut ready: Ready<TenantReason>,
 ) -> (PostgreSQLTenantStatus, Ready<TenantReason>) {
     // Some planners keep the stored message.
-    if let Some(at) =
-        [NOT_REVOKED, NOT_ROTATED].iter().find_map(|note| ready.message.find(&format!(" Note: {note}")))
-    {
+    let notes = [NOT_REVOKED, NOT_ROTATED, NOT_CONFIRMED];
+    if let Some(at) = notes.iter().find_map(|note| ready.message.find(&format!(" Note: {note}"))) {
         ready.message.truncate(at);
     }
     let (tenant, database) = (planner.tenant, delivered_from(planner));
@@ -66,10 +67,16 @@ pub(super) fn with_requests(
     let is_import = planner.graph.database_of(tenant).is_some_and(Database::is_import);
     let pending = tenant.pending_requests().unanswered(&status.answered());
     let is_delivering = matches!(ready.reason, TenantReason::Ready | TenantReason::DeliveryPending);
-    if status.binding.is_none() || is_import {
+    if is_import {
         return (status, ready);
     }
-    if pending.revoke.is_some() {
+    if status.binding.is_none() {
+        // The annotation may be an old request, and the Tenant may have no right to the database yet.
+        if pending.revoke.is_some() {
+            let remedy = "To end access before that, an administrator sets revoke on the PostgreSQLDatabase.";
+            ready.message = format!("{} Note: {NOT_CONFIRMED}. {remedy}", ready.message);
+        }
+    } else if pending.revoke.is_some() {
         let cause = match &planner.context.observation {
             Observation::Unreachable { message } | Observation::Failed { message, .. } => {
                 Some(texts::foreign(message))
