@@ -110,6 +110,37 @@ async fn server_info_describes_the_server_and_its_contents() {
 }
 
 #[tokio::test]
+async fn the_admin_option_is_reported_as_the_server_grants_it() {
+    for server in servers() {
+        let me = &server.administrator;
+        for (role, grants, expected) in [
+            ("option_direct", format!("TO {me} WITH ADMIN OPTION"), true),
+            ("option_none", format!("TO {me}"), false),
+            ("option_group", format!("TO holder WITH ADMIN OPTION; GRANT holder TO {me}"), true),
+            ("option_other", format!("TO holder WITH ADMIN OPTION; GRANT option_other TO {me}"), false),
+        ] {
+            let setup = format!(
+                "DROP ROLE IF EXISTS holder; CREATE ROLE holder; CREATE ROLE {role};
+                 COMMENT ON ROLE {role} IS '{}'; GRANT {role} {grants}",
+                marker(role)
+            );
+            server.sql("postgres", &setup);
+            let question = format!("SELECT pg_has_role('{me}', '{role}', 'USAGE WITH ADMIN OPTION')");
+            assert_eq!(server.sql("postgres", &question) == "t", expected, "{role}");
+
+            let sessions =
+                [(server.administrator().await, expected), (server.superuser("postgres").await, true)];
+            for (session, has_option) in sessions {
+                let info = session.server_info().await.unwrap();
+                let found = info.roles.iter().find(|found| found.name == role).unwrap();
+                assert_eq!(found.lacks_admin_option, !has_option, "{role}");
+                assert_eq!(found.is_manageable, has_option || server.major < 16, "{role}");
+            }
+        }
+    }
+}
+
+#[tokio::test]
 async fn the_servers_log_has_no_password() {
     for server in servers() {
         let administrator = server.administrator().await;

@@ -60,12 +60,16 @@ pub const HAS_LOCALE_PROVIDERS: &str = "SELECT current_setting('server_version_n
 /// 3. Whether the current user may manage it. Since PostgreSQL 16, this requires the ADMIN OPTION.
 ///
 /// 4. Whether the current user is a member of it, but lacks the ADMIN OPTION.
+///
+/// `pg_has_role` could test the ADMIN OPTION too, but walks all memberships again for each role. With 1,000 roles, that takes
+/// seconds.
 pub const MARKED_ROLES: &str = "
 SELECT rolname::text, comment,
-       pg_has_role(oid, 'USAGE') AND (current_setting('server_version_num')::int4 < 160000
-                                      OR pg_has_role(oid, 'USAGE WITH ADMIN OPTION')),
-       pg_has_role(oid, 'USAGE') AND NOT pg_has_role(oid, 'USAGE WITH ADMIN OPTION')
-  FROM (SELECT oid, rolname, shobj_description(oid, 'pg_authid') AS comment FROM pg_roles) AS roles
+       is_member AND (is_admin OR current_setting('server_version_num')::int4 < 160000), is_member AND NOT is_admin
+  FROM (SELECT rolname, shobj_description(oid, 'pg_authid') AS comment, pg_has_role(oid, 'USAGE') AS is_member,
+               (SELECT rolsuper FROM pg_roles WHERE rolname = current_user)
+               OR oid IN (SELECT roleid FROM pg_auth_members WHERE admin_option AND pg_has_role(member, 'MEMBER')) AS is_admin
+          FROM pg_roles) AS roles
  WHERE starts_with(comment, $1)";
 
 /// Looks up the roles and databases of one PostgreSQLDatabase. It always returns three rows, in this order:
