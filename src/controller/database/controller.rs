@@ -28,8 +28,8 @@ use crate::process::health::Checks;
 use crate::rules::Installation;
 
 /// How many reconciles may use the API server at once. A reconcile gives up its permit while it waits for a PostgreSQL
-/// server.
-const API_PERMITS: usize = 32;
+/// server. More requests would only queue in a busy API server, where a quiet namespace has to wait behind them.
+const API_PERMITS: usize = 16;
 
 /// The controller of Instances, Databases and Tenants.
 pub struct DatabaseController {
