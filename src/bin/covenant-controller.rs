@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use covenant::controller;
 use covenant::process::{exit, flags};
 
+#[cfg(target_os = "linux")]
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 

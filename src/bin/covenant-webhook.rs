@@ -6,6 +6,7 @@ use covenant::process::{exit, flags};
 use covenant::webhook::{Arguments, run};
 
 /// jemalloc's settings are in `.cargo/config.toml`.
+#[cfg(target_os = "linux")]
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
