@@ -7,6 +7,7 @@
 //! login role that Covenant creates for rotation. The Tenant's Secret alternates between the two.
 
 mod accidents;
+pub mod advice;
 pub mod crashes;
 mod drops;
 mod foreign_tables;
@@ -27,6 +28,7 @@ mod rules;
 mod scale;
 mod settings;
 mod slips;
+mod standby;
 #[path = "../../support/statements.rs"]
 mod statements;
 mod states;
