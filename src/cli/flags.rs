@@ -2,9 +2,11 @@
 
 use std::io::{self, IsTerminal as _};
 use std::path::PathBuf;
+use std::time::Duration;
 
 use super::exit::Failure;
 use crate::format;
+use crate::process::flags::duration_between;
 
 /// Selects the cluster, with the same flags as kubectl.
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -16,6 +18,16 @@ pub struct ClusterFlags {
     /// Kubeconfig file; by default $KUBECONFIG, else ~/.kube/config.
     #[arg(long, value_name = "FILE")]
     pub kubeconfig: Option<PathBuf>,
+
+    /// How long to wait for each request to the cluster, including its retries; by default 1m. 0 means no limit.
+    #[arg(long, value_name = "DURATION", value_parser = request_timeout)]
+    pub request_timeout: Option<Duration>,
+}
+
+/// Parses the value of `--request-timeout`. As in kubectl, a number without a unit means seconds.
+fn request_timeout(text: &str) -> Result<Duration, String> {
+    let unit = if text.parse::<u64>().is_ok() { "s" } else { "" };
+    duration_between("0s", "24h")(&format!("{text}{unit}"))
 }
 
 /// Combines the `-f` paths and the positional paths. If there are none, returns `-` (standard input), or fails if standard

@@ -17,6 +17,7 @@ use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cluster::discovery::{self, Discovery};
 use crate::cluster::pages::{self, Items};
+use crate::cluster::retry::{self, Policy};
 use crate::cluster::{client, contract_facts, injection, objects, request, stored_secret};
 use crate::rules::Installation;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure, SecretFacts};
@@ -24,8 +25,8 @@ use crate::rules::injection::{Contract, Coverage};
 use crate::rules::scan::SecretName;
 use crate::rules::scan::references::Schema;
 
-/// How many times a list request is retried after HTTP status 429.
-const BUSY: u32 = 5;
+/// The default of `--request-timeout`. It is also the time after which an API server gives up on a request by default.
+const REQUEST_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// The maximum number of Secrets to read concurrently.
 const CONCURRENT_READS: usize = 16;
@@ -44,6 +45,7 @@ pub(super) struct Metadata {
 pub struct Server {
     runtime: Runtime,
     client: Client,
+    policy: Policy,
 }
 
 impl ClusterFlags {
@@ -64,19 +66,20 @@ impl Server {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime =
             runtime.map_err(|error| Failure::new(format!("cannot start threads: {error}"), "try again"))?;
-        let connected = runtime.block_on(async {
-            let (kubeconfig, context) = (cluster.kubeconfig.as_deref(), cluster.context.as_deref());
-            let client = client::of_person(kubeconfig, context, "covenant").await;
-            let client = client.map_err(Failure::unusable)?;
-            request::get(&client, "/version").await.map_err(|error| {
-                Failure::new(
-                    format!("the cluster does not answer: {error}"),
-                    "check the context; kubectl version makes the same request",
-                )
-            })?;
-            Ok(client)
-        });
-        Ok(Self { client: connected?, runtime })
+        let (kubeconfig, context) = (cluster.kubeconfig.as_deref(), cluster.context.as_deref());
+        let client = runtime
+            .block_on(client::of_person(kubeconfig, context, "covenant"))
+            .map_err(Failure::unusable)?;
+        let policy = Policy::new(cluster.request_timeout.unwrap_or(REQUEST_TIMEOUT));
+        let server = Self { runtime, client, policy };
+        server.wait(request::get(&server.client, retry::VERSION)).map_err(|error| {
+            let remedy = match error.failure {
+                ReadFailure::Timeout => "check the context, or raise --request-timeout",
+                _ => "check the context; kubectl version makes the same request",
+            };
+            Failure::new(format!("the cluster does not answer: {error}"), remedy)
+        })?;
+        Ok(server)
     }
 
     /// The namespace of the current context.
@@ -121,16 +124,7 @@ impl Server {
 
     /// Lists the objects of a Covenant kind in one namespace, or in all if `namespace` is `None`.
     pub fn list(&self, kind: Kind, namespace: Option<&str>) -> Result<Vec<Value>, ReadFailure> {
-        let path = objects::collection(kind, namespace);
-        let list = || self.wait(objects::list(&self.client, &path, &[]));
-        // Retry on 429, which the API server returns when it is busy or the CRD was just installed.
-        for _ in 0..BUSY {
-            match list() {
-                Err(ReadFailure::Status(429)) => std::thread::sleep(Duration::from_secs(1)),
-                answer => return answer,
-            }
-        }
-        list()
+        self.wait(objects::list(&self.client, &objects::collection(kind, namespace), &[]))
     }
 
     /// Lists the Events about objects of a kind, in a namespace or in all of them.
@@ -228,9 +222,7 @@ impl Server {
             if !objects::is_segment(&secret.namespace) {
                 return (secret, Lookup::Absent);
             }
-            let get = async || stored_secret::read(&self.client, &secret.namespace, &secret.name).await;
-            let found =
-                pages::retrying(get, |it| if let Lookup::Failed(why) = it { Some(*why) } else { None }).await;
+            let found = stored_secret::read(&self.client, &secret.namespace, &secret.name).await;
             (secret, found.map(stored_secret::StoredSecret::into_facts))
         };
         self.wait(async {
@@ -242,8 +234,17 @@ impl Server {
     }
 
     fn wait<T>(&self, future: impl Future<Output = T>) -> T {
-        self.runtime.block_on(future)
+        self.runtime.block_on(self.policy.scope(future))
     }
+}
+
+/// The error for a read that the command cannot do without. `what` says which read failed.
+pub(super) fn failed_read(what: &str, failure: ReadFailure) -> Failure {
+    let remedy = match failure {
+        ReadFailure::Timeout | ReadFailure::Status(429) => "try again, or raise --request-timeout",
+        _ => "try again",
+    };
+    Failure::new(format!("{what}: {failure}"), remedy)
 }
 
 /// Parses JSON that may be nested too deeply for serde_json. The API server allows 10,000 levels, but serde_json allows only

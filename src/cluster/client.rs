@@ -6,11 +6,10 @@ use std::time::Duration;
 use http::HeaderValue;
 use http::header::USER_AGENT;
 use kube::client::ClientBuilder;
-use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
 use kube::{Client, Config};
 
 use super::fence::Fence;
-use super::request;
+use super::{kubeconfig, request};
 
 use crate::process::exit::StartError;
 
@@ -33,22 +32,31 @@ pub async fn connect(kubeconfig: Option<&Path>, process: &str) -> Result<Client,
 }
 
 /// Like [`connect`], but the client rejects writes while `fence` is closed, that is, while this process is not the leader.
+#[allow(clippy::unused_async, reason = "a client can only be created inside a runtime")]
 pub async fn fenced(kubeconfig: Option<&Path>, process: &str, fence: &Fence) -> Result<Client, StartError> {
-    let config =
-        if kubeconfig.is_none() && is_in_pod() { of_pod() } else { of_kubeconfig(kubeconfig, None).await };
-    client(config?, process, fence)
+    let mut config =
+        if kubeconfig.is_none() && is_in_pod() { of_pod()? } else { kubeconfig::load(kubeconfig, None)? };
+    config.connect_timeout = Some(CONNECT);
+    config.write_timeout = Some(WRITE);
+    config.read_timeout = Some(READ);
+    config.reset_reader_on_write = true;
+    client(config, process, fence)
 }
 
 /// Creates a read-only client for the CLI. It finds the cluster as kubectl does: from the given file and
 /// context, then from the default kubeconfig, then from the in-cluster configuration.
+#[allow(clippy::unused_async, reason = "a client can only be created inside a runtime")]
 pub async fn of_person(
     kubeconfig: Option<&Path>,
     context: Option<&str>,
     process: &str,
 ) -> Result<Client, StartError> {
     let is_in_cluster = kubeconfig.is_none() && context.is_none() && is_in_pod() && !has_default_kubeconfig();
-    let config = if is_in_cluster { of_pod() } else { of_kubeconfig(kubeconfig, context).await };
-    client(config?, process, &Fence::closed())
+    let mut config = if is_in_cluster { of_pod()? } else { kubeconfig::load(kubeconfig, context)? };
+    // `--request-timeout` is the only limit.
+    config.connect_timeout = None;
+    config.write_timeout = None;
+    client(config, process, &Fence::closed())
 }
 
 /// Logs a warning with the address and the usual cause if the API server is unreachable. Does nothing outside a Pod.
@@ -66,10 +74,6 @@ pub async fn warn_if_unreachable(client: Client) {
 }
 
 fn client(mut config: Config, process: &str, fence: &Fence) -> Result<Client, StartError> {
-    config.connect_timeout = Some(CONNECT);
-    config.write_timeout = Some(WRITE);
-    config.read_timeout = Some(READ);
-    config.reset_reader_on_write = true;
     config.default_retry = false;
     if let Ok(agent) = HeaderValue::from_str(&format!("{process}/{}", env!("CARGO_PKG_VERSION"))) {
         config.headers.push((USER_AGENT, agent));
@@ -96,37 +100,6 @@ fn is_in_pod() -> bool {
 fn has_default_kubeconfig() -> bool {
     std::env::var_os("KUBECONFIG").is_some_and(|files| !files.is_empty())
         || std::env::home_dir().is_some_and(|home| home.join(".kube/config").is_file())
-}
-
-/// Loads the kubeconfig at `path`, or else `$KUBECONFIG` or `~/.kube/config`.
-async fn of_kubeconfig(path: Option<&Path>, context: Option<&str>) -> Result<Config, StartError> {
-    let broken = |error| unusable(path, error);
-    let file = path.map_or_else(Kubeconfig::read, Kubeconfig::read_from).map_err(broken)?;
-    if let Some(name) = context.filter(|name| file.contexts.iter().all(|known| known.name != *name)) {
-        let what = format!("--context {name}: the kubeconfig has no context of this name");
-        return Err(StartError::configuration(what, "kubectl config get-contexts lists them"));
-    }
-    let options = KubeConfigOptions { context: context.map(str::to_owned), ..KubeConfigOptions::default() };
-    Config::from_custom_kubeconfig(file, &options).await.map_err(broken)
-}
-
-fn unusable(path: Option<&Path>, error: KubeconfigError) -> StartError {
-    let why = match error {
-        KubeconfigError::ReadConfig(cause, _) if path.is_some() => format!("cannot be read: {cause}"),
-        KubeconfigError::ReadConfig(cause, file) => format!("{} cannot be read: {cause}", file.display()),
-        // Keep only the first line: the parser quotes the lines around an error, and they may hold a token.
-        other => other.to_string().lines().next().unwrap_or_default().trim_end_matches(':').to_owned(),
-    };
-    match path {
-        Some(path) => StartError::configuration(
-            format!("--kubeconfig {}: {why}", path.display()),
-            "give a readable kubeconfig whose current context is complete",
-        ),
-        None => StartError::configuration(
-            format!("no usable kubeconfig: {why}"),
-            "give --kubeconfig, set KUBECONFIG or write ~/.kube/config",
-        ),
-    }
 }
 
 #[cfg(test)]

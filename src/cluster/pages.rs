@@ -1,10 +1,12 @@
 //! Lists a collection of any size, with one page in memory at a time.
 
-use std::time::Duration;
+use std::collections::HashSet;
 
 use http::Method;
 use kube::Client;
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
 
 use super::objects::Page;
 use super::request::{OBJECT, exchange};
@@ -23,42 +25,36 @@ pub enum Items {
     Metadata,
 }
 
-/// The maximum number of retries after a request is throttled or times out.
-const RETRIES: u32 = 5;
+/// How many times a list may start again because it expired between two pages.
+const RESTARTS: u32 = 3;
 
-/// Whether the failure is worth retrying after a short delay.
-const fn is_transient(failure: ReadFailure) -> bool {
-    matches!(failure, ReadFailure::Status(429) | ReadFailure::Timeout)
+/// What identifies an item within its list.
+#[derive(Deserialize, PartialEq, Eq, Hash)]
+struct Identity {
+    metadata: Name,
 }
 
-/// Calls `request`, and retries a few times if it is throttled or times out. `failure` extracts the error, if any, from a
-/// result.
-pub async fn retrying<T>(request: impl AsyncFn() -> T, failure: impl Fn(&T) -> Option<ReadFailure>) -> T {
-    for _ in 0..RETRIES {
-        let answer = request().await;
-        if !failure(&answer).is_some_and(is_transient) {
-            return answer;
-        }
-        tokio::time::sleep(Duration::from_secs(1)).await;
-    }
-    request().await
+#[derive(Deserialize, PartialEq, Eq, Hash)]
+struct Name {
+    namespace: Option<Box<str>>,
+    name: Option<Box<str>>,
 }
 
-/// Gets and parses the JSON at the URL path `target`, with retries. `accept` is the `Accept` header.
+/// Gets and parses the JSON at the URL path `target`. `accept` is the `Accept` header.
 pub(super) async fn get<T: DeserializeOwned>(
     client: &Client,
     target: &str,
     accept: &'static str,
 ) -> Result<T, ReadFailure> {
-    let read = async || match exchange(client, Method::GET, target, [OBJECT, accept], None).await {
+    match exchange(client, Method::GET, target, [OBJECT, accept], None).await {
         Ok((200, body)) => serde_json::from_slice(&body).map_err(|_| ReadFailure::Malformed),
         Ok((code, _)) => Err(ReadFailure::Status(code)),
         Err(error) => Err(error.failure),
-    };
-    retrying(read, |answer| answer.as_ref().err().copied()).await
+    }
 }
 
-/// Lists the collection at `path` page by page, and calls `each` for every object.
+/// Lists the collection at `path` page by page, and calls `each` once for every object. If the list expires (410), a new
+/// one supplies the objects that `each` has not seen yet.
 pub async fn for_each<T: DeserializeOwned>(
     client: &Client,
     path: &str,
@@ -71,13 +67,30 @@ pub async fn for_each<T: DeserializeOwned>(
         Items::Metadata => ("application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1", 500),
     };
     let mut token = String::new();
+    let mut seen = HashSet::<Identity>::new();
+    let mut restarts = 0;
     loop {
         let target = format!("{path}?limit={limit}&continue={}", escape(&token).as_str());
-        let page: Page<T> = get(client, &target, accept).await?;
-        page.items.into_iter().for_each(&mut each);
+        let page: Page<Box<RawValue>> = match get(client, &target, accept).await {
+            Err(ReadFailure::Status(410)) if restarts < RESTARTS => {
+                restarts += 1;
+                token.clear();
+                continue;
+            }
+            page => page?,
+        };
+        for item in page.items {
+            if seen.insert(parse(&item)?) {
+                each(parse(&item)?);
+            }
+        }
         token = page.metadata.continue_.unwrap_or_default();
         if token.is_empty() {
             return Ok(());
         }
     }
+}
+
+fn parse<T: DeserializeOwned>(item: &RawValue) -> Result<T, ReadFailure> {
+    serde_json::from_str(item.get()).map_err(|_| ReadFailure::Malformed)
 }

@@ -13,11 +13,12 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use zeroize::{Zeroize as _, Zeroizing};
 
+use super::retry::Policy;
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::text;
 
-/// The timeout of a request. It must be under 5 s, so that an old leader's requests end before a new leader starts. A leader
-/// that cannot renew its Lease stops after 10 s, and another replica may take over after 15 s.
+/// The timeout of a request outside a [`Policy`]. It must be under 5 s, so that an old leader's requests end before a new
+/// leader starts. A leader that cannot renew its Lease stops after 10 s, and another replica may take over after 15 s.
 pub const TIME_LIMIT: Duration = Duration::from_secs(4);
 /// The maximum size of a response. It is enough for any single object, and for the lists that Covenant requests.
 const RESPONSE_BYTES: usize = 64 << 20;
@@ -52,6 +53,11 @@ impl RequestError {
     /// The error for a response that cannot be parsed.
     pub(super) fn malformed() -> Self {
         Self::new(ReadFailure::Malformed, ReadFailure::Malformed.to_string())
+    }
+
+    /// The error for a request that was not answered within `limit`.
+    pub(super) fn timeout(limit: Duration) -> Self {
+        Self::new(ReadFailure::Timeout, format!("no answer within {} s", limit.as_secs_f64()))
     }
 
     /// Builds the error from a response's HTTP status and Status object.
@@ -181,26 +187,51 @@ pub(super) async fn exchange(
     client: &Client,
     method: Method,
     target: &str,
-    [media_type, accept]: [&'static str; 2],
+    media_types: [&'static str; 2],
     body: Option<Zeroizing<Vec<u8>>>,
 ) -> Result<(u16, Zeroizing<Vec<u8>>), RequestError> {
-    let exchange = async {
-        // Use `from_owner` to avoid copying the body. The original buffer is then zeroized after it is sent.
-        let body = body.map_or_else(Body::empty, |body| Body::from(Bytes::from_owner(body)));
-        let request = Request::builder()
-            .method(method)
-            .uri(target)
-            .header(http::header::CONTENT_TYPE, media_type)
-            .header(http::header::ACCEPT, accept)
-            .body(body)
-            .map_err(|_| RequestError::malformed())?;
-        let answer = client.send(request).await;
-        let answer = answer.map_err(|error| RequestError::new(ReadFailure::Connection, describe(&error)))?;
-        Ok((answer.status().as_u16(), read_body(answer.into_body()).await?))
+    let reply = if let Some(policy) = Policy::current().filter(|_| method == Method::GET) {
+        // Boxed, so that it does not enlarge every future of the controller.
+        Box::pin(policy.read(target, |target| send_once(client, Method::GET, target, media_types, None)))
+            .await?
+    } else {
+        let reply = tokio::time::timeout(TIME_LIMIT, send_once(client, method, target, media_types, body));
+        reply.await.map_err(|_| RequestError::timeout(TIME_LIMIT))??
     };
-    tokio::time::timeout(TIME_LIMIT, exchange).await.unwrap_or_else(|_| {
-        let text = format!("no answer within {} s", TIME_LIMIT.as_secs());
-        Err(RequestError::new(ReadFailure::Timeout, text))
+    Ok((reply.code, reply.body))
+}
+
+/// A response that has been read to its end.
+pub(super) struct Reply {
+    pub(super) code: u16,
+    pub(super) retry_after: Option<Duration>,
+    body: Zeroizing<Vec<u8>>,
+}
+
+async fn send_once(
+    client: &Client,
+    method: Method,
+    target: &str,
+    [media_type, accept]: [&'static str; 2],
+    body: Option<Zeroizing<Vec<u8>>>,
+) -> Result<Reply, RequestError> {
+    // Use `from_owner` to avoid copying the body. The original buffer is then zeroized after it is sent.
+    let body = body.map_or_else(Body::empty, |body| Body::from(Bytes::from_owner(body)));
+    let request = Request::builder()
+        .method(method)
+        .uri(target)
+        .header(http::header::CONTENT_TYPE, media_type)
+        .header(http::header::ACCEPT, accept)
+        .body(body)
+        .map_err(|_| RequestError::malformed())?;
+    let answer = client.send(request).await;
+    let answer = answer.map_err(|error| RequestError::new(ReadFailure::Connection, describe(&error)))?;
+    let seconds =
+        answer.headers().get(http::header::RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse().ok());
+    Ok(Reply {
+        code: answer.status().as_u16(),
+        retry_after: seconds.map(Duration::from_secs),
+        body: read_body(answer.into_body()).await?,
     })
 }
 

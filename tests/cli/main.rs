@@ -13,6 +13,7 @@ mod builds;
 mod charts;
 mod check;
 mod claims;
+mod connection;
 mod demo;
 mod docs;
 mod health;

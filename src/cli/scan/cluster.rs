@@ -10,7 +10,7 @@ use super::kinds::{self, Unread};
 use crate::api::{Kind, names};
 use crate::cli::exit::Failure;
 use crate::cli::report::Entry;
-use crate::cli::server::Server;
+use crate::cli::server::{Server, failed_read};
 use crate::cluster::discovery::Resource;
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::scan::makers::Maker;
@@ -144,7 +144,7 @@ impl<'a> ClusterReader<'a> {
             Ok(()) | Err(ReadFailure::Status(404)) => return Ok(()),
             Err(ReadFailure::Status(403)) => self.unread.forbidden.insert(name),
             Err(_) if is_custom(resource) => self.unread.unavailable.insert(name),
-            Err(failure) => return Err(Failure::new(format!("cannot list {name}: {failure}"), "try again")),
+            Err(failure) => return Err(failed_read(&format!("cannot list {name}"), failure)),
         };
         // Record that some objects that use Secrets may not have been read. Do not do this for a cluster-scoped kind: many
         // people lack permission to list such kinds, and their objects rarely use a team's Secrets.
@@ -257,7 +257,10 @@ impl<'a> ClusterReader<'a> {
         let mut failed = None;
         self.server.read_secrets(present, |name, secret| {
             if let Lookup::Failed(failure) = &secret {
-                failed = Some(format!("cannot read {name} in namespace {}: {failure}", name.namespace));
+                failed = Some(failed_read(
+                    &format!("cannot read {name} in namespace {}", name.namespace),
+                    *failure,
+                ));
             }
             estate.add_stored(name, secret);
             self.progress.count("Secrets in use");
@@ -266,7 +269,7 @@ impl<'a> ClusterReader<'a> {
         self.compare_values();
         let note = self.unread.note().map(|note| Entry { findings: vec![note], ..Entry::default() });
         self.indexer.entries.extend(note);
-        failed.map_or(Ok(()), |what| Err(Failure::new(what, "try again")))
+        failed.map_or(Ok(()), Err)
     }
 }
 

@@ -5,6 +5,7 @@ use serde_json::Value;
 use super::report::Report;
 use crate::api::Kind;
 use crate::cli::exit::Failure;
+use crate::cli::server::failed_read;
 use crate::rules::facts::ReadFailure;
 
 /// An object from the cluster, with the report on its status.
@@ -50,6 +51,6 @@ pub(super) fn unreadable(kind: Kind, verb: &str, namespace: Option<&str>, failur
             format!("the cluster does not know the kinds of {}", kind.group()),
             "Covenant is not installed there: choose another cluster with --context, or install it",
         ),
-        other => Failure::new(format!("{} cannot be read{place}: {other}", kind.resource()), "try again"),
+        other => failed_read(&format!("{} cannot be read{place}", kind.resource()), other),
     }
 }
