@@ -1,13 +1,24 @@
 //! Finds the binaries of a Kubernetes release, in `KUBEBUILDER_ASSETS` or in the user's cache folder.
 //!
-//! Missing binaries are added to the cache. Kubernetes 1.34 is downloaded from conda-forge if a conda tool is installed. In
-//! all other cases the binaries are built from source.
+//! Missing binaries are added to the cache. They are downloaded from conda-forge where it has them, and otherwise built with Go.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Once;
+use std::time::Duration;
 
+use super::machine::{self, Missing, Remedy};
 use super::{Error, cache};
+
+/// The programs of a control plane.
+pub(super) const PROGRAMS: [&str; 4] = ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl"];
+/// Helm's package on conda-forge.
+pub(super) const HELM: &str = "kubernetes-helm";
+/// The Go modules that Kubernetes and etcd are built from.
+const MODULES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kubernetes");
+/// How long the build of one program may take.
+const BUILD_LIMIT: Duration = Duration::from_hours(2);
 
 /// A Kubernetes release 1.x.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,8 +54,7 @@ impl Version {
 
     /// Runs the `kube-apiserver` in `folder` to find its version. `None` if it is missing or the version is not supported.
     fn in_folder(folder: &Path) -> Option<Self> {
-        let output = Command::new(folder.join("kube-apiserver")).arg("--version").output().ok()?;
-        let text = String::from_utf8_lossy(&output.stdout).into_owned();
+        let text = machine::version_text(&folder.join("kube-apiserver"), &["--version"])?;
         SUPPORTED.into_iter().find(|version| text.starts_with(&format!("Kubernetes v1.{}.", version.minor)))
     }
 }
@@ -75,61 +85,150 @@ impl Binaries {
     /// Finds the binaries of the Kubernetes version `asked`, and downloads or builds any that are missing. If `asked` is
     /// `None`, uses the version that is installed in the folder `$KUBEBUILDER_ASSETS`, and falls back to 1.34.
     pub fn obtain(asked: Option<Version>) -> Result<Self, Error> {
-        let assets = cache::variable("KUBEBUILDER_ASSETS");
-        let own = assets.as_deref().and_then(Version::in_folder);
-        let version = asked.or(own).unwrap_or(DEFAULT);
-        let assets = assets.filter(|_| own == Some(version));
-        let program = |name: &str| {
-            let on_path = cache::on_path(name).filter(|_| name == "kubectl");
-            let own = || Some(assets.as_ref()?.join(name)).filter(|path| path.is_file());
-            on_path.or_else(own).map_or_else(|| Ok(fetch(version)?.join(name)), Ok::<_, Error>)
-        };
+        let release = Release::select(asked);
         Ok(Self {
-            version,
-            etcd: program("etcd")?,
-            kube_apiserver: program("kube-apiserver")?,
-            kube_controller_manager: program("kube-controller-manager")?,
-            kubectl: program("kubectl")?,
+            version: release.version,
+            etcd: release.obtain("etcd")?,
+            kube_apiserver: release.obtain("kube-apiserver")?,
+            kube_controller_manager: release.obtain("kube-controller-manager")?,
+            kubectl: release.obtain("kubectl")?,
         })
     }
 }
 
-/// Returns the cache folder with the binaries of a Kubernetes version. Downloads or builds them on first use.
-fn fetch(version: Version) -> Result<PathBuf, Error> {
-    let name = format!("kubernetes-1.{}", version.minor);
-    cache::programs(&name, |folder| {
-        if version == DEFAULT && cache::conda().is_some() {
-            // Skip the dependencies of these packages: only a Kubernetes node needs them.
-            let packages = ["--no-deps", "kubernetes-server=1.34", "kubernetes-client=1.34", "etcd"];
-            cache::install("Kubernetes 1.34", &packages, folder)
-        } else {
-            build(version, &folder.join("bin"))
+/// The path of `kubectl`, for a caller that needs no control plane.
+pub fn kubectl() -> Result<PathBuf, Error> {
+    Release::select(None).obtain("kubectl")
+}
+
+/// The path of `helm` in this major version, which is downloaded on first use.
+pub fn helm(major: u32) -> Result<PathBuf, Error> {
+    Ok(cache::from_conda_forge(HELM, &major.to_string())?.join("helm"))
+}
+
+/// Reports a Kubernetes version if one of its `programs` is not installed, and cannot be downloaded or built.
+pub(super) fn missing(asked: Option<Version>, programs: &[&str]) -> Option<Missing> {
+    let release = Release::select(asked);
+    if programs.iter().all(|name| release.installed(name).is_some()) || cache::has(&release.cache_entry()) {
+        return None;
+    }
+    Toolbox::detect().source(release.version).err()
+}
+
+/// The Kubernetes version to run, and the user's own folder with its programs.
+struct Release {
+    version: Version,
+    assets: Option<PathBuf>,
+}
+
+impl Release {
+    fn select(asked: Option<Version>) -> Self {
+        static NOTICE: Once = Once::new();
+        let assets = machine::variable("KUBEBUILDER_ASSETS");
+        let own = assets.as_deref().and_then(Version::in_folder);
+        if assets.is_some() && own.is_none() {
+            NOTICE.call_once(|| {
+                cache::say("KUBEBUILDER_ASSETS is ignored: it has no kube-apiserver of a supported version");
+            });
         }
-    })
+        let version = asked.or(own).unwrap_or(DEFAULT);
+        Self { version, assets: assets.filter(|_| own == Some(version)) }
+    }
+
+    fn installed(&self, name: &str) -> Option<PathBuf> {
+        let on_path = machine::on_path(name).filter(|_| name == "kubectl");
+        on_path.or_else(|| Some(self.assets.as_ref()?.join(name)).filter(|path| machine::is_program(path)))
+    }
+
+    fn cache_entry(&self) -> String {
+        format!("kubernetes-1.{}", self.version.minor)
+    }
+
+    fn obtain(&self, name: &str) -> Result<PathBuf, Error> {
+        if let Some(program) = self.installed(name) {
+            return Ok(program);
+        }
+        Ok(cache::programs(&self.cache_entry(), |folder| fetch(self.version, folder))?.join(name))
+    }
+}
+
+/// Where the programs of a control plane come from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Source {
+    CondaForge,
+    Go,
+}
+
+/// What a machine has for getting Kubernetes.
+#[derive(Clone, Copy, Debug)]
+struct Toolbox {
+    /// The operating system and the processor.
+    platform: (&'static str, &'static str),
+    has_conda: bool,
+    has_go: bool,
+    has_modules: bool,
+}
+
+impl Toolbox {
+    fn detect() -> Self {
+        Self {
+            platform: (std::env::consts::OS, std::env::consts::ARCH),
+            has_conda: machine::conda().is_some(),
+            has_go: machine::go().is_some(),
+            has_modules: Path::new(MODULES).is_dir(),
+        }
+    }
+
+    const fn can_build(self) -> bool {
+        self.has_go && self.has_modules
+    }
+
+    fn source(self, version: Version) -> Result<Source, Missing> {
+        // On other platforms, conda-forge lacks etcd or the servers of Kubernetes.
+        let is_packaged = version == DEFAULT && self.platform == ("linux", "x86_64");
+        if is_packaged && self.has_conda {
+            return Ok(Source::CondaForge);
+        }
+        if self.can_build() {
+            return Ok(Source::Go);
+        }
+        let assets = "set KUBEBUILDER_ASSETS to a folder with Kubernetes";
+        let missing = |remedy| Missing::new(&format!("Kubernetes 1.{}", version.minor), remedy).or(assets);
+        Err(match (is_packaged, self.has_modules) {
+            (true, true) => missing(Remedy::InstallMicromamba).or(&format!("{assets}, or install Go")),
+            (true, false) => missing(Remedy::InstallMicromamba),
+            (false, true) => missing(Remedy::InstallGo),
+            (false, false) => missing(Remedy::RunInClone),
+        })
+    }
+}
+
+/// Downloads or builds the programs of a Kubernetes version into `folder/bin`.
+fn fetch(version: Version, folder: &Path) -> Result<(), Error> {
+    let toolbox = Toolbox::detect();
+    if toolbox.source(version)? == Source::CondaForge {
+        // Skip the dependencies of these packages: only a Kubernetes node needs them.
+        let packages = ["--no-deps", "kubernetes-server=1.34", "kubernetes-client=1.34", "etcd"];
+        match cache::install("Kubernetes 1.34", &packages, folder) {
+            // A mirror of conda-forge may lack a package.
+            Err(error) if toolbox.can_build() => cache::say(&error.to_string()),
+            result => return result,
+        }
+    }
+    build(version, &folder.join("bin"))
 }
 
 /// Builds the binaries into `folder`, from the Go modules in `tests/kubernetes`. Their `go.sum` files pin all sources.
 fn build(version: Version, folder: &Path) -> Result<(), Error> {
-    let modules = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/kubernetes");
+    let modules = Path::new(MODULES);
     let release = modules.join(format!("v{version}"));
-    let missing = |reason: &str| Error::Missing(format!("no Kubernetes 1.{}: {reason}", version.minor));
-    let go = cache::on_path("go").ok_or_else(|| {
-        missing("set KUBEBUILDER_ASSETS to a folder that has it, or install micromamba for 1.34, or Go to build it")
-    })?;
-    if !release.is_dir() {
-        return Err(missing(
-            "it is built from Covenant's source tree; run `cargo demo` there, or set KUBEBUILDER_ASSETS",
-        ));
-    }
     // Pass the version to the linker. Kubernetes' own build takes it from git, but a Go module has no git history.
     let variable = "k8s.io/component-base/version.git";
     let link = format!(
         "-s -w -X {variable}Version=v{version} -X {variable}Major=1 -X {variable}Minor={}",
         version.minor
     );
-    cache::say(&format!(
-        "building Kubernetes {version} from source, which takes about 15 minutes on two cores"
-    ));
+    cache::say(&format!("building Kubernetes {version} with Go, which takes about 15 minutes on two cores"));
     for (module, package, name) in [
         (&modules.join("etcd"), "go.etcd.io/etcd/server/v3", "etcd"),
         (&release, "k8s.io/kubernetes/cmd/kube-apiserver", "kube-apiserver"),
@@ -137,8 +236,8 @@ fn build(version: Version, folder: &Path) -> Result<(), Error> {
         (&release, "k8s.io/kubernetes/cmd/kubectl", "kubectl"),
     ] {
         cache::say(&format!("building {name}"));
-        cache::run(&format!("{name} {version}"), || {
-            let mut command = Command::new(&go);
+        cache::run(&format!("{name} {version}"), BUILD_LIMIT, || {
+            let mut command = Command::new("go");
             // Ignore any enclosing Go workspace.
             command.current_dir(module).env("GOWORK", "off");
             command
@@ -165,6 +264,24 @@ mod tests {
             let expected =
                 "is not supported; supported are 1.34 (1.34.4), 1.35 (1.35.4), 1.36 (1.36.3), 1.37 (1.37.2)";
             assert_eq!(Version::parse(text).unwrap_err(), format!("Kubernetes version {text:?} {expected}"));
+        }
+    }
+
+    #[test]
+    fn go_builds_what_conda_forge_lacks() {
+        let source = |toolbox: Toolbox, version| toolbox.source(version).map_err(|missing| missing.remedy);
+        let full =
+            Toolbox { platform: ("linux", "x86_64"), has_conda: true, has_go: true, has_modules: true };
+        assert_eq!(source(full, DEFAULT), Ok(Source::CondaForge));
+        assert_eq!(source(full, SUPPORTED[3]), Ok(Source::Go));
+        assert_eq!(source(Toolbox { has_conda: false, ..full }, DEFAULT), Ok(Source::Go));
+        let empty = Toolbox { has_conda: false, has_go: false, ..full };
+        assert_eq!(source(empty, DEFAULT), Err(Remedy::InstallMicromamba));
+        for platform in [("linux", "aarch64"), ("macos", "aarch64"), ("macos", "x86_64")] {
+            let full = Toolbox { platform, ..full };
+            assert_eq!(source(full, DEFAULT), Ok(Source::Go));
+            assert_eq!(source(Toolbox { has_go: false, ..full }, DEFAULT), Err(Remedy::InstallGo));
+            assert_eq!(source(Toolbox { has_modules: false, ..full }, DEFAULT), Err(Remedy::RunInClone));
         }
     }
 

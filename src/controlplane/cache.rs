@@ -1,16 +1,16 @@
 //! A cache of downloaded and built binaries, in `covenant/` under the user's cache folder.
 
-use std::env;
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use super::machine::{self, Missing, Remedy, variable};
 use super::{Error, Processes};
 
-/// The conda-compatible installers, fastest first.
-const CONDA: [&str; 3] = ["micromamba", "mamba", "conda"];
+/// How long one download may take.
+const DOWNLOAD_LIMIT: Duration = Duration::from_mins(20);
 
 /// The delays between download attempts.
 const PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(15)];
@@ -57,7 +57,7 @@ fn folder() -> Result<PathBuf, Error> {
     let home = || variable("HOME").ok_or_else(|| Error::Missing(missing.to_owned()));
     let cache = if let Some(cache) = variable("XDG_CACHE_HOME") {
         cache
-    } else if rustix::process::geteuid().is_root() {
+    } else if machine::runs_as_root() {
         "/var/cache".into()
     } else if cfg!(target_os = "macos") {
         home()?.join("Library/Caches")
@@ -67,19 +67,15 @@ fn folder() -> Result<PathBuf, Error> {
     Ok(cache.join("covenant"))
 }
 
-/// Reads an environment variable as a path, and makes the path absolute. `None` if the variable is unset or empty.
-pub(super) fn variable(name: &str) -> Option<PathBuf> {
-    env::var_os(name).filter(|value| !value.is_empty()).and_then(|value| std::path::absolute(value).ok())
+/// Whether the cache entry `name` is complete.
+pub(super) fn has(name: &str) -> bool {
+    folder().is_ok_and(|cache| cache.join(name).join(COMPLETE).exists())
 }
 
-/// Searches the `PATH` for the program `name`.
-pub(super) fn on_path(name: &str) -> Option<PathBuf> {
-    env::split_paths(&env::var_os("PATH")?).map(|folder| folder.join(name)).find(|path| path.is_file())
-}
-
-/// The tool that installs from conda-forge, if one is on the `PATH`.
-pub(super) fn conda() -> Option<PathBuf> {
-    CONDA.into_iter().find_map(on_path)
+/// Reports a conda-forge package, under `title`, if it is not cached and cannot be downloaded.
+pub(super) fn missing(title: &str, package: &str, version: &str) -> Option<Missing> {
+    let is_available = has(&format!("{package}-{version}")) || machine::conda().is_some();
+    (!is_available).then(|| Missing::new(&format!("{title} {version}"), Remedy::InstallMicromamba))
 }
 
 /// Returns the `bin` folder of a conda-forge package. Downloads the package unless it is already cached.
@@ -92,10 +88,9 @@ pub fn from_conda_forge(package: &str, version: &str) -> Result<PathBuf, Error> 
 /// Installs packages from conda-forge into `folder`. Do not move the folder afterwards: some programs have its path built
 /// in.
 pub(super) fn install(what: &str, packages: &[&str], folder: &Path) -> Result<(), Error> {
-    let remedy = "install micromamba, mamba or conda, which fetch it from conda-forge";
-    let tool = conda().ok_or_else(|| Error::Missing(format!("no {what}: {remedy}")))?;
+    let tool = machine::conda().ok_or_else(|| Missing::new(what, Remedy::InstallMicromamba))?;
     say(&format!("fetching {what} from conda-forge"));
-    run(what, || {
+    run(what, DOWNLOAD_LIMIT, || {
         // Remove the leftovers of a failed attempt.
         let _ = fs::remove_dir_all(folder);
         let mut create = Command::new(&tool);
@@ -105,13 +100,13 @@ pub(super) fn install(what: &str, packages: &[&str], folder: &Path) -> Result<()
     })
 }
 
-/// Runs a download or build command, with retries. The command is killed when this process exits.
-pub(super) fn run(what: &str, command: impl Fn() -> Command) -> Result<(), Error> {
+/// Runs a download or build command, with retries. The command is killed after `limit`, or when this process exits.
+pub(super) fn run(what: &str, limit: Duration, command: impl Fn() -> Command) -> Result<(), Error> {
     let mut pauses = PAUSES.into_iter();
     loop {
         let command = command();
         let program = command.get_program().display().to_string();
-        let output = Processes::new()?.output(command, "")?;
+        let output = Processes::new()?.output_within(&format!("getting {what}"), command, limit)?;
         if output.is_success() {
             return Ok(());
         }

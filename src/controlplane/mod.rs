@@ -1,6 +1,7 @@
 //! Runs a real Kubernetes control plane and PostgreSQL as local processes, for the demo and the tests. This code never runs
 //! inside a cluster.
 //!
+//! - [`prerequisites`] names all missing programs before anything starts.
 //! - [`binaries`] finds the Kubernetes binaries, or fetches them into a cache.
 //! - [`ControlPlane`] is a running etcd, kube-apiserver and kube-controller-manager.
 //! - [`postgresql`] finds or fetches PostgreSQL, and runs a server.
@@ -11,9 +12,11 @@
 pub mod binaries;
 mod cache;
 mod error;
+mod machine;
 mod parts;
 mod ports;
 pub mod postgresql;
+pub mod prerequisites;
 mod processes;
 mod start;
 

@@ -6,10 +6,12 @@ use std::ops::RangeInclusive;
 use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use rustix::process::Signal;
 
+use super::machine::{self, Missing, runs_as_root};
 use super::parts::{LocalCa, write_private};
 use super::start::retry;
 use super::{Error, Output, Processes, cache, free_port};
@@ -30,10 +32,40 @@ const STOP_GRACE: Duration = Duration::from_secs(30);
 /// The interval between readiness checks.
 const POLL: Duration = Duration::from_millis(20);
 
-/// Looks for installed PostgreSQL binaries in `$PG_PREFIXES/<major>/bin`. The default prefix is that of Debian's packages.
+/// Looks for installed PostgreSQL binaries in `$PG_PREFIXES/<major>/bin`, and then on the `PATH`. The default prefix is that
+/// of Debian's packages.
 fn find(major: u32) -> Option<PathBuf> {
-    let prefixes = cache::variable("PG_PREFIXES").unwrap_or_else(|| "/usr/lib/postgresql".into());
-    Some(prefixes.join(major.to_string()).join("bin")).filter(|folder| folder.join("initdb").is_file())
+    static ON_PATH: LazyLock<Vec<(u32, PathBuf)>> =
+        LazyLock::new(|| machine::all_on_path(SERVER).into_iter().filter_map(installation).collect());
+    let prefixes = machine::variable("PG_PREFIXES").unwrap_or_else(|| "/usr/lib/postgresql".into());
+    let folder = prefixes.join(major.to_string()).join("bin");
+    if is_complete(&folder) {
+        return Some(folder);
+    }
+    ON_PATH.iter().find(|(found, _)| *found == major).map(|(_, folder)| folder.clone())
+}
+
+/// The major version and the folder of the installation that the program `server` belongs to, if it is usable.
+fn installation(server: PathBuf) -> Option<(u32, PathBuf)> {
+    // Often only some of the programs are linked into a folder of the `PATH`.
+    let folder = server.canonicalize().ok()?.parent()?.to_owned();
+    let is_public = |folder: &Path| folder.metadata().is_ok_and(|it| it.permissions().mode() & 0o001 != 0);
+    let is_out_of_reach_for_nobody = runs_as_root() && !folder.ancestors().all(is_public);
+    if !is_complete(&folder) || is_out_of_reach_for_nobody {
+        return None;
+    }
+    let version = machine::version_text(&server, &["--version"])?;
+    Some((machine::number_after("postgres (PostgreSQL) ", &version)?, folder))
+}
+
+fn is_complete(folder: &Path) -> bool {
+    [SERVER, "initdb", "psql"].iter().all(|name| machine::is_program(&folder.join(name)))
+}
+
+/// Reports a major version that [`obtain`] cannot get.
+pub(super) fn missing(major: u32) -> Option<Missing> {
+    let missing = cache::missing("PostgreSQL", "postgresql", &major.to_string())?;
+    find(major).is_none().then(|| missing.or(&format!("put the programs of PostgreSQL {major} on the PATH")))
 }
 
 /// Returns the folder with the binaries of a PostgreSQL major version. Downloads them if they are not installed.
@@ -43,7 +75,7 @@ pub fn obtain(major: u32) -> Result<PathBuf, Error> {
 
 /// Whether this PostgreSQL major version is installed, or a conda tool is available to download it.
 pub fn is_in_reach(major: u32) -> bool {
-    find(major).is_some() || cache::conda().is_some()
+    find(major).is_some() || machine::conda().is_some()
 }
 
 /// Returns the newest installed major version. If none is installed, returns the newest supported one.
@@ -197,7 +229,7 @@ impl PostgreSql {
         // Connect to 127.0.0.1, but verify the certificate against the name `localhost`. Before version 15, libpq ignores
         // the IP addresses in a certificate.
         psql.env_clear().env("PGHOST", "localhost").env("PGHOSTADDR", "127.0.0.1");
-        psql.env("PGPORT", self.port.to_string());
+        psql.env("PGPORT", self.port.to_string()).env("PGCONNECT_TIMEOUT", "120");
         psql.env("PGUSER", user).env("PGPASSWORD", password).env("PGDATABASE", database);
         psql.env("PGSSLMODE", if self.tls { "verify-full" } else { "disable" });
         psql.env("PGSSLROOTCERT", self.data().join("ca.crt")).env("PGCLIENTENCODING", "UTF8");
@@ -249,10 +281,6 @@ impl Drop for PostgreSql {
         // memory.
         let _ = self.stop();
     }
-}
-
-fn runs_as_root() -> bool {
-    rustix::process::geteuid().is_root()
 }
 
 /// Writes a file that only the server's user can read.

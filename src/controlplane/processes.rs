@@ -12,10 +12,11 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
 use super::Error;
 
@@ -131,6 +132,28 @@ impl Processes {
         let output = run().map_err(Error::file(program))?;
         let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
         Ok(Output { code: output.status.code(), stdout: text(output.stdout), stderr: text(output.stderr) })
+    }
+
+    /// Like [`Self::output`] without input, for a command that the caller cannot go on without. After `limit`, this kills
+    /// *all* processes, because a child of the command may hold its output open. `what` names the command in that error.
+    pub(crate) fn output_within(
+        &self,
+        what: &str,
+        command: Command,
+        limit: Duration,
+    ) -> Result<Output, Error> {
+        let (sender, receiver) = mpsc::channel();
+        std::thread::scope(|scope| {
+            let runner = scope.spawn(move || sender.send(self.output(command, "")));
+            receiver.recv_timeout(limit).unwrap_or_else(|_| {
+                // Repeat the signal, in case the command has not even started yet.
+                while !runner.is_finished() {
+                    let _ = kill_process_group(Pid::from_child(&self.leader), Signal::KILL);
+                    std::thread::sleep(POLL);
+                }
+                Err(Error::Failed(format!("{what} has not ended within {} s", limit.as_secs())))
+            })
+        })
     }
 
     /// Starts a background process in the temporary folder, and returns its PID. Other methods refer to the process by
@@ -289,6 +312,13 @@ mod tests {
             .output(shell("head -c 300000 /dev/zero; cat; echo no >&2; exit 3"), &"a".repeat(300_000));
         let output = output.unwrap();
         assert_eq!((output.code, output.stdout.len(), output.stderr.as_str()), (Some(3), 600_000, "no\n"));
+    }
+
+    #[test]
+    fn hanging_command_is_killed_with_its_children() {
+        let processes = Processes::new().unwrap();
+        let hung = processes.output_within("it", shell("tail -f /dev/null & wait"), Duration::from_secs(1));
+        assert_eq!(hung.unwrap_err().to_string(), "it has not ended within 1 s");
     }
 
     #[test]

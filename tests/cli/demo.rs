@@ -33,27 +33,6 @@ fn an_unknown_version_is_refused_with_the_known_ones() {
     assert_eq!((code, text.lines().count()), (Some(2), 1), "{text}");
 }
 
-#[test]
-fn missing_binaries_error_explains_how_to_install_them() {
-    let empty = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("cli-demo-empty-{}", std::process::id()));
-    std::fs::create_dir_all(&empty).unwrap();
-    let mut command = demo(&["--once"]);
-    for folder in ["XDG_CACHE_HOME", "KUBEBUILDER_ASSETS", "PATH", "TMPDIR"] {
-        command.env(folder, &empty);
-    }
-    let (code, text) = refused(command);
-    let left: Vec<_> = std::fs::read_dir(&empty).unwrap().map(|entry| entry.unwrap().file_name()).collect();
-    std::fs::remove_dir_all(&empty).unwrap();
-    assert_eq!(code, Some(2), "{text}");
-    let own: Vec<_> = text.lines().filter(|line| line.starts_with("covenant: ")).collect();
-    assert_eq!(own.len(), 1, "{text}");
-    assert!(own[0].contains("KUBEBUILDER_ASSETS") && own[0].contains("install micromamba"), "{text}");
-    assert!(
-        !left.iter().any(|name| name.to_string_lossy().starts_with("covenant-")),
-        "half-started: {left:?}"
-    );
-}
-
 /// A running `covenant demo` process that has finished starting.
 struct RunningDemo {
     child: Child,

@@ -10,6 +10,7 @@ mod program;
 mod registered_metrics;
 
 mod builds;
+#[cfg(feature = "demo")]
 mod charts;
 mod check;
 mod claims;
@@ -18,6 +19,8 @@ mod demo;
 mod docs;
 mod health;
 mod injection;
+mod prerequisites;
+#[cfg(feature = "demo")]
 mod recipes;
 mod reference;
 mod roots;
@@ -26,4 +29,6 @@ mod scan_references;
 mod scan_values;
 mod startup;
 mod terminal;
+#[cfg(feature = "demo")]
+mod tools;
 mod words;

@@ -6,8 +6,6 @@ use std::process::{Command, Output};
 
 use covenant::api::Kind;
 use covenant::cli::input::yaml;
-#[cfg(feature = "demo")]
-use covenant::controlplane::Binaries;
 use serde_json::Value;
 
 use crate::charts::{HELMS, path_with};
@@ -121,11 +119,10 @@ fn the_command_for_pre_commit_checks_the_whole_folder() {
     assert_eq!(Repository::new("hook-good", LONG).shell(line, &[]).status.code(), Some(0));
 }
 
-#[cfg(feature = "demo")]
 #[test]
 fn kustomize_follows_generated_and_prefixed_names_into_contracts() {
     // Get kubectl the same way as the API server tests do: from the `PATH`, or else by downloading or building it.
-    let kubectl = Binaries::obtain(None).unwrap().kubectl;
+    let kubectl = &*crate::tools::KUBECTL;
     let built = Command::new(kubectl).arg("kustomize").arg(recipes().join("kustomize")).output().unwrap();
     assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
     let text = String::from_utf8(built.stdout).unwrap();

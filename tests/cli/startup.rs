@@ -210,22 +210,3 @@ fn a_flag_out_of_range_is_named() {
     refuses(WEBHOOK, &[], &["--tls-cert-file"]);
     refuses(COVENANT, &["demo", "--kubernetes-version=1.12"], &["1.12", "1.37"]);
 }
-
-#[test]
-fn unobtainable_kubernetes_is_a_one_line_error() {
-    let cache = Folder::new("cache");
-    let output = Command::new(COVENANT)
-        .args(["demo", "--once"])
-        .env_clear()
-        .env("XDG_CACHE_HOME", &cache.0)
-        .env("PATH", "/nonexistent")
-        .stdin(Stdio::null())
-        .output()
-        .unwrap();
-    let stderr = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(output.status.code(), Some(2), "{stderr}");
-    let last = stderr.trim_end().lines().last().unwrap_or_default();
-    for words in ["KUBEBUILDER_ASSETS", "micromamba", "Go"] {
-        assert!(last.contains(words), "{words} is not in: {stderr}");
-    }
-}

@@ -97,11 +97,9 @@ fn script_issues_and_renews_the_service_certificate_with_the_same_ca() {
     let folder = std::env::temp_dir().join(format!("covenant-certificates-{}", std::process::id()));
     let run = || Command::new(&script).arg(&folder).output().unwrap();
 
+    #[cfg(feature = "demo")]
+    crate::chart::require_programs();
     let first = run();
-    if Command::new("openssl").arg("version").output().is_err() {
-        assert_eq!(first.status.code(), Some(2));
-        return;
-    }
     let printed = String::from_utf8(first.stdout).unwrap();
     assert!(first.status.success(), "{}", String::from_utf8_lossy(&first.stderr));
     assert!(

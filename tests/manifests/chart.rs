@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::process::Command;
-use std::sync::LazyLock;
 
-use covenant::controlplane::{Binaries, Processes};
+use covenant::controlplane::prerequisites::{self, Need};
+use covenant::controlplane::{Processes, binaries};
 use serde_json::{Value, json};
 
 use crate::support::{list, repository, strings, text};
@@ -38,13 +38,19 @@ fn run(program: &str, arguments: &[&str], input: &str) -> Result<String, String>
     if output.is_success() { Ok(output.stdout) } else { Err(output.stdout + &output.stderr) }
 }
 
+fn helm_major() -> u32 {
+    std::env::var("COVENANT_TEST_HELM")
+        .map_or(4, |major| major.parse().expect("COVENANT_TEST_HELM is 3 or 4"))
+}
+
+/// Ends the run with one message if a program that any test of the manifests needs is missing.
+pub(crate) fn require_programs() {
+    prerequisites::require(&[Need::Kubectl, Need::Helm(helm_major()), Need::Program("openssl")]);
+}
+
 fn helm(arguments: &[&str], input: &str) -> Result<String, String> {
-    static HELM: LazyLock<String> = LazyLock::new(|| {
-        let package =
-            format!("kubernetes-helm={}", std::env::var("COVENANT_TEST_HELM").as_deref().unwrap_or("4"));
-        format!("{}/helm", run("tests/fetch", &[&package], "").unwrap().trim())
-    });
-    run(&HELM, arguments, input)
+    require_programs();
+    run(binaries::helm(helm_major()).unwrap().to_str().unwrap(), arguments, input)
 }
 
 fn objects(yaml: &str) -> Objects {
@@ -76,7 +82,8 @@ fn chart(values: Value) -> Result<Objects, String> {
 }
 
 pub(crate) fn kustomize(folders: &[&str]) -> Objects {
-    let kubectl = Binaries::obtain(None).unwrap().kubectl;
+    require_programs();
+    let kubectl = binaries::kubectl().unwrap();
     let build =
         |folder| run(kubectl.to_str().unwrap(), &["kustomize", &format!("manifests/{folder}")], "").unwrap();
     folders.iter().flat_map(|folder| objects(&build(folder))).collect()

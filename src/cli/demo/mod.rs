@@ -1,13 +1,15 @@
 //! `covenant demo`: starts a local control plane with Covenant, runs a scripted tour, and keeps running so that the user can
 //! try it.
 //!
-//! `install` applies the manifests. `scenes`, `rotation` and `injection` contain the script of the tour. `scene` defines one step.
+//! `install` applies the manifests. `scenes`, `rotation` and `injection` contain the script of the tour. `scene` defines one step,
+//! and `text` prints it.
 
 mod injection;
 mod install;
 mod rotation;
 mod scene;
 mod scenes;
+mod text;
 
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -15,11 +17,12 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 pub use install::install;
-use scene::{bold, say};
+use text::{heading, prose, say};
 
 use super::exit::{Code, Failure};
 use crate::api::names;
 use crate::controlplane::postgresql::{self, PostgreSql};
+use crate::controlplane::prerequisites::{self, Need};
 use crate::controlplane::{Binaries, ControlPlane, Error, Version, free_port};
 use crate::process::signals;
 
@@ -38,11 +41,17 @@ pub struct Flags {
 
 /// Runs `covenant demo`.
 pub fn run(flags: &Flags) -> Result<Code, Failure> {
+    let major = postgresql::newest();
+    let needs = [Need::Kubernetes(flags.kubernetes_version), Need::PostgreSql(major)];
+    if let Err(missing) = prerequisites::check(&needs) {
+        // A `Failure` has one line, and each command in this message needs its own.
+        let _ = writeln!(io::stderr(), "covenant: {missing}");
+        return Ok(Code::Unusable);
+    }
     let binaries = Binaries::obtain(flags.kubernetes_version).map_err(failure)?;
-    say(bold(&format!("Covenant on Kubernetes 1.{}", binaries.version.minor)));
-    let database = step("Starting PostgreSQL", || {
-        PostgreSql::start(postgresql::newest(), postgresql::Options::default())
-    })?;
+    postgresql::obtain(major).map_err(failure)?;
+    prose(&format!("Covenant on Kubernetes 1.{} and PostgreSQL {major}", binaries.version.minor));
+    let database = step("Starting PostgreSQL", || PostgreSql::start(major, postgresql::Options::default()))?;
     let plane = step("Starting etcd, kube-apiserver and kube-controller-manager", || {
         ControlPlane::start(&binaries, &[])
     })?;
@@ -56,10 +65,10 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         return run_until_stopped(&plane, &manifests, &exports).map_err(Failure::stopped);
     }
     if differences > 0 {
-        say(format_args!("\n{differences} things were not as expected, see above."));
+        heading(&format!("{differences} things were not as expected, see above."));
         return Ok(Code::Found);
     }
-    say("\nEverything was as expected.");
+    heading("Everything was as expected.");
     Ok(Code::Good)
 }
 
@@ -90,9 +99,9 @@ fn start(plane: &ControlPlane, port: u16) -> Result<(), Error> {
 
 /// Keeps the demo running until a termination signal arrives.
 fn run_until_stopped(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Code> {
-    say(bold("\nCovenant runs until you press Ctrl-C. To try it, run this in another terminal:"));
+    heading("Covenant runs until you press Ctrl-C. To try it, run this in another terminal:");
     say(exports);
-    say(format_args!("cd {}", manifests.display()));
+    say(format_args!("cd {}", text::quote(manifests)));
     say("kubectl get sctr,pgi,pgdb,pgt");
     say(format_args!("\nThe logs are in {}.", plane.folder().display()));
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
@@ -102,7 +111,7 @@ fn run_until_stopped(plane: &ControlPlane, manifests: &Path, exports: &str) -> i
             // loses its Lease, for example while a laptop sleeps.
             for name in [names::WEBHOOK, names::CONTROLLER] {
                 if let Some(status) = plane.processes().exited(name) {
-                    say(format_args!("{name} ended with {status}; starting it again"));
+                    prose(&format!("{name} ended with {status}; starting it again"));
                     plane.processes().start_again(name).map_err(io::Error::other)?;
                 }
             }
@@ -128,7 +137,8 @@ fn failure(error: Error) -> Failure {
 /// Runs one startup step, and prints its name and duration.
 fn step<T>(what: &str, work: impl FnOnce() -> Result<T, Error>) -> Result<T, Failure> {
     let begun = Instant::now();
-    let _ = write!(io::stdout(), "{what} … ").and_then(|()| io::stdout().flush());
+    let _ = write!(io::stdout(), "{} … ", text::wrap(what, " … 100.0 s".chars().count()))
+        .and_then(|()| io::stdout().flush());
     let done = work();
     say(format_args!("{:.1} s", begun.elapsed().as_secs_f64()));
     done.map_err(failure)

@@ -1,10 +1,5 @@
-//! Defines a *scene*, one step of the demo: a shell command and its expected output. This module also prints the demo's
-//! text.
+//! Defines a *scene*, one step of the demo: a shell command and its expected output.
 
-use std::fmt::Display;
-use std::io::{self, Write as _};
-
-use crate::cli::layout::{Paint, Style};
 use crate::controlplane::Output;
 
 /// One shell command of the demo, with whether it must succeed and the strings that its output must contain.
@@ -39,15 +34,6 @@ impl Scene {
         }
         differences
     }
-}
-
-/// Prints one line. Write errors, such as a closed pipe, are ignored.
-pub(super) fn say(line: impl Display) {
-    let _ = writeln!(io::stdout(), "{line}");
-}
-
-pub(super) fn bold(text: &str) -> String {
-    Style::of_output().paint(Paint::Bold, text)
 }
 
 #[cfg(test)]

@@ -5,13 +5,18 @@ use std::io;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
-use super::scene::{Scene, bold, refuses, say, shows};
+use super::scene::{Scene, refuses, shows};
+use super::text::{self, quote, say};
 use super::{injection, rotation};
 use crate::api::names;
 use crate::cli::layout::{Paint, Style};
 use crate::controlplane::postgresql::PostgreSql;
 use crate::controlplane::{ControlPlane, Error};
+
+/// How long one command may take. Only a server that has stopped answering reaches this limit.
+const COMMAND_LIMIT: Duration = Duration::from_mins(5);
 
 /// A command that logs in to PostgreSQL as an application would, using only the Secret that Covenant wrote for the Tenant.
 const LOG_IN: &str = "psql \"$(kubectl get secret main-checkout-postgresql -o jsonpath='{.data.uri}' | base64 -d)\" \
@@ -25,10 +30,8 @@ const RUNNING_POD: &str = "status:
 ";
 
 const SCENES: &[Scene] = &[
-    refuses("covenant scan shop.yaml", &["takes the key \"login\" of Secret \"mail\"", "1 error"])
-        .under("Without a contract or a cluster, the tool finds a key that a Deployment takes and nothing makes"),
     refuses(
-        "kubectl apply -f samples/refused/contract-five-faults.yaml",
+        "kubectl apply --dry-run=server -f samples/refused/contract-five-faults.yaml",
         &[
             "The SecretContract \"five-faults\" is invalid:",
             "\n* spec.requiredKeys[0].envName: Invalid value: \"9-USERNAME\": ",
@@ -39,13 +42,13 @@ const SCENES: &[Scene] = &[
         ],
     )
     .under(
-        "A contract says what a Secret must contain. This one has five errors, and all are reported at once",
+        "A contract says what a Secret must contain. The webhook refuses this one, and names all five errors",
     ),
     shows(
         "kubectl apply -f samples/accepted/contract.yaml",
         &["secretcontract.secrets.codepop.tech/web created"],
     )
-    .under("This one is valid, and its Secret has all that it asks for"),
+    .under("This one is valid, and the controller finds all that it asks for in its Secret"),
     shows("kubectl wait --for=condition=Ready secretcontract/web --timeout=30s", &["condition met"]),
     shows("kubectl get secretcontracts", &["web", "True"]),
     shows(
@@ -112,6 +115,11 @@ const SCENES: &[Scene] = &[
     ),
 ];
 
+const SCAN: &[Scene] =
+    &[refuses("covenant scan shop.yaml", &["takes the key \"login\" of Secret \"mail\"", "1 error"]).under(
+        "Without a contract or a cluster, the tool finds a key that a Deployment takes and nothing makes",
+    )];
+
 /// Writes the files and program links that the demo's commands need. Returns the `export` lines that a shell must run before
 /// those commands.
 pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) -> io::Result<String> {
@@ -127,32 +135,32 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) ->
     symlink(plane.kubectl_binary(), programs.join("kubectl"))?;
     symlink(database.programs().join("psql"), programs.join("psql"))?;
     Ok(format!(
-        "export KUBECONFIG={}\nexport PGHOST=localhost PGPORT={} PGSSLROOTCERT={}\nexport PATH={}:$PATH",
-        plane.kubeconfig().display(),
+        "export KUBECONFIG={}\nexport KUBECACHEDIR={}\nexport PGHOST=localhost PGPORT={}\n\
+         export PGSSLROOTCERT={}\nexport PATH={}:\"$PATH\"",
+        quote(plane.kubeconfig()),
+        quote(&plane.folder().join("shell-cache")),
         database.port,
-        authority.display(),
-        programs.display()
+        quote(&authority),
+        quote(&programs)
     ))
 }
 
 /// Runs and prints each command of the demo. Returns the number of unexpected results.
 pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usize, Error> {
     let mut count = 0;
-    for scene in SCENES.iter().chain(rotation::SCENES).chain(injection::SCENES) {
+    for scene in SCENES.iter().chain(rotation::SCENES).chain(injection::SCENES).chain(SCAN) {
         if !scene.heading.is_empty() {
-            say(bold(&format!("\n{}", scene.heading)));
+            text::heading(scene.heading);
         }
-        say(Style::of_output().paint(Paint::Cyan, &format!("$ {}", scene.line)));
+        let command = text::command(scene.line);
+        say(Style::of_output().paint(Paint::Cyan, &format!("$ {command}")));
         let mut shell = Command::new("/bin/sh");
-        shell.args(["-c", &format!("{exports}\n{}", scene.line)]).current_dir(manifests);
+        shell.args(["-c", &format!("{exports}\n{command}")]).current_dir(manifests);
         // Set a dummy password, so that `psql` fails instead of prompting if a Secret is missing.
         shell.env("PGPASSWORD", "none").env("PAGER", "cat");
-        let output = plane.processes().output(shell, "")?;
-        for text in [&output.stdout, &output.stderr] {
-            if !text.trim_end().is_empty() {
-                say(text.trim_end());
-            }
-        }
+        let output = plane.processes().output_within("the last command", shell, COMMAND_LIMIT)?;
+        text::output(&output.stdout);
+        text::output(&output.stderr);
         let differences = scene.differences(&output);
         count += differences.len();
         for difference in differences {

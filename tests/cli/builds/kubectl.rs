@@ -1,21 +1,19 @@
 //! Checks that Covenant's own kustomize builder produces the same objects as `kubectl kustomize`.
 
 use std::process::Command;
-use std::sync::LazyLock;
 
 use covenant::cli::input::yaml;
-use covenant::controlplane::Binaries;
 use serde_json::Value;
 
 use super::Fixture;
+use crate::tools::KUBECTL;
 
 /// Builds the folder `top` in `files` with both Covenant and `kubectl kustomize`. Asserts that they produce the same
 /// objects, or that both fail. Returns whether the build succeeded.
 #[track_caller]
 pub(super) fn compare(files: &str) -> bool {
-    static BINARIES: LazyLock<Binaries> = LazyLock::new(|| Binaries::obtain(None).unwrap());
     let fixture = Fixture::new(files);
-    let real = Command::new(&BINARIES.kubectl).arg("kustomize").arg(fixture.path("top")).output().unwrap();
+    let real = Command::new(&*KUBECTL).arg("kustomize").arg(fixture.path("top")).output().unwrap();
     let repository = fixture.read_in("top", &[]);
     let root = &repository.roots[0];
     let error = String::from_utf8_lossy(&real.stderr);

@@ -9,23 +9,13 @@ mod undeployed;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::LazyLock;
 
 use serde_json::Value;
 
 use crate::check::harness::Folder;
 use crate::program::{self, Run};
 use crate::roots::GIT_ENVIRONMENT;
-
-/// The folders of the two `helm` programs.
-pub(crate) static HELMS: LazyLock<[PathBuf; 2]> = LazyLock::new(|| {
-    ["kubernetes-helm=3", "kubernetes-helm=4"].map(|package| {
-        let fetch = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fetch");
-        let run = program::run(Command::new(fetch).arg(package), "");
-        assert_eq!(run.code, 0, "{}", run.err);
-        PathBuf::from(run.out.trim())
-    })
-});
+pub(crate) use crate::tools::HELMS;
 
 /// The `PATH`, with `programs` in front.
 pub(crate) fn path_with(programs: &Path) -> String {

@@ -1,0 +1,173 @@
+//! What is installed on this machine, and the commands that install the rest.
+
+use std::env;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use super::Error;
+
+/// The conda-compatible installers, fastest first.
+const CONDA: [&str; 3] = ["micromamba", "mamba", "conda"];
+/// The minor version of Go that the modules under `tests/` need.
+const GO_MINOR: u32 = 26;
+
+/// Reads an environment variable as a path, and makes the path absolute. `None` if the variable is unset or empty.
+pub(super) fn variable(name: &str) -> Option<PathBuf> {
+    env::var_os(name).filter(|value| !value.is_empty()).and_then(|value| std::path::absolute(value).ok())
+}
+
+pub(super) fn is_program(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+}
+
+/// Every program `name` on the `PATH`, in order.
+pub(super) fn all_on_path(name: &str) -> Vec<PathBuf> {
+    let folders = env::var_os("PATH").unwrap_or_default();
+    let paths = env::split_paths(&folders).filter_map(|folder| std::path::absolute(folder.join(name)).ok());
+    paths.filter(|path| is_program(path)).collect()
+}
+
+/// Searches the `PATH` for the program `name`.
+pub(super) fn on_path(name: &str) -> Option<PathBuf> {
+    all_on_path(name).into_iter().next()
+}
+
+/// What a program prints when it is asked for its version. `None` if it cannot be run.
+pub(super) fn version_text(program: &Path, arguments: &[&str]) -> Option<String> {
+    String::from_utf8(Command::new(program).args(arguments).output().ok()?.stdout).ok()
+}
+
+/// The number that follows `prefix` at the start of `text`.
+pub(super) fn number_after(prefix: &str, text: &str) -> Option<u32> {
+    text.strip_prefix(prefix)?.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok()
+}
+
+pub(super) fn runs_as_root() -> bool {
+    rustix::process::geteuid().is_root()
+}
+
+/// The tool that installs from conda-forge.
+pub(super) fn conda() -> Option<PathBuf> {
+    // The installer of micromamba defines a shell function and this variable, and may leave the `PATH` alone.
+    CONDA.into_iter().find_map(on_path).or_else(|| variable("MAMBA_EXE").filter(|path| is_program(path)))
+}
+
+/// The `go` on the `PATH`, unless it is too old.
+pub(super) fn go() -> Option<PathBuf> {
+    let go = on_path("go")?;
+    is_usable_go(&version_text(&go, &["env", "GOVERSION", "GOTOOLCHAIN"])?).then_some(go)
+}
+
+/// Whether Go is new enough, or is set to download the toolchain that a module asks for.
+fn is_usable_go(settings: &str) -> bool {
+    number_after("go1.", settings).is_some_and(|minor| minor >= GO_MINOR)
+        || settings.trim_end().ends_with("auto")
+}
+
+/// What a user has to do to get a missing program.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Remedy {
+    InstallMicromamba,
+    InstallGo,
+    InstallPackage(&'static str),
+    RunInClone,
+}
+
+impl Remedy {
+    /// The advice, and below it the commands for this machine.
+    fn text(self) -> String {
+        let is_mac = cfg!(target_os = "macos");
+        match self {
+            Self::InstallMicromamba => {
+                let script = "bash <(curl -fsSL https://micro.mamba.pm/install.sh)";
+                let command = if is_mac { "brew install micromamba" } else { script };
+                format!(
+                    "install micromamba, which downloads from conda-forge, and open a new shell:\n    {command}"
+                )
+            }
+            Self::InstallGo if is_mac => format!("install Go 1.{GO_MINOR} or newer:\n    brew install go"),
+            Self::InstallGo => {
+                // The Go of a distribution is often too old.
+                let processor = env::consts::ARCH.replace("x86_64", "amd64").replace("aarch64", "arm64");
+                format!(
+                    "install Go 1.{GO_MINOR} or newer:\n    \
+                     mkdir -p ~/sdk && export PATH=~/sdk/go/bin:$PATH\n    \
+                     curl -fL https://go.dev/dl/go1.{GO_MINOR}.0.linux-{processor}.tar.gz | tar -xzC ~/sdk"
+                )
+            }
+            Self::InstallPackage(program) => format!("install it:\n    {}", package_command(program)),
+            Self::RunInClone => "it is built in a clone of Covenant; run there:\n    cargo demo".to_owned(),
+        }
+    }
+}
+
+fn package_command(program: &str) -> String {
+    let package = if matches!(program, "script" | "setpriv") { "util-linux" } else { program };
+    let sudo = if runs_as_root() { "" } else { "sudo " };
+    if cfg!(target_os = "macos") {
+        format!("brew install {package}")
+    } else if on_path("dnf").is_some() {
+        format!("{sudo}dnf install /usr/bin/{program}")
+    } else if on_path("pacman").is_some() {
+        format!("{sudo}pacman -S {package}")
+    } else {
+        format!("{sudo}apt-get install {package}")
+    }
+}
+
+/// A program that is not installed, and that cannot be downloaded or built here.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Missing {
+    pub(super) remedy: Remedy,
+    pub(super) name: String,
+    /// Another way to provide the program.
+    pub(super) alternative: Option<String>,
+}
+
+impl Missing {
+    pub(super) fn new(name: &str, remedy: Remedy) -> Self {
+        Self { remedy, name: name.to_owned(), alternative: None }
+    }
+
+    pub(super) fn or(self, alternative: &str) -> Self {
+        Self { alternative: Some(alternative.to_owned()), ..self }
+    }
+
+    /// One message about `all`, which gives each remedy once.
+    pub(super) fn report(mut all: Vec<Self>) -> Error {
+        all.sort();
+        all.dedup();
+        let mut lines = vec!["some programs are missing".to_owned()];
+        for group in all.chunk_by(|one, next| one.remedy == next.remedy) {
+            let names: Vec<_> = group.iter().map(|missing| missing.name.as_str()).collect();
+            lines.push(format!("\n{}", names.join(", ")));
+            lines.extend(group.first().map(|missing| format!("  → {}", missing.remedy.text())));
+            for alternative in group.iter().filter_map(|missing| missing.alternative.as_ref()) {
+                lines.push(format!("  → or {alternative}"));
+            }
+        }
+        Error::Missing(lines.join("\n"))
+    }
+}
+
+impl From<Missing> for Error {
+    fn from(missing: Missing) -> Self {
+        Missing::report(vec![missing])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn old_go_counts_only_if_it_downloads_a_newer_one() {
+        for settings in ["go1.26.1\nlocal\n", "go1.27rc1\nlocal\n", "go1.22.2\nauto\n"] {
+            assert!(is_usable_go(settings), "{settings}");
+        }
+        for settings in ["go1.25.9\nlocal\n", "go1.19.8\n\n", ""] {
+            assert!(!is_usable_go(settings), "{settings}");
+        }
+    }
+}
