@@ -59,6 +59,8 @@ impl RunningDemo {
             assert!(read > 0, "the demo ended before it was up:\n{text}");
             if let Some(kubeconfig) = line.trim_end().strip_prefix("export KUBECONFIG=") {
                 assert!(!text.contains("not as expected"), "{text}");
+                let mut headings = text.split("\n\n").filter_map(|scene| scene.lines().next());
+                assert!(headings.all(|line| line.chars().count() <= 80 || line.contains("  ")), "{text}");
                 let folder = Path::new(kubeconfig).parent().unwrap().to_owned();
                 assert!(Path::new(kubeconfig).is_file(), "{line}");
                 let mut setup = line;
@@ -113,6 +115,7 @@ fn demo_cleans_up_after_an_interrupt_and_after_a_kill() {
     for name in names {
         assert!(running.iter().any(|command| command.contains(name)), "{name}: {running:?}");
     }
+    assert!(up.folder.join("shell-cache/discovery").is_dir(), "kubectl has its cache elsewhere");
     up.send(Signal::INT);
     assert_eq!(up.child.wait().unwrap().code(), Some(0));
     up.wait_until_nothing_is_left();
@@ -136,13 +139,23 @@ fn steps(page: &str) -> Vec<(&str, Option<&str>)> {
     steps
 }
 
+/// Returns the commands of the README's first example, which needs a webhook, and their expected output.
+fn refusal_of_the_readme() -> (String, &'static str) {
+    let readme = include_str!("../../README.md");
+    let block = |start| readme.split_once(start).unwrap().1.split_once("```").unwrap().0;
+    let (command, output) = block("```console\n$ ").split_once('\n').unwrap();
+    (format!("cat >contract.yaml <<'EOF'\n{}EOF\n{command}", block("```yaml\n")), output)
+}
+
 /// Runs all commands of `docs/tutorial.md` in one shell. Each step must print the output that the page shows, where `…`
 /// matches any text. If the page shows no output, the step must exit with 0.
 #[test]
 #[ignore = "slow"]
 fn tutorial_works_as_written() {
     const END: &str = "end of step, exit code ";
-    let steps = steps(include_str!("../../docs/tutorial.md"));
+    let (command, refusal) = refusal_of_the_readme();
+    let mut steps = steps(include_str!("../../docs/tutorial.md"));
+    steps.insert(0, (&command, Some(refusal)));
     let mut up = RunningDemo::start();
     let commands: Vec<_> =
         steps.iter().map(|(commands, _)| format!("{commands}\necho '{END}'$?\n")).collect();
