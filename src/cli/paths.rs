@@ -12,7 +12,7 @@ use super::input::{source, yaml};
 use super::repository::{self, Exclude, Files, Location, Renderer, Repository, WorkTree, git};
 use crate::go::quote::quote_bounded;
 use crate::rules::scan::makers::api_versions;
-use crate::rules::scan::roots::Holdings;
+use crate::rules::scan::roots::Inventory;
 use crate::rules::text::first_of;
 
 /// The maximum number of overlays that the error of [`require_one_environment`] lists.
@@ -162,8 +162,8 @@ pub fn renderer(
 
 /// Fails if two of `roots` define the same object, as the `dev` and `prod` overlays of an application do. `flag` is the
 /// command-line flag to name in the error.
-pub fn require_one_environment(flag: &str, roots: &[(&str, &Holdings)]) -> Result<(), Failure> {
-    let have_alternatives = Holdings::have_alternatives(roots.iter().map(|(_, holdings)| *holdings));
+pub fn require_one_environment(flag: &str, roots: &[(&str, &Inventory)]) -> Result<(), Failure> {
+    let have_alternatives = Inventory::have_alternatives(roots.iter().map(|(_, inventory)| *inventory));
     let names =
         roots.iter().zip(have_alternatives).filter(|(_, has)| *has).map(|((name, _), _)| (*name).to_owned());
     let names: Vec<_> = names.collect();

@@ -20,7 +20,7 @@ use crate::cli::server::Server;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::rules::finding::Severity;
-use crate::rules::scan::live::{CHECK_FOR_RANDOM_VALUES, changed_keys};
+use crate::rules::scan::collect::cluster::{CHECK_FOR_RANDOM_VALUES, changed_keys};
 use crate::rules::text::listed;
 
 /// The maximum number of Secret keys that a note lists by name.

@@ -16,14 +16,6 @@ const NEVER_IGNORED: [ScanReason; 7] = [
     ScanReason::UnusedSetting,
 ];
 
-/// A finding that a repository accepts for some Secrets.
-pub struct Ignore {
-    /// The finding to ignore.
-    pub reason: ScanReason,
-    /// The Secrets for which it is ignored.
-    pub secrets: Declaration,
-}
-
 /// Parses the field `finding`.
 pub(super) fn finding(text: &str) -> Result<ScanReason, String> {
     let never = || format!("is {text}, which is not about one Secret and cannot be ignored");

@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-pub use self::ignore::Ignore;
 use super::exit::Failure;
 use super::flags::namespace;
 use super::input::object::{Object, Place};
@@ -17,6 +16,7 @@ use super::repository::Location;
 use crate::api::Message;
 use crate::go::quote::quote_bounded;
 use crate::rules::scan::Declaration;
+use crate::rules::scan::grade::Ignore;
 use crate::rules::suggestion::nearest;
 
 const NAMES: [&str; 2] = [".covenant.yaml", ".covenant.yml"];

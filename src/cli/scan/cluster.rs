@@ -13,6 +13,7 @@ use crate::cli::report::Entry;
 use crate::cli::server::{Server, failed_read};
 use crate::cluster::discovery::Resource;
 use crate::rules::facts::{Lookup, ReadFailure};
+use crate::rules::scan::collect::cluster::ValueChange;
 use crate::rules::scan::makers::Maker;
 use crate::rules::scan::{Estate, ObjectRef, SecretName};
 
@@ -30,7 +31,7 @@ pub fn scan(server: &Server, namespace: Option<&str>, indexer: &mut Indexer) -> 
     for resource in reader.kinds() {
         let add = |estate: &mut Estate, object: &Value, reference: &ObjectRef| match namespace {
             Some(namespace) if !resource.is_namespaced => {
-                estate.add_for_namespace(object, reference, namespace);
+                estate.facts.add_for_namespace(object, reference, namespace);
             }
             _ => _ = estate.add(object, reference),
         };
@@ -54,10 +55,10 @@ pub fn complete(server: &Server, indexer: &mut Indexer) -> Result<(), Failure> {
     reader.read_coverage();
     // Also read the workloads of each namespace in which the input uses a Secret. If that Secret is missing, the scan may
     // suggest another one. To choose it, the scan needs to know which Secrets the other workloads use.
-    namespaces.extend(reader.indexer.estate.namespaces_in_use());
+    namespaces.extend(reader.indexer.estate.facts.users.namespaces_in_use());
     let add = |estate: &mut Estate, object: &Value, reference: &ObjectRef| {
         if reference.namespace.is_empty() || namespaces.contains(&reference.namespace) {
-            estate.add_stored_maker(object, reference);
+            estate.facts.add_stored_maker(object, reference);
             estate.add_affected(object, reference);
         }
     };
@@ -98,7 +99,7 @@ impl<'a> ClusterReader<'a> {
     fn kinds(&mut self) -> Vec<Resource> {
         let kinds = kinds::to_list(self.server, &mut self.unread, || self.progress.count("schemas"));
         if !self.unread.unavailable.is_empty() {
-            self.indexer.estate.set_unread_users();
+            self.indexer.estate.facts.cluster.has_unread_users = true;
         }
         kinds
     }
@@ -125,10 +126,10 @@ impl<'a> ClusterReader<'a> {
             let estate = &mut self.indexer.estate;
             if Kind::of(api_version, kind) == Some(Kind::PostgreSQLTenant) {
                 for maker in Maker::of_object(&object, &reference) {
-                    estate.reserve(maker.target());
+                    estate.facts.cluster.reserved.insert(maker.target());
                 }
             }
-            estate.add_live(&object, &reference);
+            estate.facts.add_live(&object, &reference);
             add(estate, &object, &reference);
             self.progress.count(plural);
         })
@@ -149,7 +150,7 @@ impl<'a> ClusterReader<'a> {
         // Record that some objects that use Secrets may not have been read. Do not do this for a cluster-scoped kind: many
         // people lack permission to list such kinds, and their objects rarely use a team's Secrets.
         if resource.is_namespaced {
-            self.indexer.estate.set_unread_users();
+            self.indexer.estate.facts.cluster.has_unread_users = true;
         }
         Ok(())
     }
@@ -185,7 +186,7 @@ impl<'a> ClusterReader<'a> {
             let listed = self.server.for_each_metadata("secrets", namespace, |name, metadata| {
                 let estate = &mut self.indexer.estate;
                 if metadata.labels.get(names::MANAGED_BY_LABEL).is_some_and(|it| it == names::MANAGED_BY) {
-                    estate.reserve(name.clone());
+                    estate.facts.cluster.reserved.insert(name.clone());
                 }
                 estate.add_managed_fields(&name, &metadata.managed_fields);
                 estate.add_listed(name);
@@ -214,14 +215,14 @@ impl<'a> ClusterReader<'a> {
     /// ConfigMaps.
     fn find_config_maps(&mut self) {
         let estate = &mut self.indexer.estate;
-        let ambiguous = estate.ambiguous_names();
+        let ambiguous = estate.facts.ambiguous_names();
         for namespace in ambiguous.iter().map(|it| it.namespace.as_str()).collect::<BTreeSet<_>>() {
             let mut found = BTreeSet::new();
             let listed =
                 self.server.for_each_metadata("configmaps", Some(namespace), |name, _| found.extend([name]));
             let may_exist =
                 |it: &&SecretName| it.namespace == namespace && (listed.is_err() || found.contains(it));
-            ambiguous.iter().filter(may_exist).for_each(|name| estate.add_config_map(name.clone()));
+            estate.facts.context.config_maps.extend(ambiguous.iter().filter(may_exist).cloned());
         }
     }
 
@@ -231,7 +232,7 @@ impl<'a> ClusterReader<'a> {
         let given = to_compare.take().unwrap_or_default();
         self.server.read_secrets(given.keys().cloned().collect(), |name, stored| {
             if let (Some((manifest, given)), Lookup::Found(stored)) = (given.get(&name), stored) {
-                estate.compare_values(manifest, given, &stored);
+                estate.facts.cluster.value_changes.extend(ValueChange::between(manifest, given, &stored));
             }
             true
         });

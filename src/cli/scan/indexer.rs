@@ -12,7 +12,8 @@ use crate::cli::input::yaml::{self, repeated_keys};
 use crate::cli::report::{Entry, Finding};
 use crate::cli::secret;
 use crate::rules::facts::SecretFacts;
-use crate::rules::scan::handling::Handling;
+use crate::rules::scan::collect::Facts;
+use crate::rules::scan::handling::{Deployment, Handling};
 use crate::rules::scan::makers::Maker;
 use crate::rules::scan::{Estate, ObjectRef, SecretName, Settings, Use};
 
@@ -93,16 +94,16 @@ impl Indexer {
     }
 
     /// Collects the objects of a root that does not build. They show what the root may make and use, and are not checked.
-    pub fn unbuilt(&mut self, objects: impl Iterator<Item = Object>) -> Estate {
-        let mut estate = Estate::default();
+    pub fn unbuilt(&mut self, objects: impl Iterator<Item = Object>) -> Facts {
+        let mut facts = Facts::default();
         for mut object in objects {
             parse_helm_values(&mut object);
             let reference = self.reference(&object.value);
-            if estate.add(&object.value, &reference) {
+            if facts.add(&object.value, &reference).is_relevant {
                 self.sources.insert(reference.id, Source::new(&object, &[]));
             }
         }
-        estate
+        facts
     }
 
     /// Adds an object that the deployer `by` applies in the way that `handling` describes.
@@ -113,11 +114,8 @@ impl Indexer {
         if is_secret {
             self.add_secret(&object, &reference);
         }
-        self.index(&object, &reference);
-        self.estate.add_handling(&object.value, &reference, handling, by);
-        if is_secret && handling.lacks_decryption && secret::encrypted_keys(&object).is_some() {
-            self.estate.add_undecrypted(&reference, by);
-        }
+        let is_encrypted = is_secret && secret::encrypted_keys(&object).is_some();
+        self.index(&object, &reference, Some(Deployment { by, handling, is_encrypted }));
     }
 
     /// Adds an object of a chart that nothing deploys. The values of its Secrets are meant to be replaced, so they may be
@@ -128,17 +126,22 @@ impl Indexer {
         if (object.api_version(), object.kind()) == ("v1", "Secret")
             && let Ok(values) = secret::parse(&object)
         {
-            self.estate.add_sample_values(SecretName::new(&reference.namespace, &reference.name), values);
+            self.estate
+                .facts
+                .add_sample_values(SecretName::new(&reference.namespace, &reference.name), values);
         }
-        self.index(&object, &reference);
+        self.index(&object, &reference, None);
     }
 
-    fn index(&mut self, object: &Object, reference: &ObjectRef) {
+    fn index(&mut self, object: &Object, reference: &ObjectRef, deployment: Option<Deployment<'_>>) {
         let pod_templates = self.estate.pod_templates();
-        let is_relevant = self.estate.add(&object.value, reference);
+        let is_relevant = self.estate.add_deployed(&object.value, reference, deployment);
         // Record the position of every object, even one that seems unrelated to Secrets. The scan may later guess that the
         // object creates a Secret, and then needs its position for the report.
-        self.sources.insert(reference.id, Source::new(object, self.estate.uses_of(&object.value, reference)));
+        self.sources.insert(
+            reference.id,
+            Source::new(object, self.estate.facts.users.uses_of(&object.value, reference)),
+        );
         if let Some(finding) =
             misspelled_fact(object).filter(|_| self.estate.pod_templates() == pod_templates)
         {

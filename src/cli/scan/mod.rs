@@ -37,7 +37,6 @@ use super::report as shared;
 use super::server::Server;
 use super::stdout::{print, print_json};
 use crate::process::clock;
-use crate::rules::scan::roots::Baseline;
 use crate::rules::scan::{Declaration, Settings};
 
 /// Flags of `covenant scan`.
@@ -193,7 +192,7 @@ fn read(
         let mut reader = SideReader::new(&mut indexer, settings, None);
         reader.revision(paths, name)?;
         let (roots, side) = reader.finish();
-        base = Some(Base { name: name.clone(), baseline: Baseline::new(&roots), side });
+        base = Some(Base { name: name.clone(), baseline: roots.to_baseline(), side });
         indexer.skipped = 0;
     }
     let joined_for = flags.server.then_some("--server").or(flags.contracts.then_some("--contracts"));

@@ -18,7 +18,7 @@ use crate::cli::repository::{self, Problem, ProblemKind, Repository};
 use crate::cli::secret;
 use crate::go::quote::visible;
 use crate::rules::finding::Severity;
-use crate::rules::scan::roots::{Deployer, Holdings, Role, Root, Roots};
+use crate::rules::scan::roots::{Deployer, Inventory, Role, Root, Roots};
 use crate::rules::scan::unknown::Unknowns;
 use crate::rules::scan::{Estate, Settings};
 
@@ -130,7 +130,7 @@ impl<'a> SideReader<'a> {
             }
         }
         if let Some(flag) = self.joined_for {
-            let roots: Vec<_> = self.roots.iter().map(|root| (root.name.as_str(), &root.holdings)).collect();
+            let roots: Vec<_> = self.roots.iter().map(|root| (root.name.as_str(), &root.inventory)).collect();
             require_one_environment(flag, &roots)?;
         }
         if files.is_empty() { Ok(()) } else { self.files(&files) }
@@ -204,8 +204,8 @@ impl<'a> SideReader<'a> {
         self.side.roots.push(Built::new(id.clone(), &root, self.settings.is_complete));
         // Assume that `${NAME}` gets substituted. Flux or a deploy script may do that without any sign in the repository.
         self.open(true);
-        let mut holdings = Holdings::default();
-        root.variant_of.iter().for_each(|chart| holdings.insert_variant_of(chart));
+        let mut inventory = Inventory::default();
+        root.variant_of.iter().for_each(|chart| inventory.insert_variant_of(chart));
         let mut unbuilt = None;
         if !root.is_broken {
             let by = root.deployers.first().map(|deployer| visible(&deployer.object)).unwrap_or_default();
@@ -213,7 +213,7 @@ impl<'a> SideReader<'a> {
                 if !self.settings.is_complete {
                     secret::encode_placeholders(&mut object);
                 }
-                holdings.insert(&object.value, &self.indexer.namespace, &root.hashed_names);
+                inventory.insert(&object.value, &self.indexer.namespace, &root.hashed_names);
                 if root.variant_of.is_some() {
                     self.indexer.add_sample(object);
                 } else {
@@ -222,7 +222,7 @@ impl<'a> SideReader<'a> {
             }
         } else if self.joined_for.is_none() {
             root.objects()
-                .for_each(|it| holdings.insert(&it.value, &self.indexer.namespace, &root.hashed_names));
+                .for_each(|it| inventory.insert(&it.value, &self.indexer.namespace, &root.hashed_names));
             unbuilt = Some(Box::new(self.indexer.unbuilt(root.objects())));
         }
         // Find the files that would create a Secret, but that no kustomization lists.
@@ -241,7 +241,7 @@ impl<'a> SideReader<'a> {
             unknowns: if self.settings.is_complete { Unknowns::default() } else { root.unknowns },
             unbuilt,
             entries: root.entries.iter().map(|entry| folder.qualified(entry)).collect(),
-            holdings,
+            inventory,
             hashed_names: root.hashed_names,
             unlisted,
             ..Root::default()
@@ -249,13 +249,13 @@ impl<'a> SideReader<'a> {
     }
 
     fn files(&mut self, files: &[&Path]) -> Result<(), Failure> {
-        let (mut input, mut holdings) = (Input::default(), Holdings::default());
+        let (mut input, mut inventory) = (Input::default(), Inventory::default());
         self.open(false);
         let has_roots = !self.roots.is_empty();
         for file in files {
             input.each(file, |item| {
                 if has_roots && let Item::Object(object) = &item {
-                    holdings.insert(&object.value, &self.indexer.namespace, &BTreeMap::new());
+                    inventory.insert(&object.value, &self.indexer.namespace, &BTreeMap::new());
                 }
                 self.indexer.add(item);
             })?;
@@ -265,7 +265,7 @@ impl<'a> SideReader<'a> {
             name: "the named files".to_owned(),
             role: Role::Named,
             assumes_namespace: true,
-            holdings,
+            inventory,
             ..Root::default()
         });
         Ok(())

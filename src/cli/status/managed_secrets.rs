@@ -14,7 +14,7 @@ use crate::cli::json::text_at;
 use crate::cli::server::Server;
 use crate::format::shell::quote;
 use crate::rules::scan::ObjectRef;
-use crate::rules::scan::live::Failures;
+use crate::rules::scan::collect::cluster::Failures;
 use crate::rules::scan::makers::Maker;
 
 /// The API versions and plurals of the common makers of Secrets, besides ExternalSecrets.

@@ -9,7 +9,7 @@ use super::subject::Subject;
 use crate::api::conditions::PodsCondition;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cli::server::Server;
-use crate::rules::scan::live::{CHANGE_PASSWORD_FIRST, DatabasePasswords};
+use crate::rules::scan::collect::cluster::{CHANGE_PASSWORD_FIRST, DatabasePasswords};
 use crate::rules::scan::{ObjectRef, SecretName};
 
 pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {

@@ -9,8 +9,7 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::makers::Maker;
-use super::users::{Use, User, Way};
-use super::{Estate, ObjectRef, Row, SecretName};
+use super::{ObjectRef, Row, SecretName, Use, User, Way};
 use crate::api::Kind;
 use crate::api::secret_contract::effective::{Consumption, WorkloadKind};
 use crate::api::secret_contract::{
@@ -41,38 +40,36 @@ type Keys<'a> = BTreeMap<&'a str, bool>;
 
 /// An object that uses a Secret, and the names of a group of its containers. All containers in the group use the same keys
 /// of the Secret.
-type Taker<'a> = (&'a User, Vec<&'a str>);
+type Consumer<'a> = (&'a User, Vec<&'a str>);
 
-impl Estate {
-    /// Generates contracts for the Secrets in `rows`. Names of existing contracts are avoided, so applying the result
-    /// overwrites nothing.
-    pub fn contracts(&self, rows: &[Row<'_>]) -> Vec<Contract> {
-        let mut taken = self.contracts.clone();
-        let mut contracts = Vec::new();
-        let is_denied = |row: &Row<'_>| row.type_().is_some_and(|it| Settings::DENIED_TYPES.contains(&it));
-        for row in rows.iter().filter(|row| row.is_required() && !is_denied(row)) {
-            let specs = specs(row);
-            let is_alone = specs.len() == 1;
-            for (user, spec) in specs {
-                let secret = &row.secret.name;
-                let wanted = if is_alone { secret.clone() } else { format!("{secret}-{}", user.object.name) };
-                let name = free_name(&row.secret.namespace, &wanted, &taken);
-                if is_admitted(&name, &spec) {
-                    taken.insert(name.clone());
-                    let implausible_keys = implausible_keys(row, &spec.required_keys);
-                    contracts.push(Contract { name, user: user.object.clone(), spec, implausible_keys });
-                }
+/// Generates contracts for the Secrets in `rows`, with names that differ from those of the `existing` contracts.
+pub(super) fn generate(existing: &BTreeSet<SecretName>, rows: &[Row<'_>]) -> Vec<Contract> {
+    let mut taken = existing.clone();
+    let mut contracts = Vec::new();
+    let is_denied = |row: &Row<'_>| row.type_().is_some_and(|it| Settings::DENIED_TYPES.contains(&it));
+    for row in rows.iter().filter(|row| row.is_required() && !is_denied(row)) {
+        let specs = specs(row);
+        let is_alone = specs.len() == 1;
+        for (user, spec) in specs {
+            let secret = &row.secret.name;
+            let wanted = if is_alone { secret.clone() } else { format!("{secret}-{}", user.object.name) };
+            let name = free_name(&row.secret.namespace, &wanted, &taken);
+            if is_admitted(&name, &spec) {
+                taken.insert(name.clone());
+                let implausible_keys = implausible_keys(row, &spec.required_keys);
+                contracts.push(Contract { name, user: user.object.clone(), spec, implausible_keys });
             }
         }
-        contracts
     }
+    contracts
 }
 
 fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec)> {
     let mut specs = Vec::new();
-    for ((keys, pulls), takers) in takers(row) {
+    for ((keys, pulls), consumers) in consumers(row) {
         let base = spec(row, &keys);
-        let named = takers.iter().filter_map(|taker| Some((taker.0, reference(&base, taker, pulls)?)));
+        let named =
+            consumers.iter().filter_map(|consumer| Some((consumer.0, reference(&base, consumer, pulls)?)));
         let named: Vec<_> = named.collect();
         for part in named.chunks(limits::WORKLOADS) {
             let mut spec = base.clone();
@@ -80,14 +77,14 @@ fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec)> {
             spec.policy.get_or_insert_default().require_workload_reference = Some(true);
             specs.extend(part.first().map(|(user, _)| (*user, spec)));
         }
-        specs.extend(takers.first().filter(|_| named.is_empty()).map(|(user, _)| (*user, base)));
+        specs.extend(consumers.first().filter(|_| named.is_empty()).map(|(user, _)| (*user, base)));
     }
     specs
 }
 
 /// Groups the objects that use a Secret by the set of keys they use, and by whether they use it as an image pull Secret.
-fn takers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Taker<'a>>> {
-    let mut takers: BTreeMap<_, Vec<Taker<'a>>> = BTreeMap::new();
+fn consumers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Consumer<'a>>> {
+    let mut consumers: BTreeMap<_, Vec<Consumer<'a>>> = BTreeMap::new();
     for (user, uses) in &row.users {
         let mut containers: BTreeMap<(Option<&str>, bool), Keys<'a>> = BTreeMap::new();
         let is_taken = |used: &&&Use| {
@@ -106,14 +103,14 @@ fn takers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Taker<'a>>> {
             }
         }
         for ((container, pulls), keys) in containers {
-            let same = takers.entry((keys, pulls)).or_default();
+            let same = consumers.entry((keys, pulls)).or_default();
             match same.last_mut() {
                 Some((last, containers)) if std::ptr::eq(*last, *user) => containers.extend(container),
                 _ => same.push((user, Vec::from_iter(container))),
             }
         }
     }
-    takers
+    consumers
 }
 
 /// The known keys of a Secret, each with whether it is certain to exist. Keys predicted from a Certificate or a Tenant are
@@ -165,7 +162,11 @@ fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
 
 /// Builds the `workloadRefs` entry for a workload. Returns `None` if contracts do not support its kind, or if the entry
 /// would make the contract invalid or unsatisfied.
-fn reference(base: &SecretContractSpec, (user, containers): &Taker<'_>, pulls: bool) -> Option<WorkloadRef> {
+fn reference(
+    base: &SecretContractSpec,
+    (user, containers): &Consumer<'_>,
+    pulls: bool,
+) -> Option<WorkloadRef> {
     let (object, workload) = (&user.object, user.workload.as_ref()?);
     let kind = WorkloadKind::from_word(&object.kind);
     if !kind.is_known() || kind.api_version() != object.api_version {

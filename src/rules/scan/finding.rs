@@ -120,6 +120,20 @@ impl Finding {
         }
     }
 
+    pub(super) fn warning(reason: ScanReason, object: &ObjectRef, summary: String, remedy: &str) -> Self {
+        Self::error(reason, object, summary, remedy).with_severity(Severity::Warning)
+    }
+
+    pub(super) fn note(reason: ScanReason, object: &ObjectRef, summary: String, remedy: &str) -> Self {
+        Self::error(reason, object, summary, remedy).with_severity(Severity::Note)
+    }
+
+    /// Whether the finding says that nothing creates its Secret.
+    pub(super) const fn is_about_missing_secret(&self) -> bool {
+        use ScanReason::{MakerLeftOut, MakerRemoved, SecretNotMade, SimilarSecret};
+        matches!(self.reason, SecretNotMade | SimilarSecret | MakerLeftOut | MakerRemoved)
+    }
+
     pub(super) fn about(self, secret: &SecretName, key: Option<&str>) -> Self {
         Self { secret: Some(secret.clone()), key: key.map(str::to_owned), ..self }
     }

@@ -3,45 +3,46 @@
 //! - A *user* is an object that refers to a Secret, such as a Deployment.
 //! - A *maker* is an object that creates a Secret or writes keys into it, such as an ExternalSecret.
 //! - The *input* is the scanned manifests. A *stored* object comes from the cluster instead.
-//! - An [`Estate`] collects all objects of a scan. A [`Row`] has the users and makers of one Secret.
+//! - A *root* is a set of manifests that is applied as one unit. An [`Estate`] holds the objects of one root.
+//! - A [`Row`] has the users and makers of one Secret.
+//!
+//! Data passes once through three stages, which `evaluate` connects:
+//!
+//! 1. **Collect** facts. `collect` reads each object, `roots` links the roots of a repository, and `base` compares them with
+//!    an earlier revision. None of them makes a finding.
+//! 2. **Check.** Each module in `checks` reads the facts and reports one kind of mistake. No check sees another's findings.
+//! 3. **Grade.** `grade` alone drops a finding or changes its severity, for unknowns, `--base`, `--complete` and `ignore`.
 
-mod content;
+pub(crate) mod base;
+mod checks;
+pub(crate) mod collect;
 mod contracts;
 mod declaration;
-mod definition;
 mod estate;
 mod evaluate;
 mod finding;
+pub(crate) mod grade;
 pub(crate) mod handling;
-mod injection;
-pub(crate) mod live;
 pub mod makers;
-mod missing;
-mod paths;
 pub(crate) mod references;
 pub(crate) mod roots;
-mod row;
 mod similar;
-mod stale;
-mod supply;
 mod template;
 pub(crate) mod unknown;
-mod unmounted;
-mod users;
-mod values;
 
 use std::fmt;
 
 use serde_json::Value;
 
-use self::content::Content;
+pub use self::collect::Settings;
+pub use self::collect::row::{Evaluation, Presence, Row, Tally};
+pub use self::collect::user::{Use, User, Way};
 pub use self::contracts::Contract;
 pub use self::declaration::Declaration;
-pub use self::estate::{Estate, Settings};
+pub use self::estate::Estate;
+pub(crate) use self::evaluate::Evaluated;
 pub use self::finding::{Finding, ScanReason};
-pub use self::row::{Evaluation, Presence, Row, Tally};
 pub(crate) use self::similar::without_hash;
-pub use self::users::{Use, User, Way};
 use crate::api::raw;
 use crate::go::quote::{quote_bounded, visible};
 
@@ -109,6 +110,11 @@ impl ObjectRef {
     /// The object's API group; empty for the core group.
     pub fn group(&self) -> &str {
         self.api_version.split_once('/').map_or("", |(group, _)| group)
+    }
+
+    /// Whether this is an ExternalSecret of the External Secrets Operator.
+    fn is_external_secret(&self) -> bool {
+        self.kind == "ExternalSecret" && self.group() == "external-secrets.io"
     }
 
     /// The object's API group, kind, namespace and name. Manifests with the same identity define the same object.

@@ -6,6 +6,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use strsim::{levenshtein, osa_distance};
 
 use super::SecretName;
+use super::unknown::is_unknown;
 use crate::rules::suggestion::nearest;
 
 /// The maximum number of candidates kept per index entry. A feature that more Secrets share is too common to be a hint.
@@ -19,6 +20,13 @@ const WORDS: usize = 12;
 const COMMON_KEYS: [&str; 12] = [
     "tls.crt", "tls.key", "ca.crt", "token", "password", "username", "user", "key", "api-key", "api-token", "credentials",
     "values.yaml",
+];
+
+/// Words that name an environment. Names that differ only in such a word are different on purpose.
+#[rustfmt::skip]
+const ENVIRONMENTS: [&str; 18] = [
+    "dev", "test", "tst", "int", "sit", "uat", "aat", "acc", "stage", "stag", "stg", "pre", "prep", "prod", "prd", "pro",
+    "sbx", "sbox",
 ];
 
 /// A Secret that exists or will be created, and so can be suggested in place of a missing one.
@@ -108,11 +116,11 @@ impl<'a> Candidates<'a> {
         found
             .extend(self.by_name.get(name).filter(|_| has_namespace).into_iter().flatten().copied().cloned());
         found.extend(self.with(secret, Feature::Part(name)));
-        let is_spare =
+        let is_unused =
             |other: &SecretName| self.all.get(other).is_some_and(|it| it.taken.is_none() && !it.is_byproduct);
         for part in parts(name) {
             let generated = self.with(secret, Feature::Unhashed(part));
-            found.extend(generated.chain([SecretName::new(&secret.namespace, part)]).filter(is_spare));
+            found.extend(generated.chain([SecretName::new(&secret.namespace, part)]).filter(is_unused));
         }
         if let Some(key) = keys.iter().find(|key| !COMMON_KEYS.contains(&key.to_lowercase().as_str())) {
             found.extend(self.with(secret, Feature::Key((*key).to_owned())));
@@ -203,4 +211,43 @@ fn variants(name: &str) -> Vec<(String, usize)> {
         (kept.clone().map(|(_, word)| word.to_lowercase()).collect(), kept.count())
     };
     if words.len() > WORDS { Vec::new() } else { (0..=words.len()).map(without).collect() }
+}
+
+/// Whether two texts are one edit apart, and not in a way that people use to tell two things apart.
+pub(super) fn is_typo(written: &str, meant: &str) -> bool {
+    let letters = |text: &str| text.replace(|letter: char| letter.is_ascii_digit(), "");
+    if written.len().abs_diff(meant.len()) > 1 || is_unknown(written) || is_unknown(meant) {
+        return false;
+    }
+    if osa_distance(written, meant) != 1 || letters(written) == letters(meant) {
+        return false;
+    }
+    // Words of one or two letters are labels, as in `db-a` and `db-b`, or `db-ro` and `db-rw`.
+    let is_label = |word: &str| word.len() <= 2 || ENVIRONMENTS.contains(&word.to_lowercase().as_str());
+    let [words, others] = [written, meant].map(|text| text.split(['-', '.', '_']));
+    let mut differing = words.zip(others).filter(|(word, other)| word != other);
+    !differing.next().is_some_and(|(word, other)| is_label(word) && is_label(other))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_typo;
+
+    #[test]
+    fn numbers_labels_and_environments_are_no_typos() {
+        for written in ["shop-databse", "shop-databsae", "shop-databases", "shop_database", "shopdatabase"] {
+            assert!(is_typo(written, "shop-database"), "{written}");
+        }
+        for (written, other) in [
+            ("shop-databs", "shop-database"),
+            ("shop-db2", "shop-db"),
+            ("shard-12", "shard-13"),
+            ("db-ro", "db-rw"),
+            ("db-prd", "db-prod"),
+            ("DB_UAT_URL", "DB_AAT_URL"),
+            ("mail-$a", "mail-$ab"),
+        ] {
+            assert!(!is_typo(written, other), "{written}");
+        }
+    }
 }

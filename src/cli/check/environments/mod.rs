@@ -24,7 +24,7 @@ use crate::cli::paths::{Folder, Named, require_one_environment};
 use crate::cli::repository::{Repository, Root};
 use crate::cli::server::Server;
 use crate::rules::Installation;
-use crate::rules::scan::roots::Holdings;
+use crate::rules::scan::roots;
 
 const LEFT_OUT: Message = Message::new(
     "no kustomization includes this file, so it is not checked",
@@ -164,15 +164,15 @@ impl Environments {
         server: Option<Server>,
         evaluate: impl Fn(Inventory, Option<Server>) -> Result<Report, Failure>,
     ) -> Result<Report, Failure> {
-        let holdings: Vec<_> = self.roots.iter().map(|(_, root)| self.holdings(root)).collect();
+        let objects: Vec<_> = self.roots.iter().map(|(_, root)| self.objects_of(root)).collect();
         if server.is_some() {
-            let named: Vec<_> =
-                self.roots.iter().map(|(_, root)| root.name.as_str()).zip(&holdings).collect();
+            let named: Vec<_> = self.roots.iter().map(|(_, root)| root.name.as_str()).zip(&objects).collect();
             require_one_environment("--server", &named)?;
         }
         let is_one_of_several = self.roots.len() + usize::from(!self.plain.is_empty()) > 1;
-        let roots =
-            std::mem::take(&mut self.roots).into_iter().zip(Holdings::have_alternatives(holdings.iter()));
+        let roots = std::mem::take(&mut self.roots)
+            .into_iter()
+            .zip(roots::Inventory::have_alternatives(objects.iter()));
         let (alternatives, common_roots): (Vec<_>, Vec<_>) =
             roots.partition(|(_, has_alternative)| *has_alternative);
         let mut merged = Merged::new(&self.namespace);
@@ -215,11 +215,11 @@ impl Environments {
         Ok(merged.finish(self.gaps.errors().chain(notes).chain(self.notes)))
     }
 
-    fn holdings(&self, root: &Root) -> Holdings {
-        let mut holdings = Holdings::default();
-        root.variant_of.iter().for_each(|chart| holdings.insert_variant_of(chart));
-        root.objects().for_each(|object| holdings.insert(&object.value, &self.namespace, &root.hashed_names));
-        holdings
+    fn objects_of(&self, root: &Root) -> roots::Inventory {
+        let mut objects = roots::Inventory::default();
+        root.variant_of.iter().for_each(|chart| objects.insert_variant_of(chart));
+        root.objects().for_each(|object| objects.insert(&object.value, &self.namespace, &root.hashed_names));
+        objects
     }
 
     /// Adds the objects' previous versions, read from `--old`, to `inventory`. Several overlays may have a previous version

@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use crate::cli::input::object::Place;
 use crate::cli::report::{Entry, Finding};
 use crate::cli::scan::indexer::Sources;
-use crate::rules::scan::roots::{Evaluated, Role, Root};
-use crate::rules::scan::{self, ObjectRef, ScanReason, SecretName};
+use crate::rules::scan::roots::{Role, Root};
+use crate::rules::scan::{self, Evaluated, ObjectRef, ScanReason, SecretName};
 
 /// Accumulates the findings of all overlays, merging duplicates.
 pub struct MergedFindings<'a> {
@@ -57,8 +57,8 @@ impl<'a> MergedFindings<'a> {
     /// Records the objects of one overlay that use Secrets and have no finding.
     pub fn add_users(&mut self, evaluated: &Evaluated<'_>) {
         let failed: HashSet<_> =
-            evaluated.findings.iter().chain(&evaluated.older).map(|it| it.object.id).collect();
-        let rows = evaluated.rows.iter().filter(|row| !evaluated.unchanged.contains(row.secret));
+            evaluated.graded.findings.iter().chain(&evaluated.graded.older).map(|it| it.object.id).collect();
+        let rows = evaluated.rows.iter().filter(|row| !evaluated.graded.unchanged.contains(row.secret));
         for (user, _) in rows.flat_map(|row| &row.users).filter(|(user, _)| !failed.contains(&user.object.id))
         {
             self.passed.entry(user.object.id).or_insert_with(|| user.object.clone());

@@ -2,14 +2,12 @@
 
 mod files;
 mod findings;
-mod ignored;
 mod notes;
 mod secrets;
 
 use std::collections::{HashMap, HashSet};
 
 use self::findings::MergedFindings;
-use self::ignored::IgnoreList;
 use self::secrets::MergedSecrets;
 use super::indexer::Sources;
 use super::report::{Gap, JsonFinding, ScanReport, ScanSummary};
@@ -20,7 +18,8 @@ use crate::cli::report::{self as shared, API_VERSION, Entry};
 use crate::cli::repository::ProblemKind;
 use crate::rules::finding::Severity;
 use crate::rules::scan::Tally;
-use crate::rules::scan::roots::{Baseline, Roots};
+use crate::rules::scan::base::Baseline;
+use crate::rules::scan::roots::Roots;
 
 /// Everything that a scan has read, ready to be evaluated.
 pub struct Scan {
@@ -56,21 +55,21 @@ impl Scan {
         let (mut findings, mut secrets) =
             (MergedFindings::new(&self.sources), MergedSecrets::new(&self.sources));
         let (mut older, mut references) = (MergedFindings::new(&self.sources), Tally::default());
-        let mut ignore_list = IgnoreList::new(&config.ignore);
+        let ignore: Vec<_> = config.ignore.iter().map(|entry| &entry.value).collect();
+        let mut unused_ignores: Vec<_> = config.ignore.iter().collect();
         let mut ignored = MergedFindings::new(&self.sources);
-        for (root, mut evaluated) in
-            self.roots.iter().zip(self.roots.evaluate(self.base.as_ref().map(|it| &it.baseline)))
-        {
+        let baseline = self.base.as_ref().map(|base| &base.baseline);
+        for (root, evaluated) in self.roots.iter().zip(self.roots.evaluate(baseline, &ignore)) {
             references += Tally::of(&evaluated.rows);
-            let accepted = ignore_list.extract(&mut evaluated.findings);
             secrets.add(root, &evaluated);
-            for finding in &accepted {
+            for finding in &evaluated.graded.ignored {
+                unused_ignores.retain(|entry| !entry.value.matches(finding));
                 ignored.add(root, &evaluated, finding);
                 secrets.mark_ignored(finding);
             }
             findings.add_users(&evaluated);
-            evaluated.findings.iter().for_each(|finding| findings.add(root, &evaluated, finding));
-            evaluated.older.iter().for_each(|finding| older.add(root, &evaluated, finding));
+            evaluated.graded.findings.iter().for_each(|finding| findings.add(root, &evaluated, finding));
+            evaluated.graded.older.iter().for_each(|finding| older.add(root, &evaluated, finding));
         }
         let ignored = ignored.len();
         let (mut older, mut entries) = (older.len(), findings.into_entries());
@@ -82,7 +81,9 @@ impl Scan {
             entries
                 .extend(unused.map(|it| gaps::unused_setting("made-elsewhere", &it.text, Some(&it.place))));
             if config.is_whole {
-                entries.extend(ignore_list.unused());
+                entries.extend(
+                    unused_ignores.iter().map(|it| gaps::unused_setting("ignore", &it.text, Some(&it.place))),
+                );
             }
         }
         let (in_use, secrets) = secrets.finish();

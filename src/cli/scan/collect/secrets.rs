@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use crate::cli::scan::indexer::Sources;
 use crate::cli::scan::report::{JsonObject, Outcome, Secret};
 use crate::rules::finding::Severity;
-use crate::rules::scan::roots::{Evaluated, Role, Root};
+use crate::rules::scan::roots::{Role, Root};
 use crate::rules::scan::unknown::is_unknown;
-use crate::rules::scan::{Declaration, Evaluation, Finding, ObjectRef, Row, SecretName};
+use crate::rules::scan::{Declaration, Evaluated, Evaluation, Finding, ObjectRef, Row, SecretName};
 
 /// Accumulates the Secrets that the overlays use.
 pub struct MergedSecrets<'a> {
@@ -26,12 +26,12 @@ impl<'a> MergedSecrets<'a> {
     /// The merged entry has the worse result, and only the keys that both entries have.
     pub fn add(&mut self, root: &Root, evaluated: &Evaluated<'a>) {
         let mut worst = HashMap::new();
-        for finding in &evaluated.findings {
+        for finding in &evaluated.graded.findings {
             let severity = worst.entry(finding.secret.as_ref()).or_insert(finding.severity);
             *severity = finding.severity.min(*severity);
         }
         self.in_use.extend(evaluated.rows.iter().map(|row| row.secret));
-        for row in evaluated.rows.iter().filter(|row| !evaluated.unchanged.contains(row.secret)) {
+        for row in evaluated.rows.iter().filter(|row| !evaluated.graded.unchanged.contains(row.secret)) {
             let mut secret = self.secret(row, worst.get(&Some(row.secret)).copied());
             secret.roots.extend((root.role != Role::Named).then(|| root.name.clone()));
             let Some(known) = self.listed.get_mut(row.secret) else {

@@ -5,8 +5,6 @@
 
 mod annotations;
 mod presumed;
-mod refused;
-mod sealed;
 mod table;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -15,8 +13,6 @@ use serde_json::Value;
 
 pub(super) use self::annotations::of_annotations;
 pub(super) use self::presumed::Presumptions;
-pub(super) use self::refused::refusal;
-pub(super) use self::sealed::sealed_for_other;
 pub(crate) use self::table::{api_versions, has_row};
 pub(super) use self::table::{of_listener, of_tls_block};
 pub use self::table::{sealed_keys, tls_secrets};

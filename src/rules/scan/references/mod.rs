@@ -18,12 +18,12 @@ use super::{ObjectRef, SecretName};
 
 /// How certain it is that a field refers to a Secret, and that the reference matters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Grade {
+pub(crate) enum Confidence {
     /// The object needs the Secret.
     #[default]
     Sure,
     /// The field names a Secret, but may have no effect, for example because it is in Helm values or in a template.
-    MaybeIdle,
+    MaybeUnused,
     /// The field may hold something else, even a password. It counts as a reference, and is printed, only if a Secret of
     /// that name exists or will be created.
     Weak,
@@ -40,7 +40,7 @@ pub(super) struct Reference {
     pub(super) path: String,
     /// The Secret keys that the reference asks for, each with its JSON pointer.
     pub(super) keys: Vec<(String, String)>,
-    pub(super) grade: Grade,
+    pub(super) confidence: Confidence,
     pub(super) is_optional: bool,
     /// Whether the Secret's namespace is a guess: the reference states none, so the object's own namespace is assumed.
     pub(super) assumes_namespace: bool,

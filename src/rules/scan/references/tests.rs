@@ -13,7 +13,7 @@ fn mentions(api_version: &str, kind: &str, spec: Value) -> String {
         let paths = it.keys.iter().map(|(_, path)| path).chain([&it.path]);
         assert!(paths.clone().all(|path| object.pointer(path).is_some()), "{:?}", paths.collect::<Vec<_>>());
         let keys: Vec<_> = it.keys.iter().map(|(key, _)| format!(" {key}")).collect();
-        format!("{:?} {}/{}{}", it.grade, it.secret.namespace, it.secret.name, keys.concat())
+        format!("{:?} {}/{}{}", it.confidence, it.secret.namespace, it.secret.name, keys.concat())
     });
     let outputs =
         found.outputs.iter().map(Maker::slot).map(|it| format!("makes {}/{}", it.namespace, it.name));
@@ -115,7 +115,7 @@ fn helm_values_belong_to_the_release() {
         json!({"targetNamespace": "prod", "values": values, "valuesFrom": [{"kind": "Secret", "name": "c"}]});
     assert_eq!(
         mentions("helm.toolkit.fluxcd.io/v2", "HelmRelease", spec),
-        "MaybeIdle prod/prod-web-a, Sure shop/c values.yaml, makes prod/prod-web-b"
+        "MaybeUnused prod/prod-web-a, Sure shop/c values.yaml, makes prod/prod-web-b"
     );
 }
 

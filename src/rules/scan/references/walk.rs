@@ -4,11 +4,11 @@ use serde_json::{Map, Value};
 
 use super::grammar::{self, Field, HELM_VALUES, HelmValues, Meaning, OTHER_STORES, Shape, normalize};
 use super::keys::{self, Key, step};
-use super::{Grade, Mentions, Reference, ingress};
+use super::{Confidence, Mentions, Reference, ingress};
 use crate::format::{dns_label, dns_subdomain};
+use crate::rules::scan::collect::user::controller;
 use crate::rules::scan::makers::{self, Maker};
 use crate::rules::scan::unknown::is_unknown;
-use crate::rules::scan::users::controller;
 use crate::rules::scan::{ObjectRef, SecretName, word, word_at};
 
 /// Fields nested deeper than this are ignored, so that no input can overflow the stack.
@@ -31,7 +31,7 @@ pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
         namespace: if is_anywhere { SecretName::ANY_NAMESPACE } else { &reference.namespace },
         // Templates and operator-owned objects are often old revisions or unused copies. A broken reference in them may do
         // no harm.
-        may_be_idle: kind.ends_with("Template") || controller(object).is_some(),
+        may_be_unused: kind.ends_with("Template") || controller(object).is_some(),
         ..Scope::default()
     };
     let mut walk = Walk {
@@ -59,7 +59,7 @@ struct Scope<'a> {
     namespace: &'a str,
     /// The name of the Helm release, set only inside Helm values.
     release: Option<&'a str>,
-    may_be_idle: bool,
+    may_be_unused: bool,
     below: Below,
 }
 
@@ -124,7 +124,7 @@ impl<'a> Walk<'a> {
                 (None, _) => name.clone(),
             };
             let namespace = namespace.map_or(scope.namespace, |it| valid_namespace(it, scope));
-            let scope = Scope { namespace, release: Some(&release), may_be_idle: true, ..scope };
+            let scope = Scope { namespace, release: Some(&release), may_be_unused: true, ..scope };
             if !self.skips_values {
                 self.value(field, value, siblings, scope);
             }
@@ -189,8 +189,8 @@ impl<'a> Walk<'a> {
                 keys.push(("values.yaml", "/name".to_owned()));
             }
             // A Secret in a ServiceAccount's top-level `secrets` list need not exist, so that reference may have no effect.
-            let may_be_idle = scope.may_be_idle || (is_list_of_secrets && self.depth() == 1);
-            let (scope, at) = (Scope { may_be_idle, ..scope }, pointer(&self.path));
+            let may_be_unused = scope.may_be_unused || (is_list_of_secrets && self.depth() == 1);
+            let (scope, at) = (Scope { may_be_unused, ..scope }, pointer(&self.path));
             let secret = SecretName::new(namespace_in(map, scope), &expand_release_name(name, scope));
             let paths = (format!("{at}/name"), at.as_str());
             self.push(field, secret, (meaning, scope), map, paths, keys);
@@ -256,7 +256,7 @@ impl<'a> Walk<'a> {
             secret,
             path,
             keys: keys.into_iter().map(|(key, path)| (key.to_owned(), format!("{parent}{path}"))).collect(),
-            grade: grade(meaning, scope),
+            confidence: confidence(meaning, scope),
             assumes_namespace,
             is_optional: map.get("optional") == Some(&Value::Bool(true)),
             is_for_kubelet: field.name == "imagepullsecrets",
@@ -303,7 +303,7 @@ impl<'a> Walk<'a> {
                 keys: named.key.map(|key| (key.to_owned(), path.clone())).into_iter().collect(),
                 path,
                 // The Ingress may be served by a controller that ignores this annotation.
-                grade: Grade::MaybeIdle,
+                confidence: Confidence::MaybeUnused,
                 is_optional: false,
                 assumes_namespace: false,
                 is_for_kubelet: false,
@@ -321,7 +321,7 @@ impl<'a> Walk<'a> {
             Some(namespace) => valid_namespace(namespace, scope),
             None => scope.namespace,
         };
-        let scope = Scope { namespace, may_be_idle: true, below: Below::Other, ..scope };
+        let scope = Scope { namespace, may_be_unused: true, below: Below::Other, ..scope };
         for maker in makers::of_embedded(value, &inner) {
             self.add_output(maker, namespace, scope);
         }
@@ -336,12 +336,12 @@ impl<'a> Walk<'a> {
     }
 }
 
-const fn grade(meaning: Meaning, scope: Scope<'_>) -> Grade {
+const fn confidence(meaning: Meaning, scope: Scope<'_>) -> Confidence {
     match meaning {
-        Meaning::Sure if scope.may_be_idle => Grade::MaybeIdle,
-        Meaning::Sure => Grade::Sure,
-        Meaning::SecretOrConfigMap => Grade::SecretOrConfigMap,
-        Meaning::Weak | Meaning::Output => Grade::Weak,
+        Meaning::Sure if scope.may_be_unused => Confidence::MaybeUnused,
+        Meaning::Sure => Confidence::Sure,
+        Meaning::SecretOrConfigMap => Confidence::SecretOrConfigMap,
+        Meaning::Weak | Meaning::Output => Confidence::Weak,
     }
 }
 

@@ -1,12 +1,12 @@
 //! Tells environments apart, such as Flux's `clusters/dev` and `clusters/prod`.
 //!
 //! An *entry* is a root that deploys other roots, and that nothing deploys. Each entry starts an environment, to which all
-//! the roots below it belong. Two environments exclude each other if their entries are alternatives (see `holdings`).
+//! the roots below it belong. Two environments exclude each other if their entries are alternatives (see `inventory`).
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
 
-use super::{Holdings, Role, Root};
+use super::{Inventory, Role, Root};
 use crate::rules::scan::unknown::{Unknown, Unknowns};
 
 /// An entry, and all that it deploys.
@@ -32,7 +32,7 @@ impl Environment {
 pub(super) fn assign(roots: &mut [Root]) {
     let ids: BTreeSet<&String> = roots.iter().flat_map(|root| &root.entries).collect();
     let entries: Vec<_> = roots.iter().enumerate().filter(|(_, root)| ids.contains(&root.id)).collect();
-    let have_alternatives = Holdings::have_alternatives(entries.iter().map(|(_, root)| &root.holdings));
+    let have_alternatives = Inventory::have_alternatives(entries.iter().map(|(_, root)| &root.inventory));
     let rivals: Vec<_> = entries.iter().zip(have_alternatives).filter(|(_, has)| *has).collect();
     let (mut environments, mut unread) = (BTreeMap::new(), Unknowns::default());
     for (entry, root) in &entries {
@@ -40,7 +40,7 @@ pub(super) fn assign(roots: &mut [Root]) {
             unread.extend(&root.unknowns.inherited());
         }
         let others = rivals.iter().map(|(rival, _)| *rival).filter(|(other, _)| other != entry);
-        let alternatives = others.filter(|(_, other)| root.holdings.is_alternative_to(&other.holdings));
+        let alternatives = others.filter(|(_, other)| root.inventory.is_alternative_to(&other.inventory));
         let environment = Environment {
             name: root.name.clone(),
             entry: *entry,

@@ -10,7 +10,7 @@ use crate::rules::scan::SecretName;
 pub(super) fn lend(roots: &mut [Root]) {
     let mut definitions: HashMap<&SecretName, Vec<(&Root, bool)>> = HashMap::new();
     for root in roots.iter() {
-        for (issuer, is_acme) in &root.estate.issuers {
+        for (issuer, is_acme) in &root.facts().context.issuers {
             definitions.entry(issuer).or_default().push((root, *is_acme));
         }
     }
@@ -20,12 +20,13 @@ pub(super) fn lend(roots: &mut [Root]) {
             let mut in_reach = all.filter(|(lender, _)| root.borrows_from(lender)).peekable();
             in_reach.peek().is_some() && in_reach.all(|(_, is_acme)| *is_acme)
         };
-        let used: BTreeSet<_> = root.estate.makers.iter().filter_map(|maker| maker.issuer.as_ref()).collect();
-        let foreign = used.into_iter().filter(|issuer| !root.estate.issuers.contains_key(issuer));
+        let used: BTreeSet<_> =
+            root.facts().makers.iter().filter_map(|maker| maker.issuer.as_ref()).collect();
+        let foreign = used.into_iter().filter(|issuer| !root.facts().context.issuers.contains_key(issuer));
         foreign.filter(is_acme).cloned().collect()
     };
     let borrowed: Vec<_> = roots.iter().map(acme_issuers_for).collect();
     for (root, issuers) in roots.iter_mut().zip(borrowed) {
-        root.estate.issuers.extend(issuers.into_iter().map(|issuer| (issuer, true)));
+        root.estate.facts.context.issuers.extend(issuers.into_iter().map(|issuer| (issuer, true)));
     }
 }

@@ -7,13 +7,13 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::Root;
+use crate::rules::scan::collect::links::Borrowed;
 use crate::rules::scan::makers::Role;
-use crate::rules::scan::supply::Borrowed;
 use crate::rules::scan::{ObjectRef, SecretName};
 
 /// An object that creates a Secret, but is in a different root than the Secret's user.
 #[derive(Clone, Debug)]
-pub(super) struct Foreign {
+pub(crate) struct ForeignMaker {
     /// The index of the root that defines the object.
     pub root: usize,
     pub object: ObjectRef,
@@ -37,7 +37,7 @@ impl<'a> Lenders<'a> {
     pub fn new(roots: &'a [Root]) -> Self {
         let (mut creating, mut merging) = (Index::new(), Index::new());
         for (number, root) in roots.iter().enumerate().filter(|(_, root)| !root.may_be_deployed_unseen) {
-            for maker in root.estate.makers.iter() {
+            for maker in root.facts().makers.iter() {
                 let index = if maker.role == Role::Merges { &mut merging } else { &mut creating };
                 for slot in [maker.slot(), SecretName::new(SecretName::ANY_NAMESPACE, &maker.secret)] {
                     index.entry(slot).or_default().insert(number);
@@ -52,21 +52,25 @@ impl<'a> Lenders<'a> {
     ///
     /// `Borrowed` lists the objects that write the Secret and can be in the same cluster as `root`.
     ///
-    /// `Foreign` names one object that creates the Secret, even in another cluster. It is omitted if `root` creates the
+    /// `ForeignMaker` names one object that creates the Secret, even in another cluster. It is omitted if `root` creates the
     /// Secret.
-    pub fn lend_to(&self, root: &Root) -> (BTreeMap<SecretName, Borrowed>, BTreeMap<SecretName, Foreign>) {
+    pub fn lend_to(
+        &self,
+        root: &Root,
+    ) -> (BTreeMap<SecretName, Borrowed>, BTreeMap<SecretName, ForeignMaker>) {
         let (mut all, mut foreign) = (BTreeMap::new(), BTreeMap::new());
         // A placeholder may stand for another text in each root.
-        let is_known = |secret: &&SecretName| !root.estate.is_unknown(secret) && !root.may_be_deployed_unseen;
-        for secret in root.estate.referenced().into_iter().filter(is_known) {
+        let is_known =
+            |secret: &&SecretName| !root.facts().is_unknown(secret) && !root.may_be_deployed_unseen;
+        for secret in root.facts().users.referenced().into_iter().filter(is_known) {
             let mut borrowed =
                 Borrowed { makers: Vec::new(), keys: Some(BTreeSet::new()), is_partial: false };
-            if root.estate.own_makers(secret).is_empty() {
+            if root.facts().own_makers(secret).is_empty() {
                 foreign
                     .extend(self.creators(root, secret, &mut borrowed).map(|maker| (secret.clone(), maker)));
             }
             for (_, holder) in self.holders(&self.merging, secret).filter(|(_, it)| root.borrows_from(it)) {
-                let makers = holder.estate.makers.of_secret(&secret.namespace, &secret.name).into_iter();
+                let makers = holder.facts().makers.of_secret(&secret.namespace, &secret.name).into_iter();
                 for maker in makers.filter(|maker| maker.role == Role::Merges) {
                     if !borrowed.makers.contains(maker) {
                         add_keys(&mut borrowed, maker.keys.clone());
@@ -83,7 +87,7 @@ impl<'a> Lenders<'a> {
 
     /// Returns an object that creates `secret` in another root. Prefers an object that can be in the same cluster as `root`.
     /// Also adds all such preferred objects to `borrowed`.
-    fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<Foreign> {
+    fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<ForeignMaker> {
         let (mut in_reach, mut out_of_reach) = (None, None);
         let mut unserved: Vec<_> = root.environments.iter().collect();
         let holders = self.holders(&self.creating, secret);
@@ -92,23 +96,23 @@ impl<'a> Lenders<'a> {
             if !is_lender && out_of_reach.is_some() {
                 continue;
             }
-            let makers = holder.estate.own_makers(secret);
+            let makers = holder.facts().own_makers(secret);
             let Some(first) = makers.first() else { continue };
             let found = if is_lender { &mut in_reach } else { &mut out_of_reach };
-            found.get_or_insert_with(|| Foreign {
+            found.get_or_insert_with(|| ForeignMaker {
                 root: number,
                 object: first.object.clone(),
                 unserved: None,
             });
             if is_lender {
                 unserved.retain(|environment| !environment.admits(holder));
-                add_keys(borrowed, holder.estate.own_keys(secret));
+                add_keys(borrowed, holder.facts().own_keys(secret));
                 borrowed.makers.extend(makers.into_iter().cloned());
             }
         }
         let unserved = unserved.first().map(|environment| environment.name.clone());
         borrowed.is_partial = in_reach.is_some() && unserved.is_some();
-        in_reach.map(|maker| Foreign { unserved, ..maker }).or(out_of_reach)
+        in_reach.map(|maker| ForeignMaker { unserved, ..maker }).or(out_of_reach)
     }
 
     /// Looks up `secret` in `index`, including the wildcard entries. Returns the matching roots with their indices.
@@ -136,15 +140,14 @@ fn add_keys(borrowed: &mut Borrowed, keys: Option<BTreeSet<String>>) {
 pub(super) fn lend_contracts(roots: &mut [Root]) {
     let mut by_namespace: HashMap<&str, Vec<_>> = HashMap::new();
     for root in roots.iter() {
-        for (namespace, contracts) in
-            root.estate.injecting_contracts().iter().filter(|(_, it)| !it.is_empty())
+        for (namespace, contracts) in root.facts().injection.contracts.iter().filter(|(_, it)| !it.is_empty())
         {
             by_namespace.entry(namespace).or_default().push((root, contracts));
         }
     }
     let in_reach = |root: &Root| {
         let mut found = Vec::new();
-        for namespace in root.estate.namespaces_of_users() {
+        for namespace in root.facts().users.namespaces() {
             let lenders =
                 by_namespace.get(namespace).into_iter().flatten().filter(|(it, _)| root.borrows_from(it));
             found.extend(lenders.map(|(_, contracts)| (namespace.to_owned(), (*contracts).clone())));
@@ -154,7 +157,7 @@ pub(super) fn lend_contracts(roots: &mut [Root]) {
     let borrowed: Vec<_> = roots.iter().map(in_reach).collect();
     for (root, borrowed) in roots.iter_mut().zip(borrowed) {
         for (namespace, contracts) in borrowed {
-            root.estate.borrow_contracts(&namespace, contracts);
+            root.estate.facts.injection.borrow_contracts(&namespace, contracts);
         }
         root.estate.finish_contracts(root.estate.is_complete());
     }

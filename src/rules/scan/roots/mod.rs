@@ -3,37 +3,27 @@
 //! merges keys into it, such as an ExternalSecret.
 //!
 //! Each root is evaluated separately. If it uses a Secret that it does not create, it *borrows* the makers from the other
-//! roots that can be in the same cluster. That excludes roots that define the same objects (see `holdings`), roots of
-//! another `environment`, and *stray* roots, which do not seem to be applied anywhere. `baseline` and `changes` compare the
-//! findings with those of an earlier revision.
+//! roots that can be in the same cluster. That excludes roots that define the same objects (see `inventory`), roots of
+//! another `environment`, and *stray* roots, which do not seem to be applied anywhere.
 
-mod baseline;
-mod changes;
 mod environment;
-mod holdings;
+mod inventory;
 mod issuers;
-mod left_out;
 mod lending;
-mod namespace;
-mod near_miss;
-mod possible;
-mod sight;
-mod spare;
+pub(super) mod possible;
+mod unused;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
 
-pub use self::baseline::Baseline;
-use self::changes::Changes;
 use self::environment::Environment;
-pub use self::holdings::Holdings;
-use self::lending::{Foreign, Lenders, lend_contracts};
-use super::evaluate::consequence;
+pub use self::inventory::Inventory;
+pub(crate) use self::lending::ForeignMaker;
+use self::lending::{Lenders, lend_contracts};
+use super::collect::Facts;
 use super::makers::Maker;
-use super::missing::needed;
 use super::unknown::{Unknown, Unknowns};
-use super::{Estate, Finding, ObjectRef, Presence, Row, ScanReason, SecretName};
-use crate::rules::finding::Severity;
+use super::{Estate, ObjectRef, SecretName};
 
 /// The name that `helm template` gives a release that has none.
 pub const DEFAULT_RELEASE: &str = "release-name";
@@ -58,7 +48,7 @@ pub struct Root {
     /// The objects in these manifests that use or create Secrets.
     pub estate: Estate,
     /// If the root does not build, the objects that were read nevertheless. They are not evaluated.
-    pub unbuilt: Option<Box<Estate>>,
+    pub unbuilt: Option<Box<Facts>>,
     /// The ids of the topmost roots that deploy this one. A topmost root that deploys others lists itself.
     pub entries: Vec<String>,
     pub(crate) deployers: BTreeSet<Deployer>,
@@ -69,12 +59,14 @@ pub struct Root {
     pub(crate) may_be_deployed_unseen: bool,
     /// The identities of all objects in these manifests, used to detect whether another set of manifests defines the same
     /// object.
-    pub holdings: Holdings,
+    pub inventory: Inventory,
     /// Maps each name that kustomize generated to the same name without the hash suffix.
     pub hashed_names: BTreeMap<String, String>,
     /// Objects that would create a Secret, but are in a neighbouring file that no kustomization includes. Each is paired
     /// with the file's path.
     pub unlisted: Vec<(Maker, String)>,
+    /// For each Secret that the root uses but does not create, a maker in another root. [`Roots::new`] fills them in.
+    pub(crate) foreign_makers: BTreeMap<SecretName, ForeignMaker>,
 }
 
 /// An object of Flux or Argo CD that deploys a root. It identifies the root across revisions even if the change gives the root
@@ -102,14 +94,19 @@ pub enum Role {
 }
 
 impl Root {
-    fn borrows_from(&self, lender: &Self) -> bool {
+    pub(super) const fn facts(&self) -> &Facts {
+        &self.estate.facts
+    }
+
+    /// Whether this root can rely on the Secrets of another root.
+    pub(super) fn borrows_from(&self, lender: &Self) -> bool {
         // A folder that deploys this root is applied wherever this root is.
         let may_be_example = lender.role == Role::Stray && !self.entries.contains(&lender.id);
         let is_applied = self.role == Role::Applied && self.chart.is_none();
         if std::ptr::eq(self, lender) || (may_be_example && is_applied) {
             return false;
         }
-        self.shares_environment_with(lender) && !self.holdings.is_alternative_to(&lender.holdings)
+        self.shares_environment_with(lender) && !self.inventory.is_alternative_to(&lender.inventory)
     }
 
     /// Whether `secret` can be the same Secret in `other`. All charts that nothing deploys are rendered as the same release,
@@ -119,18 +116,18 @@ impl Root {
     }
 
     /// False if only alternatives deploy the two roots.
-    fn shares_environment_with(&self, other: &Self) -> bool {
+    pub(super) fn shares_environment_with(&self, other: &Self) -> bool {
         self.environments.is_empty() || self.environments.iter().any(|it| it.admits(other))
     }
 
     /// Strips kustomize's hash suffix from an object's name.
-    fn unhashed_object(&self, object: &ObjectRef) -> ObjectRef {
+    pub(super) fn unhashed_object(&self, object: &ObjectRef) -> ObjectRef {
         let name = self.hashed_names.get(&object.name).unwrap_or(&object.name);
         ObjectRef { name: name.clone(), ..object.clone() }
     }
 
     /// Strips kustomize's hash suffix from a Secret's name. The suffix changes whenever a value changes.
-    fn unhashed(&self, secret: &SecretName) -> SecretName {
+    pub(super) fn unhashed(&self, secret: &SecretName) -> SecretName {
         SecretName::new(&secret.namespace, self.hashed_names.get(&secret.name).unwrap_or(&secret.name))
     }
 }
@@ -139,36 +136,11 @@ impl Root {
 #[derive(Debug, Default)]
 pub struct Roots {
     all: Vec<Root>,
-    /// Records where each root could get the Secrets that it does not create. `foreign[i]` belongs to `all[i]`. It maps each
-    /// such Secret to an object in another root that creates the Secret.
-    foreign: Vec<BTreeMap<SecretName, Foreign>>,
     /// The Secrets that one set of manifests provides and another uses, or that a reference with an unknown part may mean.
     /// Each is stored as (id of the providing object, Secret name).
     lent: HashSet<(usize, String)>,
     /// The indices of the roots that have a file which was not read.
     with_unread_files: Vec<usize>,
-}
-
-/// The scan result for one set of manifests, such as an overlay.
-#[derive(Debug)]
-pub struct Evaluated<'a> {
-    /// One entry for each Secret that the manifests use.
-    pub rows: Vec<Row<'a>>,
-    /// The findings to report.
-    pub findings: Vec<Finding>,
-    /// Findings that already exist in the base revision (`--base`), and so are not new.
-    pub older: Vec<Finding>,
-    /// The Secrets for which the scan has nothing new to report compared with the base revision.
-    pub unchanged: BTreeSet<&'a SecretName>,
-}
-
-impl Evaluated<'_> {
-    /// Whether the finding's `secret` is the text of a field that may hold a password. It then only locates the finding, and
-    /// must not be printed.
-    pub fn is_about_weak_reference(&self, finding: &Finding) -> bool {
-        let is_unlisted = finding.secret.as_ref().is_some_and(|secret| row_of(&self.rows, secret).is_none());
-        finding.reason == ScanReason::SimilarSecret && is_unlisted
-    }
 }
 
 impl Roots {
@@ -181,21 +153,22 @@ impl Roots {
         let (borrowed, foreign): (Vec<_>, Vec<_>) = roots.iter().map(|root| lenders.lend_to(root)).unzip();
         let makers = borrowed.iter().flat_map(BTreeMap::values).flat_map(|borrowed| &borrowed.makers);
         let mut lent: HashSet<_> = makers.map(|maker| (maker.object.id, maker.secret.clone())).collect();
-        for (root, borrowed) in roots.iter_mut().zip(borrowed) {
-            root.estate.borrowed = borrowed;
+        for ((root, borrowed), foreign) in roots.iter_mut().zip(borrowed).zip(foreign) {
+            root.estate.facts.links.borrowed = borrowed;
+            root.foreign_makers = foreign;
         }
         lent.extend(possible::assign(&mut roots));
-        spare::offer(&mut roots, &lent);
+        unused::offer(&mut roots, &lent);
         let unread = roots.iter().enumerate().filter(|(_, root)| root.unknowns.has(&[Unknown::File]));
         let with_unread_files = unread.map(|(index, _)| index).collect();
-        Self { all: roots, foreign, lent, with_unread_files }
+        Self { all: roots, lent, with_unread_files }
     }
 
     /// Wraps a single set of manifests, which is evaluated in isolation.
     pub fn single(root: Root) -> Self {
         let mut all = vec![root];
         let lent = possible::assign(&mut all);
-        Self { all, foreign: vec![BTreeMap::new()], lent, with_unread_files: Vec::new() }
+        Self { all, lent, with_unread_files: Vec::new() }
     }
 
     /// Iterates over the roots in their original order.
@@ -203,130 +176,30 @@ impl Roots {
         self.all.iter()
     }
 
-    /// Evaluates each root in turn. Findings that also exist in `baseline` are moved to `Evaluated::older`.
-    pub fn evaluate<'a>(&'a self, baseline: Option<&'a Baseline>) -> impl Iterator<Item = Evaluated<'a>> {
-        let changes = baseline.map(|baseline| Changes::new(baseline, self));
-        self.all.iter().zip(&self.foreign).map(move |(root, foreign)| {
-            let mut evaluation = self.evaluate_root(root, foreign);
-            if let Some(changes) = &changes {
-                changes.apply(root, &mut evaluation);
-            }
-            for finding in &mut evaluation.findings {
-                if self.may_be_changed(root, foreign, finding) {
-                    lower(finding);
-                }
-            }
-            evaluation
-        })
-    }
-
-    fn evaluate_root<'a>(&self, root: &'a Root, foreign: &BTreeMap<SecretName, Foreign>) -> Evaluated<'a> {
-        let rows = root.estate.rows();
-        let mut findings = root.estate.findings(&rows);
-        // Drop "did you mean" findings that suggest a Secret which another set of manifests uses. That Secret has its own
-        // purpose, so the similar name is probably not a typo.
-        let lent: HashSet<usize> =
-            root.estate.makers.iter().filter(|it| self.is_lent(it)).map(|it| it.object.id).collect();
-        findings.retain(|finding| {
-            let suggests_lent = finding.related.as_ref().is_some_and(|maker| lent.contains(&maker.id));
-            finding.reason != ScanReason::SimilarSecret || !suggests_lent && !self.may_hide_names(root)
-        });
-        for row in &rows {
-            let foreign = foreign.get(row.secret).and_then(|maker| Some((maker, self.all.get(maker.root)?)));
-            if let Some(finding) =
-                left_out::finding(root, row, foreign).filter(|_| !self.has_unread_input(root))
-            {
-                replace(&mut findings, finding);
-            }
-            if let Some(finding) = left_out::not_mounted(root, row, &self.all) {
-                replace(&mut findings, finding);
-            }
-        }
-        // Without --complete, one note is enough, because one flag mends them all.
-        let most = if root.estate.is_complete() { rows.len() } else { 1 };
-        for finding in rows.iter().filter_map(|row| namespace::finding(root, row)).take(most) {
-            replace(&mut findings, finding);
-        }
-        Evaluated { rows, findings, older: Vec::new(), unchanged: BTreeSet::new() }
-    }
-
     /// Whether the repository may make or use any Secret in the environment of `root` without the scan seeing it. If so, it
     /// cannot be said that a name is wrong.
-    fn may_hide_names(&self, root: &Root) -> bool {
+    pub(super) fn may_hide_names(&self, root: &Root) -> bool {
         root.unknowns.has(&[Unknown::Templates]) || self.has_unread_input(root)
     }
 
     /// Whether a file or a name in the environment of `root` is unknown.
-    fn has_unread_input(&self, root: &Root) -> bool {
+    pub(super) fn has_unread_input(&self, root: &Root) -> bool {
         let mut unread = self.with_unread_files.iter().filter_map(|index| self.all.get(*index));
         root.unknowns.has(&[Unknown::File, Unknown::Names]) || unread.any(|other| root.borrows_from(other))
     }
 
-    /// Whether a skipped file or step could change what a finding of `root` says.
-    fn may_be_changed(
-        &self,
-        root: &Root,
-        foreign: &BTreeMap<SecretName, Foreign>,
-        finding: &Finding,
-    ) -> bool {
-        if root.unknowns.may_change_secrets() {
-            return true;
-        }
-        let Some(secret) = finding.secret.as_ref().filter(|it| root.estate.own_makers(it).is_empty()) else {
-            return false;
-        };
-        // The root does not define the Secret, unless it does so in a file that was not read.
-        let lender = foreign.get(secret).and_then(|maker| self.all.get(maker.root));
-        let lender = lender.filter(|lender| root.borrows_from(lender));
-        !root.unknowns.is_empty() || lender.is_some_and(|lender| lender.unknowns.may_change_objects())
+    /// A maker of `secret` outside `root`, with the root that defines it. Prefers one that `root` can borrow.
+    pub(super) fn foreign_maker<'a>(
+        &'a self,
+        root: &'a Root,
+        secret: &SecretName,
+    ) -> Option<(&'a ForeignMaker, &'a Root)> {
+        let maker = root.foreign_makers.get(secret)?;
+        Some((maker, self.all.get(maker.root)?))
     }
 
-    fn is_lent(&self, maker: &Maker) -> bool {
+    /// Whether another root uses the Secret of `maker`, or a reference with an unknown part may mean it.
+    pub(super) fn is_lent(&self, maker: &Maker) -> bool {
         self.lent.contains(&(maker.object.id, maker.secret.clone()))
-    }
-}
-
-/// Looks up a Secret in `rows`, which are sorted.
-fn row_of<'a, 'b>(rows: &'a [Row<'b>], secret: &SecretName) -> Option<&'a Row<'b>> {
-    rows.get(rows.binary_search_by(|row| row.secret.cmp(secret)).ok()?)
-}
-
-fn lacks_maker(row: &Row<'_>) -> bool {
-    row.presence == Presence::NoMaker && row.is_required()
-}
-
-/// Builds a finding for a Secret that nothing creates. The finding is reported on the object that is hit hardest by the
-/// missing Secret. `start` is the first words of the message.
-fn unmade(row: &Row<'_>, reason: ScanReason, start: &str, remedy: &str) -> Option<Finding> {
-    let (user, reference) = row.neediest()?;
-    // Only describe the consequence for the workload if the Secret is certain to be missing.
-    let is_certain = reason == ScanReason::MakerRemoved || reason == ScanReason::SecretNotMade;
-    let (severity, effect) = if is_certain {
-        (reference.severity(), consequence(user, reference, false))
-    } else {
-        (Severity::Warning, "")
-    };
-    let finding =
-        Finding::error(reason, &user.object, format!("{start} {}{effect}", needed(row, user)), remedy);
-    Some(finding.about(row.secret, None).with_severity(severity))
-}
-
-/// Whether the finding reports that nothing creates its Secret. A set of manifests has at most one such finding per Secret.
-fn is_about_maker(finding: &Finding) -> bool {
-    use ScanReason::{MakerLeftOut, MakerRemoved, SecretNotMade, SimilarSecret};
-    matches!(finding.reason, SecretNotMade | SimilarSecret | MakerLeftOut | MakerRemoved)
-}
-
-/// Adds `finding` in place of any other finding that reports the same Secret as missing.
-fn replace(findings: &mut Vec<Finding>, finding: Finding) {
-    findings.retain(|other| !is_about_maker(other) || other.secret != finding.secret);
-    findings.push(finding);
-}
-
-/// Downgrades an error to a warning, because a build step that Covenant skipped may have caused it.
-fn lower(finding: &mut Finding) {
-    if finding.severity == Severity::Error {
-        finding.severity = Severity::Warning;
-        finding.text.summary += " (unless a build step that is not followed changes this)";
     }
 }

@@ -8,13 +8,14 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use super::Root;
 use crate::format::dns_label;
+use crate::rules::scan::collect::Facts;
+use crate::rules::scan::collect::links::Possible;
 use crate::rules::scan::makers::{Maker, Reach, Role};
-use crate::rules::scan::supply::Possible;
 use crate::rules::scan::unknown::{Unknown, is_unknown, may_be, placeholder};
-use crate::rules::scan::{Estate, SecretName, Use, User};
+use crate::rules::scan::{SecretName, Use, User};
 
 /// A maker, with its root.
-pub(super) struct Held<'a> {
+pub(crate) struct RootMaker<'a> {
     pub root: &'a Root,
     pub maker: &'a Maker,
     /// The Secret that the maker writes, as far as that is known.
@@ -23,74 +24,74 @@ pub(super) struct Held<'a> {
 
 /// Finds the makers that may write a Secret, without comparing it with every maker.
 #[derive(Default)]
-pub(super) struct Index<'a> {
+pub(crate) struct Index<'a> {
     /// The makers whose target is known, by its name.
-    known: HashMap<&'a str, Vec<Held<'a>>>,
+    known: HashMap<&'a str, Vec<RootMaker<'a>>>,
     /// The makers of which only the namespace is unknown, by the Secret's name.
-    unplaced: HashMap<&'a str, Vec<Held<'a>>>,
+    unplaced: HashMap<&'a str, Vec<RootMaker<'a>>>,
     /// The makers whose Secret has a placeholder in its name, by that name.
-    unnamed: BTreeMap<String, Vec<Held<'a>>>,
+    unnamed: BTreeMap<String, Vec<RootMaker<'a>>>,
 }
 
 impl<'a> Index<'a> {
-    pub fn new(makers: impl Iterator<Item = Held<'a>>) -> Self {
+    pub fn new(makers: impl Iterator<Item = RootMaker<'a>>) -> Self {
         let mut index = Self::default();
-        for held in makers {
-            if is_unknown(&held.target.name) {
-                index.unnamed.entry(held.target.name.clone()).or_default().push(held);
-            } else if is_unknown(&held.target.namespace) {
-                index.unplaced.entry(&held.maker.secret).or_default().push(held);
+        for entry in makers {
+            if is_unknown(&entry.target.name) {
+                index.unnamed.entry(entry.target.name.clone()).or_default().push(entry);
+            } else if is_unknown(&entry.target.namespace) {
+                index.unplaced.entry(&entry.maker.secret).or_default().push(entry);
             } else {
-                index.known.entry(&held.maker.secret).or_default().push(held);
+                index.known.entry(&entry.maker.secret).or_default().push(entry);
             }
         }
         index
     }
 
-    /// The possible makers of a Secret that `root` uses. `sought` is `secret`, as far as it is known.
+    /// The possible makers of a Secret that `root` uses. `target` is `secret`, as far as it is known.
     pub fn makers_for<'b>(
         &'b self,
         root: &'b Root,
         secret: &'b SecretName,
-        sought: &'b SecretName,
-    ) -> impl Iterator<Item = &'b Held<'a>> {
-        let name = sought.name.as_str();
-        let mut lists: Vec<&Vec<Held<'a>>> = Vec::new();
+        target: &'b SecretName,
+    ) -> impl Iterator<Item = &'b RootMaker<'a>> {
+        let name = target.name.as_str();
+        let mut lists: Vec<&Vec<RootMaker<'a>>> = Vec::new();
         if is_unknown(name) {
             let named = self.known.iter().chain(&self.unplaced).filter(|(other, _)| may_be(name, other));
             lists.extend(named.map(|(_, list)| list));
-            lists.sort_by_key(|list| list.first().map(|held| held.maker.object.id));
+            lists.sort_by_key(|list| list.first().map(|entry| entry.maker.object.id));
         } else {
-            lists.extend(self.known.get(name).filter(|_| sought.is_unknown()));
+            lists.extend(self.known.get(name).filter(|_| target.is_unknown()));
             lists.extend(self.unplaced.get(name));
         }
         lists.extend(self.unnamed.iter().filter(|(other, _)| may_be(name, other)).map(|(_, list)| list));
-        let (writing, ineffective) = root.estate.makers_of(secret);
+        let (writing, ineffective) = root.facts().makers_of(secret);
         let certain: HashSet<usize> = writing.iter().chain(&ineffective).map(|it| it.object.id).collect();
-        lists.into_iter().flatten().filter(move |held| {
-            held.target.may_be(sought)
-                && !certain.contains(&held.maker.object.id)
-                && (std::ptr::eq(root, held.root) || root.borrows_from(held.root))
+        lists.into_iter().flatten().filter(move |entry| {
+            entry.target.may_be(target)
+                && !certain.contains(&entry.maker.object.id)
+                && (std::ptr::eq(root, entry.root) || root.borrows_from(entry.root))
         })
     }
 }
 
 impl Root {
     /// The root's makers. If the root does not build, these are the makers that were read nevertheless.
-    pub(super) fn held_makers(&self) -> impl Iterator<Item = Held<'_>> {
-        self.estates().flat_map(|estate| estate.makers.iter()).map(|maker| {
+    pub fn makers_with_targets(&self) -> impl Iterator<Item = RootMaker<'_>> {
+        self.all_facts().flat_map(|facts| facts.makers.iter()).map(|maker| {
             let mut target = self.as_known(&maker.target(), maker.namespace.is_some());
             match maker.reach {
                 Reach::Namespace => {}
                 Reach::Pattern => target.name = target.name.replace('*', &placeholder("name")),
                 Reach::OtherNamespaces | Reach::Cluster => target.namespace = placeholder("namespace"),
             }
-            Held { root: self, maker, target }
+            RootMaker { root: self, maker, target }
         })
     }
 
     /// The Secret that a reference of this root names, as far as that is known.
-    pub(super) fn sought(&self, user: &User, reference: &Use) -> SecretName {
+    pub fn target_of(&self, user: &User, reference: &Use) -> SecretName {
         self.as_known(
             &reference.secret,
             user.has_namespace || reference.secret.namespace != user.object.namespace,
@@ -98,10 +99,10 @@ impl Root {
     }
 
     /// The names of the Secrets that the root makes or uses, each with whether its namespace is known everywhere.
-    pub(super) fn placed_names(&self) -> BTreeMap<String, bool> {
-        let made = self.held_makers().map(|held| held.target);
+    pub fn placed_names(&self) -> BTreeMap<String, bool> {
+        let made = self.makers_with_targets().map(|entry| entry.target);
         let mut names = BTreeMap::new();
-        for secret in made.chain(self.references().into_iter().map(|(_, sought)| sought)) {
+        for secret in made.chain(self.references().into_iter().map(|(_, target)| target)) {
             *names.entry(self.unhashed(&secret).name).or_insert(true) &= !is_unknown(&secret.namespace);
         }
         names
@@ -120,43 +121,44 @@ impl Root {
         }
     }
 
-    fn estates(&self) -> impl Iterator<Item = &Estate> {
-        std::iter::once(&self.estate).chain(self.unbuilt.as_deref())
+    fn all_facts(&self) -> impl Iterator<Item = &Facts> {
+        std::iter::once(self.facts()).chain(self.unbuilt.as_deref())
     }
 
     /// The Secrets that the root's references name, each as written and as far as it is known.
     fn references(&self) -> BTreeSet<(&SecretName, SecretName)> {
-        let users = self.estates().flat_map(|estate| estate.users.values());
-        let named = users.flat_map(|user| user.uses.iter().map(|it| (&it.secret, self.sought(user, it))));
-        let others = self.estates().flat_map(|estate| &estate.unnamed_references);
+        let users = self.all_facts().flat_map(|facts| facts.users.iter());
+        let named = users.flat_map(|user| user.uses.iter().map(|it| (&it.secret, self.target_of(user, it))));
+        let others = self.all_facts().flat_map(|facts| &facts.users.unnamed_references);
         named.chain(others.map(|secret| (secret, self.as_known(secret, true)))).collect()
     }
 }
 
 /// Gives each root the possible makers of its Secrets. Returns all makers that may be in use, as (id of the object, name of
 /// the Secret).
-pub(super) fn assign(roots: &mut [Root]) -> HashSet<(usize, String)> {
-    let makers = || roots.iter().filter(|root| !root.estate.is_literal()).flat_map(Root::held_makers);
+pub(crate) fn assign(roots: &mut [Root]) -> HashSet<(usize, String)> {
+    let makers =
+        || roots.iter().filter(|root| !root.facts().is_literal()).flat_map(Root::makers_with_targets);
     let all = Index::new(makers());
-    let merging = Index::new(makers().filter(|held| held.maker.role == Role::Merges));
+    let merging = Index::new(makers().filter(|entry| entry.maker.role == Role::Merges));
     let (mut assigned, mut used) = (Vec::new(), HashSet::new());
     for root in roots.iter() {
-        let own = Index::new(root.held_makers().filter(|_| !root.estate.is_literal()));
+        let own = Index::new(root.makers_with_targets().filter(|_| !root.facts().is_literal()));
         let mut possible = BTreeMap::<SecretName, Possible>::new();
-        for (secret, sought) in root.references() {
+        for (secret, target) in root.references() {
             // As with known makers, a root that creates a Secret takes only merged keys from other roots.
             let indexes =
-                if root.estate.own_makers(secret).is_empty() { vec![&all] } else { vec![&own, &merging] };
-            for held in indexes.into_iter().flat_map(|index| index.makers_for(root, secret, &sought)) {
-                possible.entry(secret.clone()).or_default().add(held.maker);
-                used.insert((held.maker.object.id, held.maker.secret.as_str()));
+                if root.facts().own_makers(secret).is_empty() { vec![&all] } else { vec![&own, &merging] };
+            for entry in indexes.into_iter().flat_map(|index| index.makers_for(root, secret, &target)) {
+                possible.entry(secret.clone()).or_default().add(entry.maker);
+                used.insert((entry.maker.object.id, entry.maker.secret.as_str()));
             }
         }
         assigned.push(possible);
     }
     let used = used.into_iter().map(|(id, name)| (id, name.to_owned())).collect();
     for (root, possible) in roots.iter_mut().zip(assigned) {
-        root.estate.possible = possible;
+        root.estate.facts.links.possible = possible;
     }
     used
 }

@@ -1,0 +1,108 @@
+//! Carries unknowns across `--base`: what the scan sees in only one of the two revisions is not thereby added or removed.
+
+use std::collections::HashMap;
+
+use super::BaseRoot;
+use crate::rules::scan::roots::possible::Index;
+use crate::rules::scan::roots::{Root, Roots};
+use crate::rules::scan::unknown::{Unknown, Unknowns};
+use crate::rules::scan::{Finding, ObjectRef, Row, ScanReason, SecretName};
+
+/// How the unknowns of the two revisions differ.
+pub(crate) struct UnknownsDiff<'a> {
+    /// The roots with unknowns that the base revision did not have, with those unknowns.
+    added: Vec<(&'a Root, Unknowns)>,
+    /// The roots that had unknowns or placeholders in the base revision which are gone, by id, with those unknowns.
+    resolved: HashMap<&'a str, (&'a Root, Unknowns)>,
+    /// The makers that the base revision did not have, or with another target.
+    new_makers: Index<'a>,
+}
+
+impl<'a> UnknownsDiff<'a> {
+    /// `bases` has the base version of each root, by the root's id.
+    pub fn new(roots: &'a Roots, bases: &HashMap<&str, &BaseRoot>) -> Self {
+        let none = BaseRoot::default();
+        let (mut added, mut resolved, mut new_makers) = (Vec::new(), HashMap::new(), Vec::new());
+        for root in roots.iter().filter(|root| !root.facts().is_literal()) {
+            let base = bases.get(root.id.as_str()).copied().unwrap_or(&none);
+            let new = root.unknowns.without(&base.unknowns);
+            if !new.is_empty() {
+                added.push((root, new));
+            }
+            let gone = base.unknowns.without(&root.unknowns);
+            let mut names = root.placed_names().into_iter();
+            let is_newly_placed = names.any(|(name, is_placed)| is_placed && base.unplaced.contains(&name));
+            if !gone.is_empty()
+                || is_newly_placed
+                || !base.placeholders.is_subset(&root.facts().placeholders())
+            {
+                resolved.insert(root.id.as_str(), (root, gone));
+            }
+            let makers = root.makers_with_targets();
+            new_makers.extend(makers.filter(|it| !base.targets.contains(&root.unhashed(&it.target))));
+        }
+        Self { added, resolved, new_makers: Index::new(new_makers.into_iter()) }
+    }
+
+    /// Whether the maker that a Secret of `root` had in the base revision may only be hidden by a new unknown. `holder` is the
+    /// root that had the maker, or `None` if that root is gone.
+    pub fn may_hide_maker(&self, root: &Root, row: &Row<'_>, holder: Option<&Root>) -> bool {
+        let hides = |(other, new): &(&Root, Unknowns)| {
+            if std::ptr::eq(*other, root) || holder.is_some_and(|holder| std::ptr::eq(*other, holder)) {
+                return new.may_hide_makers() || new.has(&[Unknown::Chart]);
+            }
+            // A root is gone, too, if the root that deploys it can no longer be read or built.
+            let may_deploy_holder = holder.is_none() && new.may_hide_makers();
+            may_deploy_holder || new.has(&[Unknown::File]) && root.borrows_from(other)
+        };
+        let mut target =
+            row.users.iter().flat_map(|(user, uses)| uses.iter().map(|it| root.target_of(user, it)));
+        self.added.iter().any(hides)
+            || target.any(|target| self.new_makers.makers_for(root, row.secret, &target).next().is_some())
+    }
+
+    /// Whether the base revision may have had a name or a key that the scan sees only now. If so, none is known to be new.
+    pub fn has_resolved(&self) -> bool {
+        !self.resolved.is_empty()
+    }
+
+    /// Whether a finding that the base revision did not show may have been hidden there by something unknown.
+    pub fn may_be_older(
+        &self,
+        root: &Root,
+        base: &BaseRoot,
+        finding: &Finding,
+        row: Option<&Row<'_>>,
+    ) -> bool {
+        let own = self.resolved.get(root.id.as_str()).map(|(_, gone)| gone);
+        if self.resolved.is_empty() || finding.reason == ScanReason::MakerRemoved {
+            return false;
+        }
+        if own.is_some_and(Unknowns::may_change_objects) {
+            return true;
+        }
+        let mut others = self.resolved.values();
+        // `MakerLeftOut` rests on a maker in a root that this one does not borrow from.
+        let rests_on_any_root = finding.reason == ScanReason::MakerLeftOut;
+        let was_hidden_nearby =
+            own.is_some() || rests_on_any_root || others.any(|(other, _)| root.borrows_from(other));
+        // The scan of the base revision missed a root altogether if it could not read the object that deploys it.
+        let is_new_root = base.inventory.is_empty();
+        let was_unread = |(_, gone): &(&Root, Unknowns)| gone.has(&[Unknown::File, Unknown::Names]);
+        let was_unseen = own.is_some() || is_new_root && self.resolved.values().any(was_unread);
+        let secret = finding.secret.as_ref().map(|secret| root.unhashed(secret));
+        let was_not_evaluated = |object: &ObjectRef| match (base.references_of(object), &secret) {
+            (Some(references), Some(secret)) => {
+                let was_unplaced = base.unplaced.contains(&secret.name);
+                let is_same =
+                    |old: &SecretName| old.may_be(secret) || was_unplaced && old.name == secret.name;
+                was_hidden_nearby && references.iter().any(|it| !it.is_evaluated && is_same(&it.secret))
+            }
+            _ => was_unseen,
+        };
+        match row.filter(|_| finding.is_about_missing_secret()) {
+            Some(row) => row.users.iter().any(|(user, _)| was_not_evaluated(&user.object)),
+            None => was_not_evaluated(&finding.object),
+        }
+    }
+}

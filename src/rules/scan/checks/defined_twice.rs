@@ -1,0 +1,18 @@
+//! `MakerDefinedTwice`: two manifests define the same maker with different content, so the first has no effect.
+
+use super::Scope;
+use crate::rules::scan::collect::definitions::Redefinition;
+use crate::rules::scan::{Finding, ScanReason};
+
+pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
+    scope.facts.definitions.redefinitions.iter().map(finding).collect()
+}
+
+fn finding(Redefinition { earlier, later, secret, loses_secret }: &Redefinition) -> Finding {
+    let loss = if *loses_secret { format!(", so {secret} is never made") } else { String::new() };
+    let summary =
+        format!("{later} is defined twice with different content. Only this one, the last, counts{loss}");
+    Finding::warning(ScanReason::MakerDefinedTwice, later, summary, "rename or remove one of them")
+        .about(secret, None)
+        .related_to(Some(earlier))
+}

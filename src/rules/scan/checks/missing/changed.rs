@@ -1,0 +1,62 @@
+//! With `--base`, explains a missing Secret by what the change did.
+
+use super::{Case, Explanation};
+use crate::go::quote::quote_bounded;
+use crate::rules::scan::base::Change;
+use crate::rules::scan::roots::Root;
+use crate::rules::scan::{ScanReason, SecretName};
+
+/// The change removes the object that created the Secret.
+pub(super) fn maker_removed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
+    let (root, change) = (scope.root, scope.change?);
+    let (maker, _) = change.base_maker(root, row.secret)?;
+    let secret = root.unhashed(row.secret);
+    if scope.facts.presumptions.of_secret(row.secret).is_some()
+        && !change.base_of(root).presumed.contains(&secret)
+    {
+        // The change also adds a Job or an operator that probably creates the Secret now.
+        return None;
+    }
+    if change.baseline.missing.contains(&secret) && root.hashed_names.values().any(|it| *it == secret.name) {
+        // The generator is still there, and the reference lacked its hash in the base revision too.
+        return None;
+    }
+    let remedy = "restore the maker or remove the reference; if something else makes the Secret now, declare it with \
+                  --made-elsewhere";
+    let explanation = Explanation::new(ScanReason::MakerRemoved, remedy.to_owned());
+    Some(explanation.opening_with("the change removes what makes").related_to(maker))
+}
+
+/// The change adds the reference, and also a Secret that nothing uses. The author probably meant them to be the same.
+pub(super) fn new_unused_maker(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
+    let root = scope.root;
+    let change = scope.change.filter(|change| is_new_name(change, root, row.secret))?;
+    let (_, maker) = change.new_makers_near(root, row.secret).find(|(holder, maker)| {
+        let is_in_reach = !root.unknowns.may_hide_makers() && root.shares_environment_with(holder);
+        (std::ptr::eq(root, *holder) || is_in_reach)
+            && row.is_served_by(maker.keys.as_ref(), maker.type_.as_deref())
+    })?;
+    let made = if maker.secret == row.secret.name {
+        format!("it in namespace {}", quote_bounded(&maker.target().namespace))
+    } else {
+        quote_bounded(&maker.secret)
+    };
+    let remedy = format!("the new {} makes {made}, and nothing uses that: is it meant?", maker.object);
+    Some(Explanation::new(ScanReason::SimilarSecret, remedy).related_to(&maker.object))
+}
+
+/// The name is one edit away from a name that the namespace had in the base revision and still has.
+pub(super) fn mistyped_name(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
+    let change = scope.change.filter(|change| is_new_name(change, scope.root, row.secret))?;
+    let meant = quote_bounded(change.spellings.meant_name(scope.root, row.secret)?);
+    let remedy = format!("the name is new, and the namespace already has {meant}: is that meant?");
+    Some(Explanation::new(ScanReason::SimilarSecret, remedy))
+}
+
+/// Whether the base revision neither made nor missed the Secret, and no object is presumed to create it.
+fn is_new_name(change: &Change<'_>, root: &Root, secret: &SecretName) -> bool {
+    !change.baseline.missing.contains(secret)
+        && change.base_maker(root, secret).is_none()
+        && !root.facts().is_presumed(secret)
+        && !root.facts().is_unknown_text(&secret.name)
+}

@@ -1,0 +1,40 @@
+//! Gives advice for a missing Secret that has no better explanation.
+
+use super::{Case, Explanation};
+use crate::rules::scan::Presence;
+use crate::rules::scan::collect::Facts;
+use crate::rules::scan::makers::{Maker, Role};
+
+#[expect(clippy::unnecessary_wraps, reason = "all explanations have this signature")]
+pub(super) fn advice(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
+    if let Some(maker) = row.makers.first().or(row.ineffective.first()) {
+        return Some(Explanation::advice(why_not_made(scope.facts, maker)).related_to(&maker.object));
+    }
+    Some(Explanation::advice(match row.presumed {
+        Some(presumed) => format!("if {presumed} makes it, declare it with --made-elsewhere"),
+        None if row.presence == Presence::Absent => "create the Secret, or correct the name".to_owned(),
+        None => "add what makes it, correct the name, or declare it with --made-elsewhere".to_owned(),
+    }))
+}
+
+/// Says why the Secret of `maker` does not exist.
+pub(super) fn why_not_made(facts: &Facts, maker: &Maker) -> String {
+    let object = &maker.object;
+    if let Some(cause) = facts.cluster.failures.cause(object) {
+        if facts.settings.is_cluster {
+            return format!("{object} should make it, but reports a failure: {cause}");
+        }
+        if facts.cluster.failed_makers.contains(&object.id) {
+            return format!("{object} has failed in the cluster, and the input does not change it: {cause}");
+        }
+    }
+    match maker.role {
+        Role::Merges => {
+            format!("{object} only writes into a Secret that exists; let it create the Secret")
+        }
+        Role::WhileMounted => {
+            format!("{object} makes it only while a Pod mounts that class; mount it as a volume")
+        }
+        Role::Creates | Role::Owns => format!("{object} should make it; its status says why it does not"),
+    }
+}

@@ -1,0 +1,173 @@
+//! The second stage of a scan: the checks. Each module reads the collected facts, and reports one kind of mistake.
+//!
+//! A check reports what the facts show. If something that the scan could not read may refute it, its entry in [`CHECKS`] names
+//! that [`Premise`], and `grade` decides.
+
+mod container_start;
+mod defined_twice;
+mod failing_maker;
+mod file_not_mounted;
+mod gitops;
+mod host_not_covered;
+mod implausible_value;
+mod key_not_made;
+mod maker_conflict;
+pub(super) mod missing;
+mod new_reference;
+mod not_injected;
+mod pull_secret;
+mod refused_secret;
+mod sealed_secret;
+mod stale_pods;
+mod template_field;
+mod value_changes;
+pub(super) mod wording;
+
+use serde_json::Value;
+
+use self::missing::MissingSecret;
+use super::base::Change;
+use super::collect::Facts;
+use super::collect::users::Collected;
+use super::handling::Deployment;
+use super::makers::{Maker, has_row};
+use super::roots::{Root, Roots};
+use super::{Finding, ObjectRef, Row, SecretName};
+
+/// All checks. The findings about an object are reported in this order.
+const CHECKS: &[Check] = &[
+    Check::Object(template_field::check),
+    Check::Object(sealed_secret::check),
+    Check::Object(refused_secret::check),
+    Check::Object(not_injected::variables),
+    Check::Object(container_start::mounts),
+    Check::Object(file_not_mounted::unmounted_volumes),
+    Check::Object(gitops::forced),
+    Check::Object(gitops::substituted),
+    Check::Object(gitops::not_decrypted),
+    Check::Root(defined_twice::check, &[]),
+    Check::Root(not_injected::opt_in, &[]),
+    Check::Root(implausible_value::check, &[]),
+    Check::Root(file_not_mounted::missing_files, &[]),
+    Check::Root(stale_pods::check, &[]),
+    Check::Missing(missing::check),
+    Check::Root(failing_maker::check, &[]),
+    Check::Root(host_not_covered::check, &[]),
+    Check::Root(pull_secret::failed_pulls, &[]),
+    Check::Root(value_changes::check, &[]),
+    Check::Root(new_reference::mistyped_keys, &[Premise::BaseIsKnown]),
+    Check::Root(new_reference::mistyped_texts, &[Premise::BaseIsKnown, Premise::NamesAreKnown]),
+    Check::Root(new_reference::without_maker, &[]),
+    Check::Secret(maker_conflict::check),
+    Check::Secret(key_not_made::check),
+    Check::Secret(pull_secret::ignored),
+    Check::Secret(container_start::variables),
+];
+
+/// The entry point of a check, by what it looks at.
+enum Check {
+    /// Looks at one object, with all its fields. Later objects are not collected yet.
+    Object(fn(&Manifest<'_>) -> Vec<Finding>),
+    /// Looks at a whole root. The findings count only if all premises hold.
+    Root(fn(&Scope<'_>) -> Vec<Finding>, &'static [Premise]),
+    /// Explains the Secrets that nothing creates.
+    Missing(for<'a> fn(&Scope<'a>) -> Vec<MissingSecret<'a>>),
+    /// Looks at one Secret that some object requires.
+    Secret(fn(&Scope<'_>, &Row<'_>) -> Vec<Finding>),
+}
+
+/// What a check takes for granted when it concludes something from an absence.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Premise {
+    /// No file or build step of the root was skipped.
+    RootIsKnown,
+    /// The root has no makers besides those that were read.
+    MakersAreKnown,
+    /// All files of the root's environment were read, and no skipped step renames an object.
+    FilesAreRead,
+    /// Like `FilesAreRead`, and all templates were rendered. So every name of a Secret was seen.
+    NamesAreKnown,
+    /// Whatever the scan sees now, it would have seen in the base revision too.
+    BaseIsKnown,
+}
+
+/// The input of a check of one object.
+#[derive(Clone, Copy)]
+pub(super) struct Manifest<'a> {
+    pub object: &'a Value,
+    pub reference: &'a ObjectRef,
+    pub collected: &'a Collected,
+    /// `None` for an object from the cluster, or from a chart that nothing deploys.
+    pub deployment: Option<Deployment<'a>>,
+    pub facts: &'a Facts,
+}
+
+impl<'a> Manifest<'a> {
+    /// The Secrets that the object creates, if its kind is known to create Secrets.
+    fn makers(&self) -> &'a [Maker] {
+        let is_maker = has_row(self.reference.group(), &self.reference.kind);
+        if is_maker { self.facts.makers.of_object(self.reference) } else { &[] }
+    }
+
+    /// The first Secret that the object creates.
+    fn secret(&self) -> Option<SecretName> {
+        self.makers().first().map(Maker::target)
+    }
+}
+
+/// The input of a check of a root.
+#[derive(Clone, Copy)]
+pub(super) struct Scope<'a> {
+    pub facts: &'a Facts,
+    /// The Secrets that the root uses, sorted.
+    pub rows: &'a [Row<'a>],
+    pub root: &'a Root,
+    pub roots: &'a Roots,
+    /// `None` without `--base`.
+    pub change: Option<&'a Change<'a>>,
+}
+
+/// A result of a check, before grading.
+pub(super) enum Draft<'a> {
+    Finding(Box<Finding>, &'static [Premise]),
+    Missing(MissingSecret<'a>),
+}
+
+impl Draft<'_> {
+    pub fn new(finding: Finding, premises: &'static [Premise]) -> Self {
+        Self::Finding(Box::new(finding), premises)
+    }
+}
+
+/// Runs the checks of one object.
+pub(super) fn of_object(manifest: &Manifest<'_>) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for check in CHECKS {
+        if let Check::Object(check) = check {
+            findings.append(&mut check(manifest));
+        }
+    }
+    findings
+}
+
+/// Runs the checks of a root, and then those of each Secret.
+pub(super) fn of_root<'a>(scope: &Scope<'a>) -> Vec<Draft<'a>> {
+    let mut drafts = Vec::new();
+    for check in CHECKS {
+        match check {
+            Check::Root(check, premises) => {
+                drafts.extend(check(scope).into_iter().map(|it| Draft::new(it, premises)));
+            }
+            Check::Missing(check) => drafts.extend(check(scope).into_iter().map(Draft::Missing)),
+            Check::Object(_) | Check::Secret(_) => {}
+        }
+    }
+    for row in scope.rows.iter().filter(|row| row.is_required()) {
+        for check in CHECKS {
+            if let Check::Secret(check) = check {
+                drafts.extend(check(scope, row).into_iter().map(|it| Draft::new(it, &[])));
+            }
+        }
+    }
+    drafts
+}

@@ -1,0 +1,86 @@
+//! With `--base`, checks the new references that no maker can confirm or refute.
+
+use std::collections::BTreeSet;
+
+use super::Scope;
+use super::wording::needed;
+use crate::go::quote::quote_bounded;
+use crate::rules::scan::base::BaseRoot;
+use crate::rules::scan::references::Confidence;
+use crate::rules::scan::roots::Root;
+use crate::rules::scan::{Evaluation, Finding, Row, ScanReason, Use};
+
+/// `KeyNotMade`: a new key of a Secret whose keys are unknown is one edit away from a key that is already taken from it.
+pub(super) fn mistyped_keys(&Scope { rows, root, change, .. }: &Scope<'_>) -> Vec<Finding> {
+    let Some(change) = change else { return Vec::new() };
+    let mut findings = Vec::new();
+    for row in rows.iter().filter(|row| row.keys.is_none()) {
+        let secret = root.unhashed(row.secret);
+        for (user, uses) in &row.users {
+            let taken = uses.iter().filter(|used| !used.optional).filter_map(|used| used.key.as_deref());
+            for key in taken.filter(|key| !row.lists(key)).collect::<BTreeSet<_>>() {
+                let Some(meant) = change.spellings.meant_key(root, &secret, key) else { continue };
+                let summary = format!(
+                    "{} takes the new key {} of {}, whose keys are not known",
+                    user.object,
+                    quote_bounded(key),
+                    row.secret
+                );
+                let remedy =
+                    format!("the key {} is already taken from it: is that meant?", quote_bounded(meant));
+                let finding = Finding::warning(ScanReason::KeyNotMade, &user.object, summary, &remedy);
+                findings.push(finding.about(row.secret, Some(key)));
+            }
+        }
+    }
+    findings
+}
+
+/// `SimilarSecret`, for the fields that count as references only if they name a known Secret. Such a field may hold a password,
+/// so the message quotes neither its text nor the name that is one edit away from it.
+pub(super) fn mistyped_texts(&Scope { facts, root, change, .. }: &Scope<'_>) -> Vec<Finding> {
+    let Some(change) = change else { return Vec::new() };
+    let is_near_miss = |used: &&Use| {
+        used.origin.confidence >= Confidence::Weak
+            && !used.optional
+            && change.spellings.meant_name(root, &used.secret).is_some()
+            && facts.makers_of(&used.secret).0.is_empty()
+            && facts.declarations(&used.secret, &[]).next().is_none()
+            && !facts.context.config_maps.contains(&used.secret)
+            && !facts.is_presumed(&used.secret)
+    };
+    let mut findings = Vec::new();
+    for user in facts.users.iter() {
+        let secrets: BTreeSet<_> = user.uses.iter().filter(is_near_miss).map(|used| &used.secret).collect();
+        for secret in secrets {
+            let summary = format!(
+                "a new text in {} names no Secret, but is one edit away from the name of a Secret in the namespace",
+                user.object
+            );
+            let remedy = "if the field names a Secret, check its spelling";
+            let finding = Finding::warning(ScanReason::SimilarSecret, &user.object, summary, remedy);
+            findings.push(finding.about(secret, None));
+        }
+    }
+    findings
+}
+
+/// `MakerUnknown`: the change adds the first reference to a Secret that nothing creates.
+pub(super) fn without_maker(&Scope { rows, root, change, .. }: &Scope<'_>) -> Vec<Finding> {
+    let Some(change) = change else { return Vec::new() };
+    let is_new =
+        |row: &&Row<'_>| row.evaluation() == Evaluation::NoMaker && change.is_newly_required(root, row);
+    rows.iter().filter(is_new).filter_map(|row| maker_unknown(root, change.base_of(root), row)).collect()
+}
+
+fn maker_unknown(root: &Root, base: &BaseRoot, row: &Row<'_>) -> Option<Finding> {
+    let (user, _) = row.most_affected()?;
+    let named: BTreeSet<_> = user.uses.iter().map(|used| root.unhashed(&used.secret).name).collect();
+    let before = base.references_of(&user.object).unwrap_or_default();
+    let dropped = before.iter().map(|it| &it.secret).find(|secret| !named.contains(&secret.name));
+    let remedy = "--made-elsewhere declares what something else makes; --server looks in your cluster";
+    let hint =
+        dropped.map(|dropped| format!(". {} no longer names {dropped}", user.object)).unwrap_or_default();
+    let summary = format!("nothing in the input makes {}{hint}", needed(row, user));
+    Some(Finding::note(ScanReason::MakerUnknown, &user.object, summary, remedy).about(row.secret, None))
+}

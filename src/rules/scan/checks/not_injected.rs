@@ -1,0 +1,72 @@
+//! `NotInjected` and `ContractUnknown`: the Pods of a workload do not get the variables that a contract should inject.
+
+use super::{Manifest, Scope};
+use crate::api::secret_contract::effective::WorkloadKind;
+use crate::go::quote::quote_bounded;
+use crate::rules::injection::{self, Coverage, Error};
+use crate::rules::scan::{Finding, ObjectRef, ScanReason};
+
+/// Reports why the webhook would refuse the Pods of a workload.
+pub(super) fn variables(&Manifest { reference, collected, facts, .. }: &Manifest<'_>) -> Vec<Finding> {
+    let finding = |error: &Error| match error {
+        Error::UnknownContract(name) if facts.injection.may_be_unseen(&reference.namespace, name) => {
+            Some(unknown_contract(reference, name))
+        }
+        // `opt_in` reports this error.
+        Error::NoAnnotation(_) => None,
+        _ => Some(not_injected(reference, error)),
+    };
+    collected.injection_errors.iter().filter_map(finding).collect()
+}
+
+/// Reports workloads that lack the label or annotation for injection, or whose namespace the webhook does not cover.
+pub(super) fn opt_in(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for (namespace, contracts) in &facts.injection.contracts {
+        for (name, contract) in contracts {
+            for (kind, workload) in contract.workloads() {
+                let group = if WorkloadKind::from_word(kind).is_batch() { "batch" } else { "apps" };
+                let identity = [group, kind, namespace, workload].map(str::to_owned);
+                let Some(user) = facts.users.by_identity.get(&identity) else { continue };
+                if facts.users.only_in_cluster.contains(&identity)
+                    && !facts.injection.has_contract(namespace, name)
+                {
+                    // Both the workload and the contract come from the cluster, so the scanned manifests are not at
+                    // fault.
+                    continue;
+                }
+                let errors = injection::missing_opt_in(&user.injection, name);
+                findings.extend(errors.iter().map(|error| not_injected(&user.object, error)));
+            }
+        }
+    }
+    let own = facts
+        .users
+        .by_identity
+        .iter()
+        .filter(|(identity, _)| !facts.users.only_in_cluster.contains(*identity));
+    for (_, user) in own.filter(|(_, user)| user.injection.is_labelled()) {
+        let namespace = &user.object.namespace;
+        let coverage = facts.injection.coverage.get(namespace).copied();
+        let error = coverage.unwrap_or_else(|| Coverage::as_shipped(namespace)).error();
+        findings.extend(error.map(|error| not_injected(&user.object, &error)));
+    }
+    findings
+}
+
+fn not_injected(workload: &ObjectRef, error: &Error) -> Finding {
+    let summary = match workload.kind.as_str() {
+        "Pod" => format!("{workload} {error}"),
+        _ => format!("{workload} {}", error.of_workload()),
+    };
+    Finding::error(ScanReason::NotInjected, workload, summary, error.remedy())
+}
+
+fn unknown_contract(workload: &ObjectRef, name: &str) -> Finding {
+    let name = quote_bounded(name);
+    let summary = format!(
+        "{workload} names SecretContract {name}, which is not known, so its variables are not checked"
+    );
+    let remedy = "add the contract to the input; --server looks in your cluster, if you may list contracts";
+    Finding::note(ScanReason::ContractUnknown, workload, summary, remedy)
+}

@@ -1,0 +1,76 @@
+//! `SecretNotMade`: the API server would refuse a Secret, whether or not anything uses it.
+
+use super::Manifest;
+use crate::format::{dns_subdomain, secret_key};
+use crate::go::quote::quote_bounded;
+use crate::rules::scan::makers::{Maker, Reach};
+use crate::rules::scan::{Finding, ScanReason};
+
+/// The types that require keys. A Secret of such a type needs one key of each inner list.
+const REQUIRED_KEYS: [(&str, &[&[&str]]); 5] = [
+    ("kubernetes.io/basic-auth", &[&["username", "password"]]),
+    ("kubernetes.io/dockercfg", &[&[".dockercfg"]]),
+    ("kubernetes.io/dockerconfigjson", &[&[".dockerconfigjson"]]),
+    ("kubernetes.io/ssh-auth", &[&["ssh-privatekey"]]),
+    ("kubernetes.io/tls", &[&["tls.crt"], &["tls.key"]]),
+];
+
+pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
+    if manifest.facts.settings.is_cluster {
+        return Vec::new();
+    }
+    manifest.makers().iter().filter_map(refusal).collect()
+}
+
+/// Returns an error if the API server would refuse the Secret of `maker`.
+pub(super) fn refusal(maker: &Maker) -> Option<Finding> {
+    if maker.reach != Reach::Namespace || maker.is_byproduct {
+        return None;
+    }
+    let flaws: Vec<_> = [invalid_name(maker), missing_keys(maker)].into_iter().flatten().collect();
+    if flaws.is_empty() {
+        return None;
+    }
+    let (flaws, remedies): (Vec<_>, Vec<_>) = flaws.into_iter().unzip();
+    let secret = maker.target();
+    let subject = if maker.object.kind == "Secret" {
+        secret.to_string()
+    } else {
+        format!("{secret} of {}", maker.object)
+    };
+    let summary = format!("the API server refuses {subject}: {}", flaws.join(", and "));
+    Some(
+        Finding::error(ScanReason::SecretNotMade, &maker.object, summary, &remedies.join("; "))
+            .about(&secret, None),
+    )
+}
+
+/// Returns the flaw of an invalid name, and its remedy.
+fn invalid_name(maker: &Maker) -> Option<(String, &'static str)> {
+    let name = &maker.secret;
+    // A script may replace a name such as `db-ENV`, `__name__` or `<name>` before it applies the manifest.
+    let may_be_placeholder = !secret_key(name).is_empty()
+        || name.contains("__")
+        || name.as_bytes().windows(2).any(|pair| pair.iter().all(u8::is_ascii_uppercase));
+    if may_be_placeholder || dns_subdomain(name).is_empty() {
+        return None;
+    }
+    let remedy = "use only lower-case letters and digits, with - or . between them";
+    Some(("its name is not valid".to_owned(), remedy))
+}
+
+/// Returns the flaw of a Secret that lacks a key which its type requires, and its remedy.
+fn missing_keys(maker: &Maker) -> Option<(String, &'static str)> {
+    let keys = maker.keys.as_ref()?;
+    let (type_, required) = REQUIRED_KEYS.iter().find(|(type_, _)| maker.type_.as_deref() == Some(type_))?;
+    // An invalid key has a placeholder, and may become the required one.
+    if keys.iter().any(|key| !secret_key(key).is_empty()) {
+        return None;
+    }
+    let missing = required.iter().filter(|choices| choices.iter().all(|key| !keys.contains(*key)));
+    let quoted =
+        |choices: &&[&str]| choices.iter().map(|key| quote_bounded(key)).collect::<Vec<_>>().join(" or ");
+    let missing: Vec<_> = missing.map(quoted).collect();
+    missing.first()?;
+    Some((format!("the type {type_} requires {}", missing.join(" and ")), "add the key, or change the type"))
+}

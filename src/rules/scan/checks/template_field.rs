@@ -1,0 +1,33 @@
+//! `TemplateFieldMissing`: the template of an ExternalSecret reads a field that is not fetched.
+
+use super::Manifest;
+use crate::go::quote::quote_bounded;
+use crate::rules::scan::unknown::may_be;
+use crate::rules::scan::{Finding, ScanReason, template};
+use crate::rules::suggestion::nearest;
+
+pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
+    let &Manifest { object, reference, facts, .. } = manifest;
+    if !reference.is_external_secret() {
+        return Vec::new();
+    }
+    let Some(secret) = manifest.secret() else { return Vec::new() };
+    let mut findings = Vec::new();
+    let fetched = template::fetched(object);
+    for (key, field) in template::unknown_fields(object) {
+        if fetched.iter().any(|name| facts.is_unknown_text(name) && may_be(name, field)) {
+            continue;
+        }
+        let (quoted, shown) = (quote_bounded(key), quote_bounded(&format!(".{field}")));
+        let summary = format!(
+            "the template of {reference} reads {shown} for the key {quoted}, but spec.data does not fetch it"
+        );
+        let remedy = match nearest(field, fetched.iter().copied()).map(quote_bounded) {
+            Some(meant) => format!("is {meant} meant? Write {{{{ index . {meant} }}}}"),
+            None => "add it to spec.data, or correct the template".to_owned(),
+        };
+        let finding = Finding::error(ScanReason::TemplateFieldMissing, reference, summary, &remedy);
+        findings.push(finding.about(&secret, Some(key)));
+    }
+    findings
+}

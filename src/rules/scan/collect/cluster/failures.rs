@@ -1,0 +1,98 @@
+//! Collects the makers, such as ExternalSecrets, whose status says that they cannot write their Secret.
+//!
+//! A condition's message may quote a Secret's value, so only its reason is kept.
+
+use std::collections::HashMap;
+
+use serde_json::Value;
+
+use crate::rules::scan::{Identity, ObjectRef, items_at, word_at};
+
+/// The maximum length of a reason that is printed.
+const MAX_REASON: usize = 64;
+/// The conditions that report a failure when they are False. A Certificate whose renewal fails stays Ready until it expires,
+/// and reports the failure in `Issuing`.
+const CONDITIONS: [&str; 3] = ["Ready", "Synced", "Issuing"];
+
+/// The makers, stores and issuers that report a failure.
+#[derive(Debug, Default)]
+pub(crate) struct Failures(HashMap<Identity, Failure>);
+
+#[derive(Debug)]
+struct Failure {
+    reason: Option<String>,
+    /// The store or issuer from which a maker gets its values.
+    source: Option<ObjectRef>,
+}
+
+impl Failures {
+    pub(crate) fn add(&mut self, object: &Value, reference: &ObjectRef) {
+        if !reports_on_its_secret(reference) && !is_source(reference) {
+            return;
+        }
+        let is_failure = |condition: &&Value| {
+            word_at(condition, "/type").is_some_and(|type_| CONDITIONS.contains(&type_))
+                && word_at(condition, "/status") == Some("False")
+        };
+        let Some(condition) = items_at(object, "/status/conditions").find(is_failure) else { return };
+        let reason = word_at(condition, "/reason").filter(|reason| is_reason(reason));
+        let failure = Failure { reason: reason.map(str::to_owned), source: source_of(object, reference) };
+        self.0.insert(reference.identity(), failure);
+    }
+
+    /// Says why `maker` fails, as far as the statuses in the cluster show. `None` if it reports no failure.
+    pub(crate) fn cause(&self, maker: &ObjectRef) -> Option<String> {
+        let failure = self.0.get(&maker.identity())?;
+        let failing_source =
+            failure.source.as_ref().and_then(|source| Some((source, self.0.get(&source.identity())?)));
+        let advice = match failing_source {
+            Some((source, Failure { reason: Some(reason), .. })) => {
+                format!("{source} is not Ready ({reason}); repair that first")
+            }
+            Some((source, _)) => format!("{source} is not Ready; repair that first"),
+            None if maker.kind == "SealedSecret" => {
+                "usually it cannot be decrypted, because it was sealed for another \
+                name, namespace, scope or cluster; its status has the details"
+                    .to_owned()
+            }
+            None => "its status has the details".to_owned(),
+        };
+        Some(match &failure.reason {
+            Some(reason) => format!("the reason is {reason}; {advice}"),
+            None => advice,
+        })
+    }
+}
+
+/// Whether the object exists only to write a Secret. A database cluster also makes Secrets, but fails for other causes.
+fn reports_on_its_secret(object: &ObjectRef) -> bool {
+    object.kind.ends_with("Secret") || matches!(object.kind.as_str(), "Certificate" | "OnePasswordItem")
+}
+
+fn is_source(object: &ObjectRef) -> bool {
+    matches!(object.kind.as_str(), "SecretStore" | "ClusterSecretStore" | "Issuer" | "ClusterIssuer")
+}
+
+/// Whether `text` is one word in CamelCase, as the API conventions demand. Not every controller follows them.
+fn is_reason(text: &str) -> bool {
+    text.len() <= MAX_REASON
+        && text.starts_with(|first: char| first.is_ascii_uppercase())
+        && text.chars().all(|letter| letter.is_ascii_alphabetic())
+}
+
+fn source_of(object: &Value, maker: &ObjectRef) -> Option<ObjectRef> {
+    let (field, default_kind) = match maker.kind.as_str() {
+        "ExternalSecret" => ("/spec/secretStoreRef", "SecretStore"),
+        "Certificate" => ("/spec/issuerRef", "Issuer"),
+        _ => return None,
+    };
+    let source = object.pointer(field)?;
+    let kind = word_at(source, "/kind").unwrap_or(default_kind);
+    let namespace = if kind.starts_with("Cluster") { "" } else { &maker.namespace };
+    Some(ObjectRef {
+        namespace: namespace.to_owned(),
+        kind: kind.to_owned(),
+        name: word_at(source, "/name")?.to_owned(),
+        ..maker.clone()
+    })
+}

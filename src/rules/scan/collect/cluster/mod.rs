@@ -1,0 +1,74 @@
+//! Collects what only a cluster shows: the Secrets that exist, and what objects report in their status.
+
+mod database_password;
+mod failures;
+mod hosts;
+mod pulls;
+mod running;
+mod value_changes;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+pub(crate) use self::database_password::{CHANGE_PASSWORD_FIRST, DatabasePasswords};
+pub(crate) use self::failures::Failures;
+pub(crate) use self::hosts::ANY_HOST;
+use self::hosts::ServedHosts;
+pub(crate) use self::pulls::FailedPull;
+use self::pulls::FailedPulls;
+use self::running::RunningPods;
+pub(crate) use self::value_changes::{CHECK_FOR_RANDOM_VALUES, ValueChange, changed_keys};
+use super::Facts;
+use super::content::Content;
+use crate::rules::facts::Lookup;
+use crate::rules::scan::makers::Maker;
+use crate::rules::scan::{ObjectRef, SecretName};
+
+/// What was read from the cluster. Empty without `--server`.
+#[derive(Debug, Default)]
+pub(crate) struct Cluster {
+    /// The result of reading each referenced Secret.
+    pub secrets: BTreeMap<SecretName, Lookup<Content>>,
+    /// The names of the Secrets that exist.
+    pub listed: BTreeSet<SecretName>,
+    /// Secrets that an object outside the scan's scope uses or owns. They are never suggested in place of a missing one.
+    pub reserved: BTreeSet<SecretName>,
+    /// Whether some objects could not be read. Any Secret might then be in use.
+    pub has_unread_users: bool,
+    /// The makers of the input that fail in the cluster with the same spec, by `ObjectRef::id`.
+    pub failed_makers: BTreeSet<usize>,
+    pub failures: Failures,
+    pub running: RunningPods,
+    pub database_passwords: DatabasePasswords,
+    pub hosts: ServedHosts,
+    pub pulls: FailedPulls,
+    pub value_changes: Vec<ValueChange>,
+}
+
+impl Cluster {
+    pub fn content(&self, secret: &SecretName) -> Option<&Content> {
+        match self.secrets.get(secret)? {
+            Lookup::Found(content) => Some(content),
+            _ => None,
+        }
+    }
+
+    /// Whether `makers` is not empty, and the cluster reports each of these objects as failed.
+    pub fn have_failed(&self, makers: &[&Maker]) -> bool {
+        !makers.is_empty() && makers.iter().all(|maker| self.failed_makers.contains(&maker.object.id))
+    }
+}
+
+impl Facts {
+    /// Records what an object from the cluster reports in its status, and how it depends on the values of its Secrets.
+    pub fn add_live(&mut self, object: &Value, reference: &ObjectRef) {
+        self.cluster.failures.add(object, reference);
+        self.cluster.database_passwords.add(object, reference);
+        // Manifests that are scanned with the cluster may change the hosts, the images and the Secrets.
+        if self.settings.is_cluster {
+            self.cluster.hosts.add(object, reference);
+            self.cluster.pulls.add(object, reference);
+        }
+    }
+}

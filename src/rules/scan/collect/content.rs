@@ -1,0 +1,68 @@
+//! Summarizes a Secret for the scan, so that its values need not stay in memory.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+use serde_json::json;
+
+use super::registry::Registry;
+use super::values::{self, Suspicion};
+use crate::api::secret_contract::EffectiveContract;
+use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
+use crate::rules::plausibility::tls;
+use crate::rules::scan::ObjectRef;
+use crate::rules::secret_contract::state::{Report, Settings, variable_error};
+
+/// A Secret's type, its key names and the problems found in its values, without the values themselves.
+#[derive(Clone, Debug)]
+pub(crate) struct Content {
+    pub type_: String,
+    pub keys: BTreeSet<String>,
+    /// The keys whose value is empty.
+    pub empty: BTreeSet<String>,
+    /// The keys that cannot be used as environment variables, each with the reason.
+    pub unfit: BTreeMap<String, &'static str>,
+    /// The keys that would fail `policy.requirePlausibleValues`.
+    pub implausible: BTreeSet<String>,
+    /// Suspicious values that the scan may warn about, by key.
+    pub suspicions: Vec<(String, Suspicion)>,
+    /// The DNS names of the certificate in `tls.crt`, if there is one.
+    pub certificate_names: Option<Vec<String>>,
+    /// The registries for which a pull Secret has a login.
+    pub registries: Vec<Registry>,
+    /// The Secret's first owner reference. Its namespace is left empty.
+    pub owner: Option<ObjectRef>,
+}
+
+impl Content {
+    /// Summarizes `secret`. Pass the current time as `plausible_at` to also find the keys that would fail
+    /// `policy.requirePlausibleValues`. Only a scan that generates contracts needs those keys.
+    pub fn of_secret(secret: SecretFacts, plausible_at: Option<Timestamp>) -> Self {
+        let entries = || secret.data.iter().map(|(key, value)| (key, value.expose()));
+        Self {
+            type_: secret.type_.clone(),
+            keys: secret.data.keys().cloned().collect(),
+            empty: entries().filter(|(_, value)| value.is_empty()).map(|(key, _)| key.clone()).collect(),
+            unfit: entries()
+                .filter_map(|(key, value)| Some((key.clone(), variable_error(key, value)?)))
+                .collect(),
+            owner: secret.owner_references.first().map(|owner| ObjectRef {
+                kind: owner.kind.clone(),
+                name: owner.name.clone(),
+                api_version: owner.api_version.clone(),
+                ..ObjectRef::default()
+            }),
+            certificate_names: tls::dns_names(&secret),
+            registries: Registry::of_secret(&secret),
+            suspicions: values::inspect(&secret),
+            implausible: plausible_at.map(|now| implausible_keys(secret, now)).unwrap_or_default(),
+        }
+    }
+}
+
+fn implausible_keys(secret: SecretFacts, now: Timestamp) -> BTreeSet<String> {
+    let contract = json!({"spec": {"policy": {"requirePlausibleValues": true}}});
+    let facts = ContractFacts::of_secret(Lookup::Found(secret));
+    let report = Report::judge(&EffectiveContract::of_object(&contract), &facts, &Settings::default(), now);
+    report.violations.into_iter().map(|violation| violation.key).collect()
+}

@@ -1,0 +1,120 @@
+//! Remembers enough of each manifest to compare it with another definition of the same object, in the input or the cluster.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+use serde_json::Value;
+
+use crate::rules::scan::makers::{Maker, Makers, has_row};
+use crate::rules::scan::{Identity, ObjectRef, SecretName, template};
+
+#[derive(Debug, Default)]
+pub(crate) struct Definitions {
+    /// The objects in the scanned manifests. They take precedence over their versions in the cluster.
+    objects: BTreeSet<Identity>,
+    /// For each maker, the [`fingerprints`] of its spec.
+    specs: HashMap<Identity, HashSet<u64>>,
+    /// For each maker, a hash of the fields that determine its Secret.
+    digests: HashMap<Identity, u64>,
+    pub redefinitions: Vec<Redefinition>,
+    /// The keys that each ExternalSecret fetches but does not write to its Secret, because its template omits them. Indexed
+    /// by `ObjectRef::id`.
+    pub replaced_keys: HashMap<usize, BTreeSet<String>>,
+}
+
+/// A maker's manifest that replaces an earlier one with other content.
+#[derive(Debug)]
+pub(crate) struct Redefinition {
+    pub earlier: ObjectRef,
+    pub later: ObjectRef,
+    /// The Secret of the earlier definition.
+    pub secret: SecretName,
+    /// Whether that leaves the Secret without a maker.
+    pub loses_secret: bool,
+}
+
+impl Definitions {
+    /// Records a manifest. `makers` already has its Secrets, in place of `replaced`.
+    pub(super) fn add(
+        &mut self,
+        object: &Value,
+        reference: &ObjectRef,
+        makers: &Makers,
+        replaced: Option<&Maker>,
+    ) {
+        self.objects.insert(reference.identity());
+        if !has_row(reference.group(), &reference.kind) || makers.of_object(reference).is_empty() {
+            return;
+        }
+        self.specs.insert(reference.identity(), fingerprints(object));
+        let mut hasher = DefaultHasher::new();
+        ["spec", "data", "stringData", "type"].map(|field| object.get(field)).hash(&mut hasher);
+        let before = self.digests.insert(reference.identity(), hasher.finish());
+        if let Some(earlier) = replaced.filter(|_| before != Some(hasher.finish())) {
+            let secret = earlier.target();
+            self.redefinitions.push(Redefinition {
+                earlier: earlier.object.clone(),
+                later: reference.clone(),
+                loses_secret: makers.of_secret(&secret.namespace, &secret.name).is_empty(),
+                secret,
+            });
+        }
+    }
+
+    /// Records the keys that the template of an ExternalSecret omits. Does nothing for other objects.
+    pub(super) fn add_template(&mut self, object: &Value, reference: &ObjectRef, makers: &Makers) {
+        if reference.is_external_secret()
+            && let Some(maker) = makers.of_object(reference).first()
+        {
+            let replaced = template::replaced_keys(object, &maker.secret);
+            if !replaced.is_empty() {
+                self.replaced_keys.insert(reference.id, replaced);
+            }
+        }
+    }
+
+    /// Whether a maker has the same spec in the cluster as in the input. The cluster's copy may have extra fields, because the
+    /// API server adds defaults.
+    pub(super) fn has_same_spec(&self, stored: &Value, reference: &ObjectRef) -> bool {
+        self.specs.get(&reference.identity()).is_some_and(|spec| spec.is_subset(&fingerprints(stored)))
+    }
+
+    /// Whether the scanned manifests also define the cluster object `stored`. For a cluster-scoped object, the manifest's
+    /// namespace is ignored, because tools such as kustomize may have added one.
+    pub(super) fn contains(&self, stored: &ObjectRef) -> bool {
+        let identity = stored.identity();
+        if !stored.namespace.is_empty() {
+            return self.objects.contains(&identity);
+        }
+        let of_kind = self.objects.range(identity..).take_while(|[_, kind, ..]| *kind == stored.kind);
+        of_kind.map(|[.., name]| name).any(|name| *name == stored.name)
+    }
+}
+
+/// Hashes each scalar and each list length in the object's `spec`, together with its field path. The resulting sets are used
+/// to test whether one spec is contained in another.
+fn fingerprints(object: &Value) -> HashSet<u64> {
+    let mut fingerprints = HashSet::new();
+    let mut pending = Vec::from_iter(object.get("spec").map(|spec| (DefaultHasher::new(), spec)));
+    while let Some((mut path, value)) = pending.pop() {
+        let below = |step: &str| {
+            let mut path = path.clone();
+            step.hash(&mut path);
+            path
+        };
+        match value {
+            Value::Null => continue,
+            Value::Object(fields) => {
+                pending.extend(fields.iter().map(|(name, value)| (below(name), value)));
+                continue;
+            }
+            Value::Array(items) => {
+                pending.extend(items.iter().enumerate().map(|(at, item)| (below(&at.to_string()), item)));
+                items.len().hash(&mut path);
+            }
+            scalar => scalar.hash(&mut path),
+        }
+        fingerprints.insert(path.finish());
+    }
+    fingerprints
+}

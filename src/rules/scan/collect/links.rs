@@ -1,0 +1,53 @@
+//! What one root gets from the other roots of its repository. The `roots` module fills this in.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::rules::scan::makers::{Maker, Role};
+use crate::rules::scan::unknown::may_be;
+use crate::rules::scan::{ObjectRef, SecretName};
+
+#[derive(Debug, Default)]
+pub(crate) struct Links {
+    pub borrowed: BTreeMap<SecretName, Borrowed>,
+    pub possible: BTreeMap<SecretName, Possible>,
+    /// Unused Secrets that other roots create. They are suggested when a Secret's name looks like a typo.
+    pub unused: BTreeMap<SecretName, Maker>,
+}
+
+/// The objects in other parts of the repository that create a Secret or merge keys into it.
+#[derive(Debug)]
+pub(crate) struct Borrowed {
+    pub makers: Vec<Maker>,
+    /// All keys that `makers` provide, or `None` if the keys of any of them are unknown.
+    pub keys: Option<BTreeSet<String>>,
+    /// Whether the user is also deployed to an environment that gets none of `makers`.
+    pub is_partial: bool,
+}
+
+/// The objects that write a Secret if a name or a namespace that is unknown turns out to be the right one.
+#[derive(Debug, Default)]
+pub(crate) struct Possible {
+    /// The first of them that would create the Secret.
+    pub creator: Option<ObjectRef>,
+    keys: BTreeSet<String>,
+    /// Whether any of them does not list its keys.
+    has_unlisted_keys: bool,
+}
+
+impl Possible {
+    pub fn add(&mut self, maker: &Maker) {
+        if self.creator.is_none() && maker.role != Role::Merges {
+            self.creator = Some(maker.object.clone());
+        }
+        self.has_unlisted_keys |= maker.keys.is_none();
+        for key in maker.keys.iter().flatten() {
+            if !self.keys.contains(key) {
+                self.keys.insert(key.clone());
+            }
+        }
+    }
+
+    pub fn may_write(&self, key: &str) -> bool {
+        self.has_unlisted_keys || self.keys.iter().any(|written| may_be(written, key))
+    }
+}

@@ -1,0 +1,186 @@
+//! The first stage of a scan: collects the facts of one root. Objects are added one at a time, and only what the checks need
+//! is kept.
+
+pub(crate) mod cluster;
+pub(super) mod content;
+pub(super) mod context;
+pub(super) mod definitions;
+pub(super) mod injection;
+pub(super) mod links;
+pub(super) mod paths;
+pub(super) mod registry;
+pub(super) mod row;
+mod supply;
+pub(super) mod user;
+pub(super) mod users;
+pub(super) mod values;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+use serde_json::Value;
+
+use self::cluster::Cluster;
+use self::content::Content;
+use self::context::Context;
+use self::definitions::Definitions;
+use self::injection::Injection;
+use self::links::Links;
+use self::user::has_condition;
+use self::users::{Collected, Source, Users};
+use super::makers::{Maker, Makers, Presumptions};
+use super::references::{Confidence, Mentions};
+use super::{Declaration, ObjectRef, SecretName};
+use crate::api::Kind;
+use crate::rules::facts::{Lookup, SecretFacts};
+
+/// The options of a scan.
+#[derive(Clone, Debug, Default)]
+pub struct Settings {
+    /// The Secrets declared with `--made-elsewhere`, which are created outside the scanned manifests.
+    pub made_elsewhere: Vec<Declaration>,
+    /// Whether `--complete` was given. If so, a Secret counts as missing unless a scanned object creates it.
+    pub is_complete: bool,
+    /// Whether the objects come from a cluster. If so, references are checked against the actual Secrets, not predicted
+    /// ones.
+    pub is_cluster: bool,
+    /// The time at which to evaluate `policy.requirePlausibleValues`. Set only if the scan generates contracts.
+    pub contracts_at: Option<Timestamp>,
+    /// The current time. Without it, no certificate is reported as expired.
+    pub now: Option<Timestamp>,
+    /// Whether a tool replaces `${NAME}` before the objects are applied.
+    pub substitutes_variables: bool,
+}
+
+/// What the scan knows about the objects of one root.
+#[derive(Debug, Default)]
+pub(crate) struct Facts {
+    pub settings: Settings,
+    pub users: Users,
+    pub makers: Makers,
+    pub definitions: Definitions,
+    pub(super) presumptions: Presumptions,
+    /// The Secrets in the scanned manifests whose values could be read.
+    pub values: BTreeMap<SecretName, Content>,
+    pub context: Context,
+    pub injection: Injection,
+    pub cluster: Cluster,
+    pub links: Links,
+}
+
+impl Facts {
+    pub fn new(settings: Settings) -> Self {
+        Self { settings, ..Self::default() }
+    }
+
+    /// Adds an object of the input. It replaces an earlier definition of the same object.
+    pub fn add(&mut self, object: &Value, reference: &ObjectRef) -> Collected {
+        if Kind::of(&reference.api_version, &reference.kind) == Some(Kind::SecretContract) {
+            self.injection.add_contract(object, reference);
+        }
+        let mut mentions = Mentions::of_object(object, reference);
+        let makers = Maker::with_outputs(object, reference, std::mem::take(&mut mentions.outputs));
+        let is_maker = !makers.is_empty();
+        let replaced = self.makers.insert(reference, makers);
+        self.context.add(object, reference);
+        self.context.mounted_classes.extend(mentions.mounted_classes.drain(..));
+        self.definitions.add_template(object, reference, &self.makers);
+        if !self.settings.is_cluster {
+            self.definitions.add(object, reference, &self.makers, replaced.first());
+            let sure = mentions.references.iter().filter(|it| it.confidence <= Confidence::MaybeUnused);
+            self.presumptions.add(object, reference, &sure.map(|it| it.secret.name.as_str()).collect());
+        }
+        let mut collected = self.add_user(object, reference, mentions, Source::Input);
+        collected.is_relevant |= is_maker;
+        collected
+    }
+
+    /// Adds a workload again, now that the contracts which inject its variables are known.
+    pub fn add_injected(&mut self, object: &Value, reference: &ObjectRef) -> Collected {
+        self.users.pod_templates -= 1;
+        self.add_user(object, reference, Mentions::of_object(object, reference), Source::Input)
+    }
+
+    /// Adds a cluster object that applying the scanned manifests could affect. Only its references to Secrets from those
+    /// manifests are kept. If the manifests also define this object, the cluster's version is ignored.
+    pub fn add_affected(&mut self, object: &Value, reference: &ObjectRef) {
+        let mut mentions = Mentions::of_object(object, reference);
+        self.context.mounted_classes.extend(mentions.mounted_classes.drain(..));
+        for it in mentions.references.iter_mut().filter(|it| it.secret.is_anywhere()) {
+            // Mark the reference as uncertain, because its namespace is unknown. It may point to an unrelated Secret that
+            // has the same name as one in the manifests.
+            it.confidence = it.confidence.max(Confidence::Weak);
+        }
+        self.add_user(object, reference, mentions, Source::Cluster);
+    }
+
+    /// Adds a cluster-scoped object from the cluster, keeping only its references that may point into `namespace`.
+    pub fn add_for_namespace(&mut self, object: &Value, reference: &ObjectRef, namespace: &str) {
+        let mut mentions = Mentions::of_object(object, reference);
+        for it in mentions.references.iter_mut().filter(|it| it.secret.is_anywhere()) {
+            namespace.clone_into(&mut it.secret.namespace);
+            it.confidence = it.confidence.max(Confidence::Weak);
+        }
+        mentions.references.retain(|it| it.secret.namespace == namespace);
+        self.add_user(object, reference, mentions, Source::Input);
+    }
+
+    /// Inspects the values of a Secret from the scanned manifests, and records the result.
+    pub fn add_values(&mut self, name: SecretName, secret: SecretFacts) {
+        self.values.insert(name, Content::of_secret(secret, self.settings.contracts_at));
+    }
+
+    /// Like [`add_values`](Self::add_values), for values that are meant to be replaced. They cause no finding.
+    pub fn add_sample_values(&mut self, name: SecretName, secret: SecretFacts) {
+        let content = Content::of_secret(secret, None);
+        self.values.insert(name, Content { suspicions: Vec::new(), ..content });
+    }
+
+    /// Records the result of reading a Secret from the cluster.
+    pub fn add_stored(&mut self, name: SecretName, secret: Lookup<SecretFacts>) {
+        self.cluster
+            .secrets
+            .insert(name, secret.map(|secret| Content::of_secret(secret, self.settings.contracts_at)));
+    }
+
+    /// Records that an object such as an ExternalSecret is failing in the cluster. `object` is the cluster's copy. The
+    /// failure is recorded only if the scanned manifest has the same spec, because a changed spec might fix it.
+    pub fn add_stored_maker(&mut self, object: &Value, reference: &ObjectRef) {
+        let has_failed = has_condition(object, &["Ready", "Synced"], "False");
+        let given = self.makers.of_object(reference);
+        let Some(first) = given.first() else { return };
+        let is_same = || {
+            let stored = Maker::of_object(object, reference);
+            self.definitions.has_same_spec(object, reference)
+                && given.iter().map(|it| &it.keys).eq(stored.iter().map(|it| &it.keys))
+        };
+        if has_failed && is_same() {
+            self.cluster.failed_makers.insert(first.object.id);
+        }
+    }
+
+    /// The cluster's Secrets that an ambiguous field refers to. Such a field could also mean a ConfigMap with the same name.
+    pub fn ambiguous_names(&self) -> BTreeSet<SecretName> {
+        let uses = self.users.uses().filter(|used| used.origin.confidence == Confidence::SecretOrConfigMap);
+        uses.map(|used| &used.secret).filter(|secret| self.cluster.listed.contains(secret)).cloned().collect()
+    }
+
+    /// The referenced Secrets that must be read from the cluster to learn their keys. If a reference's namespace is unknown,
+    /// Secrets with that name in any namespace are considered.
+    pub fn secrets_to_read(&self) -> BTreeSet<SecretName> {
+        let by_name = self.secrets_by_name();
+        let mut used = BTreeSet::new();
+        for it in self.users.uses() {
+            let found =
+                by_name.get(it.secret.name.as_str()).filter(|all| it.secret.is_anywhere() && !all.is_empty());
+            let secrets = found.into_iter().flatten().copied().chain(found.is_none().then_some(&it.secret));
+            used.extend(secrets.filter(|secret| self.counts(it, secret) && !self.is_unknown(secret)));
+        }
+        let needs_read = |secret: &&SecretName| {
+            self.settings.is_cluster
+                || self.expected_keys(secret).is_none()
+                || self.cluster.have_failed(&self.own_makers(secret))
+        };
+        used.into_iter().filter(needs_read).cloned().collect()
+    }
+}

@@ -1,0 +1,164 @@
+//! Keeps the users of one root: the objects that refer to Secrets.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use super::Facts;
+use super::paths::{MountedPath, mounted_paths};
+use super::user::{Owners, is_finished};
+use crate::rules::facts::PodTemplate;
+use crate::rules::injection;
+use crate::rules::scan::makers::has_row;
+use crate::rules::scan::references::{Confidence, Mentions};
+use crate::rules::scan::unknown::is_unknown;
+use crate::rules::scan::{Identity, ObjectRef, SecretName, Use, User};
+
+#[derive(Debug, Default)]
+pub(crate) struct Users {
+    pub by_identity: BTreeMap<Identity, User>,
+    /// The users that exist in the cluster but not in the input. They are included because they use Secrets that the input
+    /// creates.
+    pub only_in_cluster: BTreeSet<Identity>,
+    /// The references with a placeholder in the Secret's name. Outside a Pod template they are not listed, but they may
+    /// still use a Secret.
+    pub unnamed_references: BTreeSet<SecretName>,
+    /// For each workload, the files that its variables and arguments expect in mounted Secrets.
+    pub mounted_paths: BTreeMap<Identity, Vec<MountedPath>>,
+    pub pod_templates: usize,
+    owners: Owners,
+}
+
+/// The facts about an object that are not kept. Only the checks of that object read them.
+#[derive(Debug, Default)]
+pub(crate) struct Collected {
+    /// Whether the object can use or create Secrets.
+    pub is_relevant: bool,
+    /// The pod template with its injected variables. `None` if it uses no Secret, repeats its owner's, or never starts again.
+    pub pod: Option<PodTemplate>,
+    pub injection_errors: Vec<injection::Error>,
+}
+
+/// Why a user is added.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Source {
+    /// It is one of the scanned objects.
+    Input,
+    /// It is in the cluster to which the input would be applied.
+    Cluster,
+}
+
+impl Users {
+    pub fn iter(&self) -> impl Iterator<Item = &User> {
+        self.by_identity.values()
+    }
+
+    /// All references to Secrets, including uncertain ones (`Confidence::Weak`).
+    pub fn uses(&self) -> impl Iterator<Item = &Use> {
+        self.iter().flat_map(|user| &user.uses)
+    }
+
+    /// The names of all referenced Secrets. Never print these names: the scan may have mistaken a password for a Secret's
+    /// name.
+    pub fn referenced(&self) -> BTreeSet<&SecretName> {
+        self.uses().map(|used| &used.secret).collect()
+    }
+
+    /// The Secret references that were found in this object when it was last added.
+    pub fn uses_of(&self, object: &Value, reference: &ObjectRef) -> &[Use] {
+        self.by_identity.get(&user_identity(object, reference)).map_or(&[], |user| &user.uses)
+    }
+
+    /// The namespaces of all referenced Secrets, including those of uncertain references.
+    pub fn namespaces_in_use(&self) -> BTreeSet<String> {
+        let secrets = self.referenced().into_iter().filter(|secret| !secret.is_anywhere());
+        secrets.map(|secret| secret.namespace.clone()).collect()
+    }
+
+    /// The namespaces of all objects that use Secrets, including workloads whose injection has not been evaluated yet.
+    pub fn namespaces(&self) -> BTreeSet<&str> {
+        self.iter().map(|user| user.object.namespace.as_str()).collect()
+    }
+}
+
+impl Facts {
+    pub(super) fn add_user(
+        &mut self,
+        object: &Value,
+        reference: &ObjectRef,
+        mut mentions: Mentions,
+        source: Source,
+    ) -> Collected {
+        let identity = user_identity(object, reference);
+        self.injection.pending.remove(&identity);
+        let mut injection_errors = Vec::new();
+        let inject = |pod: &mut _| injection_errors = self.injection.apply(object, reference, &identity, pod);
+        let known = User::with_injection(object, reference, inject);
+        let is_known = known.is_some();
+        let mut user = known.unwrap_or_else(|| User::without_uses(object, reference));
+        if !is_known && source == Source::Input && has_row(reference.group(), &reference.kind) {
+            // Do not count an object as a user of the Secret that it creates. For example, a Certificate's `secretName`
+            // names the Secret to write, not a Secret to read.
+            let made = self.makers.of_object(reference);
+            mentions.references.retain(|it| made.iter().all(|maker| maker.target() != it.secret));
+        }
+        let unnamed = mentions
+            .references
+            .iter()
+            .filter(|it| it.confidence <= Confidence::MaybeUnused && is_unknown(&it.secret.name));
+        self.users.unnamed_references.extend(unnamed.map(|it| it.secret.clone()));
+        user.add_references(mentions.references);
+        if !is_known && user.uses.is_empty() {
+            if source == Source::Input {
+                self.users.by_identity.remove(&identity);
+            }
+            return Collected::default();
+        }
+        self.users.pod_templates += usize::from(user.workload.is_some());
+        if !self.admit(object, &mut user, source) {
+            return Collected { is_relevant: true, ..Collected::default() };
+        }
+        if source == Source::Cluster {
+            self.users.only_in_cluster.insert(identity.clone());
+        }
+        let mut paths = mounted_paths(object, &user);
+        paths.retain(|path| user.uses.iter().any(|used| used.secret == path.secret));
+        self.users.mounted_paths.insert(identity.clone(), paths);
+        // Pod templates are large, and only `--contracts` needs them later.
+        let workload =
+            if self.settings.contracts_at.is_some() { user.workload.clone() } else { user.workload.take() };
+        let pod = workload.filter(|_| !user.uses.is_empty()).map(|workload| workload.pod);
+        self.users.by_identity.insert(identity, user);
+        Collected { is_relevant: true, pod, injection_errors }
+    }
+
+    /// Removes the references of `user` that are checked elsewhere or do not concern the scan. Returns whether to keep it.
+    fn admit(&mut self, object: &Value, user: &mut User, source: Source) -> bool {
+        if is_finished(object, &user.object.kind) {
+            return false;
+        }
+        if self.settings.is_cluster {
+            self.cluster.running.add(object, user);
+        }
+        if !self.users.owners.deduplicate(object, user) {
+            return false;
+        }
+        if source == Source::Input {
+            return true;
+        }
+        let is_unaffected =
+            |used: &mut Use| self.makers.of_secret(&used.secret.namespace, &used.secret.name).is_empty();
+        self.cluster.reserved.extend(user.uses.extract_if(.., is_unaffected).map(|used| used.secret));
+        !self.definitions.contains(&user.object)
+    }
+}
+
+/// The object's key in [`Users`]. An object without a name gets a unique key, so that objects with the same `generateName` do
+/// not replace each other.
+pub(crate) fn user_identity(object: &Value, reference: &ObjectRef) -> Identity {
+    let mut identity = reference.identity();
+    if object.pointer("/metadata/name").is_none() {
+        identity[3] = format!("{}#{}", reference.name, reference.id);
+    }
+    identity
+}

@@ -1,0 +1,49 @@
+//! Inspects the values of a Secret while they are in memory, and notes those that look wrong.
+
+use jiff::Timestamp;
+
+use crate::rules::facts::SecretFacts;
+use crate::rules::plausibility::{self, Implausible, tls};
+
+/// The annotation prefix of argocd-vault-plugin, which replaces a Secret's placeholders at deploy time.
+const VAULT_PLUGIN: &str = "avp.kubernetes.io/";
+
+/// A possible problem with a Secret value. Whether it is reported can depend on how the Secret is used, and on the current
+/// time.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Suspicion {
+    Implausible(Implausible),
+    /// The value has the form `${NAME}`, which Flux may substitute before applying it.
+    Variable,
+    /// The value contains certificates; this is the latest of their expiry times.
+    Expires(Timestamp),
+}
+
+/// Inspects each value of a Secret, and returns (key, possible problem) pairs.
+pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
+    let is_filled_in_later = secret.annotations.keys().any(|name| name.starts_with(VAULT_PLUGIN));
+    let of_value = |key: &str, value: &[u8]| match plausibility::inspect(key, value) {
+        Some(Implausible::Placeholder) if is_filled_in_later => None,
+        Some(Implausible::Placeholder) if value.starts_with(b"${") => Some(Suspicion::Variable),
+        Some(Implausible::Encrypted) => Some(Suspicion::Implausible(Implausible::Encrypted)),
+        _ if plausibility::is_encoded_twice(key, value) => {
+            Some(Suspicion::Implausible(Implausible::EncodedTwice))
+        }
+        Some(implausible) => Some(Suspicion::Implausible(implausible)),
+        None if is_filled_in_later || !is_certificate(key, value) => None,
+        None => Some(match tls::latest_expiry(value) {
+            Some(expiry) => Suspicion::Expires(expiry),
+            None => Suspicion::Implausible(Implausible::Unparsable),
+        }),
+    };
+    let values = secret.data.iter().filter_map(|(key, it)| Some((key.clone(), of_value(key, it.expose())?)));
+    let mismatch = ("tls.key".to_owned(), Suspicion::Implausible(Implausible::Mismatched));
+    values.chain(tls::has_mismatched_key(secret).then_some(mismatch)).collect()
+}
+
+/// Whether the value is supposed to be a certificate chain. An empty `tls.crt` is not: an operator will fill it in later.
+fn is_certificate(key: &str, value: &[u8]) -> bool {
+    let value = value.trim_ascii();
+    let is_pem = value.starts_with(b"-----BEGIN CERTIFICATE-----") && value.contains(&b'\n');
+    is_pem || key == "tls.crt" && !value.is_empty()
+}

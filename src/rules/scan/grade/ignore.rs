@@ -1,0 +1,23 @@
+//! Applies the list `scan.ignore` of `.covenant.yaml`.
+
+use crate::rules::scan::{Declaration, Finding, ScanReason, SecretName, without_hash};
+
+/// A finding that a repository accepts for some Secrets.
+pub struct Ignore {
+    /// The finding to ignore.
+    pub reason: ScanReason,
+    /// The Secrets for which it is ignored.
+    pub secrets: Declaration,
+}
+
+impl Ignore {
+    /// Whether this entry accepts `finding`.
+    pub fn matches(&self, finding: &Finding) -> bool {
+        let Some(secret) = finding.secret.as_ref().filter(|_| finding.reason == self.reason) else {
+            return false;
+        };
+        // People know a generated Secret by the name that they gave its generator.
+        let unhashed = without_hash(&secret.name).map(|name| SecretName::new(&secret.namespace, name));
+        unhashed.iter().chain([secret]).any(|name| self.secrets.covers(name))
+    }
+}

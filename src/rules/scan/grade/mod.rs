@@ -1,0 +1,51 @@
+//! The last stage of a scan: decides which results of the checks are reported, and how severe they are.
+
+mod base;
+mod ignore;
+mod missing;
+mod unknowns;
+
+use std::collections::BTreeSet;
+
+pub(crate) use self::ignore::Ignore;
+use super::checks::{Draft, Scope};
+use super::{Finding, SecretName};
+
+/// The findings of one root.
+#[derive(Debug, Default)]
+pub(crate) struct Graded {
+    /// The findings to report.
+    pub findings: Vec<Finding>,
+    /// The findings that the base revision has too.
+    pub older: Vec<Finding>,
+    /// The findings that the repository's settings accept.
+    pub ignored: Vec<Finding>,
+    /// The Secrets for which there is nothing new to report since the base revision.
+    pub unchanged: BTreeSet<SecretName>,
+}
+
+pub(super) fn grade(scope: &Scope<'_>, drafts: Vec<Draft<'_>>, ignore: &[&Ignore]) -> Graded {
+    let findings = select(scope, drafts);
+    let mut graded = match scope.change {
+        Some(change) => base::compare(scope, change, findings),
+        None => Graded { findings, ..Graded::default() },
+    };
+    for finding in &mut graded.findings {
+        unknowns::lower_if_uncertain(scope, finding);
+    }
+    let is_ignored = |finding: &mut Finding| ignore.iter().any(|entry| entry.matches(finding));
+    graded.ignored = graded.findings.extract_if(.., is_ignored).collect();
+    graded
+}
+
+/// Keeps the findings whose premises hold, and one explanation for each missing Secret. Sorts them by object.
+pub(super) fn select(scope: &Scope<'_>, drafts: Vec<Draft<'_>>) -> Vec<Finding> {
+    let mut explainer = missing::Explainer::new(scope);
+    let to_finding = |draft| match draft {
+        Draft::Finding(finding, premises) => unknowns::hold(scope, premises).then_some(*finding),
+        Draft::Missing(secret) => explainer.finding(secret),
+    };
+    let mut findings: Vec<_> = drafts.into_iter().filter_map(to_finding).collect();
+    findings.sort_by_key(|finding| finding.object.id);
+    findings
+}
