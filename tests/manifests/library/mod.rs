@@ -59,6 +59,7 @@ macro_rules! open_words {
 mod added;
 mod added_later;
 mod api;
+mod controller;
 mod deprecated;
 mod kinds;
 mod parsers;
