@@ -1,5 +1,6 @@
-//! Enforces four rules for the source code. Each layer imports only the layers that `MAY_USE` allows. `cli` has no import
-//! cycles. The modules in `PURE` use no I/O, clock, logging or randomness. No file exceeds the line limit.
+//! Enforces four rules for the source code. Each layer imports only the layers that `MAY_USE` and `DATABASE_LAYERS` allow.
+//! `cli` has no import cycles. The modules in `PURE` use no I/O, clock, logging or randomness.
+//! No file exceeds the line limit.
 //!
 //! The tests read the source as text, so they also see code behind disabled features.
 
@@ -31,6 +32,23 @@ const MAY_USE: &[(&str, &[&str])] = &[
     ("cli", &["cluster", "process", "pki", "controlplane", "status", "rules", "api", "format", "go"]),
 ];
 
+/// The parts of `controller/database`, lowest layer first. A part imports only from lower layers, so there is no cycle.
+const DATABASE_LAYERS: &[&[&str]] = &[
+    &["server"],
+    &["objects", "ownership", "rotation"],
+    &["provision"],
+    &["duties"],
+    &["binding", "credentials", "postgres"],
+    &["delivery"],
+    &["backend"],
+    &["store"],
+    &["controller"],
+    &["api"],
+    &["reconcile", "uninstall", "watches"],
+    &["start"],
+    &["compat"],
+];
+
 /// The modules that must be pure: no I/O, clock, logging or randomness.
 const PURE: &[&str] = &[
     "go",
@@ -41,11 +59,15 @@ const PURE: &[&str] = &[
     "controller/certificates/plan",
     "controller/contract/restart",
     "controller/database/binding",
+    "controller/database/duties",
+    "controller/database/objects",
+    "controller/database/ownership",
     "controller/database/provision",
     "controller/database/rotation",
+    "controller/database/server",
 ];
-/// Exceptions to `PURE`: these submodules carry out restarts and password rotations, so they may do I/O.
-const EXECUTORS: &[&str] = &["controller/contract/restart/execute", "controller/database/rotation/execute"];
+/// Exceptions to `PURE`: this submodule carries out restarts, so it may do I/O.
+const EXECUTORS: &[&str] = &["controller/contract/restart/execute"];
 
 /// The identifiers that pure modules must not use, each with the reason.
 const BANNED_IN_PURE: &[(&str, &str)] = &[
@@ -107,7 +129,7 @@ fn sources() -> Vec<Source> {
 
 /// Iterates over a file's code lines with their numbers, skipping comments and unit tests.
 fn code(source: &Source) -> impl Iterator<Item = (usize, &str)> {
-    let is_test_file = source.path.file_stem().is_some_and(|stem| {
+    let is_test_file = source.path.with_extension("").iter().any(|stem| {
         let stem = stem.to_str().unwrap();
         stem == "tests" || stem.ends_with("_tests")
     });
@@ -205,16 +227,21 @@ fn cyclic_imports(code_of: &BTreeMap<PathBuf, String>) -> Vec<(&Path, &Path)> {
     imports.iter().flat_map(|(from, used)| used.iter().map(|to| (*from, *to))).filter(leads_back).collect()
 }
 
-#[test]
-fn the_files_of_cli_have_no_import_cycle() {
+/// The code of each module in `folder`.
+fn modules_in(folder: &str) -> BTreeMap<PathBuf, String> {
     let mut code_of = BTreeMap::new();
-    for source in sources().iter().filter(|source| source.module == "cli") {
+    for source in sources().iter().filter(|source| source.is_in(&[folder])) {
         let file = source.path.with_extension("");
         let module = if file.ends_with("mod") { file.parent().unwrap() } else { &file };
         code_of.insert(module.to_owned(), code(source).flat_map(|(_, line)| [line, "\n"]).collect());
     }
+    code_of
+}
+
+#[test]
+fn the_files_of_cli_have_no_import_cycle() {
     let mut wrong = String::new();
-    for (from, to) in cyclic_imports(&code_of) {
+    for (from, to) in cyclic_imports(&modules_in("cli")) {
         writeln!(wrong, "{} imports {}", from.display(), to.display()).unwrap();
     }
     assert!(wrong.is_empty(), "these imports form a cycle; move the shared item to its own file:\n{wrong}");
@@ -262,34 +289,30 @@ fn pure_modules_have_no_clock_no_io_and_no_log() {
 }
 
 #[test]
-fn provisioning_and_delivery_do_not_know_the_reconciler() {
-    let outside = ["backend", "provision", "rotation", "postgres", "credentials", "delivery"]
-        .map(|folder| Path::new("controller/database").join(folder));
-    for source in
-        sources().iter().filter(|source| outside.iter().any(|folder| source.path.starts_with(folder)))
-    {
-        // Also search for `super::` in `controller/database/<folder>/mod.rs`. In those files, `super` is the `database`
-        // module, so a banned import could start with either name.
-        let parent = if source.path.ends_with("mod.rs") && source.path.iter().count() == 4 {
-            "super"
-        } else {
-            "database"
-        };
-        for (line, text) in code(source) {
-            let uses = |module| {
-                ["database", parent].iter().any(|from| text.contains(&format!("{from}::{module}::")))
-            };
-            let banned = ["reconcile", "store", "controller", "api", "watches"]
-                .into_iter()
-                .find(|module| uses(*module));
-            assert_eq!(
-                banned,
-                None,
-                "src/{}:{line}: the backend only returns results",
-                source.path.display()
-            );
+fn the_parts_of_the_database_controller_use_only_lower_layers() {
+    let folder = Path::new("controller/database");
+    let part = |module: &Path| Some(module.strip_prefix(folder).ok()?.iter().next()?.to_str()?.to_owned());
+    let layer = |part: &str| {
+        let found = DATABASE_LAYERS.iter().position(|layer| layer.contains(&part));
+        found.unwrap_or_else(|| panic!("add {part} to DATABASE_LAYERS"))
+    };
+    let mut code_of = modules_in("controller/database");
+    for (module, code) in &mut code_of {
+        // A released path can only be kept by a re-export in the module that had it.
+        *code = code.replace(&format!("pub use super::compat::{}::*;", part(module).unwrap_or_default()), "");
+    }
+    let (mut wrong, mut arrows) = (String::new(), 0);
+    for (module, used) in imports(&code_of) {
+        let Some(from) = part(module) else { continue };
+        for to in used.into_iter().filter_map(part).filter(|to| *to != from) {
+            arrows += 1;
+            if layer(&to) >= layer(&from) {
+                writeln!(wrong, "{} must not use {to}", module.display()).unwrap();
+            }
         }
     }
+    assert!(arrows > 100, "the imports were not found");
+    assert!(wrong.is_empty(), "move the shared item to a lower layer:\n{wrong}");
 }
 
 #[test]

@@ -5,8 +5,9 @@ use std::collections::HashMap;
 
 use serde_json::{Value, json};
 
-use super::binding::{Context, Crds, Metadata, ObjectKey, Operation, Read, Resource, Write};
+use super::binding::{Context, Crds, Operation, Read, Write};
 use super::controller::Shared;
+use super::objects::{Metadata, ObjectKey, Resource};
 use crate::api::refs::TenantRef;
 use crate::api::{Kind, names};
 use crate::cluster::events::Importance;

@@ -1,29 +1,23 @@
-//! Starts the watches and reconcilers for Instances, Databases and Tenants, and holds their shared state.
+//! The controller's settings, and the state that its watches and reconciles share.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::StreamExt as _;
-use futures::channel::mpsc::{self, UnboundedSender};
-use futures::future::join_all;
+use futures::channel::mpsc::UnboundedSender;
 use kube::Client;
 use parking_lot::Mutex;
 use prometheus_client::registry::Registry;
-use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
 
 use super::backend::Backend;
-use super::binding::{Metadata, Object, ObjectKey, Resource};
-use super::reconcile::KindReconciler;
+use super::binding::Object;
+use super::objects::{Metadata, ObjectKey, Resource};
 use super::store::{Affected, Store};
-use super::{uninstall, watches};
-use crate::api::{Kind, names};
+use crate::api::names;
 use crate::cluster::events::Events;
 use crate::controller::ObjectName;
 use crate::controller::metrics::Metrics;
 use crate::controller::runtime::fair::FairSemaphore;
-use crate::controller::runtime::{crds, engine};
 use crate::process::health::Checks;
 use crate::rules::Installation;
 
@@ -88,51 +82,6 @@ impl DatabaseController {
         let covers = |scope: &Option<String>| scope.as_ref().is_none_or(|scope| *scope == name.namespace);
         *resource != Resource::Tenant || self.scopes.iter().any(covers)
     }
-
-    /// Spawns the controller's tasks, which run until `stop` is cancelled.
-    pub fn start(self, tasks: &TaskTracker, stop: &CancellationToken) {
-        let resources = [Resource::Instance, Resource::Database, Resource::Tenant];
-        let (senders, queues): (Vec<_>, Vec<_>) = resources.iter().map(|_| mpsc::unbounded()).unzip();
-        let shared = Arc::new(Shared {
-            store: Mutex::new(Store::new(self.inspect_interval)),
-            api_permits: FairSemaphore::new(API_PERMITS),
-            queues: resources.into_iter().zip(senders).collect(),
-            controller: self,
-        });
-        let controller = &shared.controller;
-        for scope in &controller.scopes {
-            let secrets = watches::delivered_secrets(shared.clone(), scope.clone());
-            tasks.spawn(stop.clone().run_until_cancelled_owned(secrets));
-        }
-        for (resource, queue) in resources.into_iter().zip(queues) {
-            let Some(kind) = resource.kind() else { continue };
-            let reconciler = KindReconciler { kind, resource, shared: shared.clone() };
-            let (metrics, stop) = (controller.metrics.clone(), stop.clone());
-            let queue = queue.map(engine::urgent);
-            tasks.spawn(async move { engine::run(kind, &reconciler, queue, &metrics, &stop).await });
-        }
-        let register = |name| controller.readiness.register(name, "not listed yet");
-        let (leases, checks) = (register("leases"), Kind::POSTGRESQL.map(|kind| register(kind.plural())));
-        let stop = stop.clone();
-        tasks.spawn(async move {
-            let objects = async {
-                let client = &shared.controller.client;
-                let are_served = tokio::select! {
-                    are_served = crds::are_served(client, Kind::PostgreSQLTenant, &checks, &stop) => are_served,
-                    () = uninstall::finalize_deleted_objects(&shared) => false,
-                };
-                if are_served {
-                    let kinds = resources.into_iter().zip(checks);
-                    join_all(kinds.map(|(resource, check)| watches::objects(&shared, resource, check))).await;
-                }
-            };
-            tokio::select! {
-                () = stop.cancelled() => {}
-                () = watches::objects(&shared, Resource::Lease, leases) => {}
-                () = objects => {}
-            }
-        });
-    }
 }
 
 /// The state that the watches and reconciles of a running controller share.
@@ -145,6 +94,18 @@ pub(super) struct Shared {
 }
 
 impl Shared {
+    pub(super) fn new(
+        controller: DatabaseController,
+        queues: HashMap<Resource, UnboundedSender<ObjectName>>,
+    ) -> Self {
+        Self {
+            store: Mutex::new(Store::new(controller.inspect_interval)),
+            api_permits: FairSemaphore::new(API_PERMITS),
+            queues,
+            controller,
+        }
+    }
+
     /// Changes the store, and enqueues the objects that the change affects.
     pub(super) fn update(&self, change: impl FnOnce(&mut Store) -> Affected) {
         let affected = change(&mut self.store.lock());

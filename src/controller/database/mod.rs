@@ -6,13 +6,15 @@
 //!
 //! The backend works on PostgreSQL servers and Secrets: `duties` decides the next step, with help from [`provision`] and
 //! [`rotation`]. [`postgres`] runs the SQL, [`credentials`] stores passwords, and [`delivery`] writes the Tenant's Secret.
-//! None of these modules uses `store` or the work queue.
+//! [`objects`] and [`server`] hold the plain data that all of them share. The modules form layers, which
+//! `tests/layering.rs` lists.
 
 #[cfg(feature = "controller")]
 mod api;
 #[cfg(feature = "controller")]
 pub mod backend;
 pub mod binding;
+pub(super) mod compat;
 #[cfg(feature = "controller")]
 mod controller;
 #[cfg(feature = "controller")]
@@ -20,12 +22,16 @@ pub mod credentials;
 #[cfg(feature = "controller")]
 pub mod delivery;
 mod duties;
+pub mod objects;
 #[cfg(feature = "controller")]
 pub mod postgres;
 pub mod provision;
 #[cfg(feature = "controller")]
 mod reconcile;
 pub mod rotation;
+pub mod server;
+#[cfg(feature = "controller")]
+mod start;
 #[cfg(feature = "controller")]
 mod store;
 #[cfg(feature = "controller")]

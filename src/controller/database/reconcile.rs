@@ -9,10 +9,10 @@ use std::time::{Duration, Instant};
 use super::api::Api;
 use super::backend::{Change, Report};
 use super::binding::{
-    Context, Crds, Delivery, LiveReads, Metadata, Object, ObjectKey, Outcome, Read, Resource, SecretName,
-    StepName, Tried, Write,
+    Context, Crds, Delivery, LiveReads, Object, Outcome, Read, SecretName, StepName, Tried, Write,
 };
 use super::controller::Shared;
+use super::objects::{Metadata, ObjectKey, Resource};
 use super::store::{BackendCall, Plan};
 use crate::api::Kind;
 use crate::cluster::events::Importance;

@@ -9,8 +9,9 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::api::Api;
-use super::binding::{Crds, Metadata, Resource};
+use super::binding::Crds;
 use super::controller::Shared;
+use super::objects::{Metadata, Resource};
 use crate::api::names;
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;

@@ -12,8 +12,9 @@ use kube::core::PartialObjectMeta;
 use kube::runtime::watcher::{Config, Event};
 use kube::{Api, ResourceExt as _};
 
-use super::binding::{Metadata, Object, Resource};
+use super::binding::Object;
 use super::controller::Shared;
+use super::objects::{Metadata, Resource};
 use super::store::Store;
 use crate::api::{Kind, names, raw};
 use crate::cluster::watch;

@@ -6,10 +6,10 @@ use super::Unusable;
 use crate::api::conditions::InstanceReason;
 use crate::api::postgresql_instance::effective::{AddressPolicy, DEFAULT_CA_KEY, SslMode};
 use crate::cluster::stored_secret::{self, StoredSecret};
-use crate::controller::database::binding::Instance;
 use crate::controller::database::credentials::Password;
+use crate::controller::database::objects::Instance;
 use crate::controller::database::postgres::Login;
-use crate::controller::database::provision::Endpoint;
+use crate::controller::database::server::Endpoint;
 use crate::rules::facts::Lookup;
 
 /// The endpoint of a PostgreSQL server, and the administrator's credentials for it.

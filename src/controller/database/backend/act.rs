@@ -6,21 +6,22 @@ use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::Verification;
 use crate::controller::database::credentials::{Credential, Stored};
-use crate::controller::database::duties::{Action, Findings, Seen, StoredLogin, Users};
-use crate::controller::database::provision::{DropAction, Found};
+use crate::controller::database::duties::{Action, ActionResults, ServerView, StoredLogin, Users};
+use crate::controller::database::provision::DropAction;
+use crate::controller::database::server::Catalog;
 
 /// What one backend call knows about a database.
-pub(super) struct Known {
-    pub(super) found: Found,
+pub(super) struct RunState {
+    pub(super) catalog: Catalog,
     /// The stored credential, or why the store cannot be read.
     pub(super) stored: Result<Option<Stored>, String>,
     pub(super) former_uid: Option<String>,
-    pub(super) findings: Findings,
+    pub(super) results: ActionResults,
     /// The result of the last login with the stored credential.
     pub(super) verification: Option<Verification>,
 }
 
-impl Known {
+impl RunState {
     pub(super) fn stored(&self) -> Option<&Stored> {
         self.stored.as_ref().ok()?.as_ref()
     }
@@ -33,7 +34,7 @@ impl Known {
         self.stored().ok_or(Stop::Outdated)
     }
 
-    pub(super) fn seen(&self) -> Seen<'_> {
+    pub(super) fn server(&self) -> ServerView<'_> {
         let login = self.credential().map(|credential| StoredLogin {
             username: &credential.username,
             has_next: credential.next.is_some(),
@@ -42,7 +43,12 @@ impl Known {
             changed_at: credential.changed_at,
         });
         let stored = self.stored.as_ref().map(|_| login).map_err(String::as_str);
-        Seen { found: &self.found, stored, former_uid: self.former_uid.as_deref(), findings: &self.findings }
+        ServerView {
+            catalog: &self.catalog,
+            stored,
+            former_uid: self.former_uid.as_deref(),
+            results: &self.results,
+        }
     }
 
     /// Replaces the stored credential. If it has another login, the findings about the old one are void.
@@ -60,8 +66,8 @@ impl Known {
     }
 
     pub(super) fn forget(&mut self) {
-        let Findings { failures, is_owner_cleared, .. } = std::mem::take(&mut self.findings);
-        self.findings = Findings { failures, is_owner_cleared, ..Findings::default() };
+        let ActionResults { failures, is_owner_cleared, .. } = std::mem::take(&mut self.results);
+        self.results = ActionResults { failures, is_owner_cleared, ..ActionResults::default() };
     }
 
     fn store(&mut self, stored: Stored) {
@@ -75,94 +81,96 @@ impl Worker<'_> {
         &self,
         action: Action,
         connection: &mut Connection<'_>,
-        known: &mut Known,
+        state: &mut RunState,
     ) -> Result<(), Stop> {
         match action {
             Action::Inspect | Action::Create(_) => {}
             Action::StoreState(rotation) => {
-                let stored = known.needed()?;
-                known.store(self.store(stored, Credential { rotation, ..stored.credential.clone() }).await?);
+                let stored = state.needed()?;
+                state.store(self.store(stored, Credential { rotation, ..stored.credential.clone() }).await?);
             }
             Action::FindRestored => {
-                if let Some(restored) = self.restored_credential(connection, &known.found).await? {
-                    known.store(restored);
+                if let Some(restored) = self.restored_credential(connection, &state.catalog).await? {
+                    state.store(restored);
                 }
-                known.findings.has_looked_for_restored = true;
+                state.results.has_looked_for_restored = true;
             }
             Action::Verify => {
-                let Ok(Some(stored)) = &mut known.stored else { return Err(Stop::Outdated) };
-                let former_uid = known.former_uid.as_deref();
-                known.verification = Some(self.verify(connection, stored, &known.found, former_uid).await?);
-                known.findings.has_logged_in = true;
+                let Ok(Some(stored)) = &mut state.stored else { return Err(Stop::Outdated) };
+                let former_uid = state.former_uid.as_deref();
+                state.verification = Some(self.verify(connection, stored, &state.catalog, former_uid).await?);
+                state.results.has_logged_in = true;
             }
             Action::ReadSecret { tries_other } => {
-                known.findings.secret =
-                    Some(self.read_secret(connection, known.credential(), tries_other).await);
+                state.results.secret =
+                    Some(self.read_secret(connection, state.credential(), tries_other).await);
             }
             Action::FindUsers(role) => {
                 let clients = connection.administrator().await?.clients_of(&role).await?;
-                known.findings.users = Some(Users { pods: self.consumers().await?, clients });
+                state.results.users = Some(Users { pods: self.consumers().await?, clients });
             }
             Action::TryDelivery => {
-                self.try_delivery(connection, known.credential()).await?;
-                known.findings.can_deliver = true;
+                self.try_delivery(connection, state.credential()).await?;
+                state.results.can_deliver = true;
             }
-            Action::StoreNext(rotation) => known.store(self.store_next(known.stored(), rotation).await?),
+            Action::StoreNext(rotation) => state.store(self.store_next(state.stored(), rotation).await?),
             Action::CloseLogins { roles, was_open } => {
-                self.close_logins(connection, known.stored(), &known.found, &roles, was_open).await?;
-                known.findings.has_ended_access = true;
+                self.close_logins(connection, state.stored(), &state.catalog, &roles, was_open).await?;
+                state.results.has_ended_access = true;
             }
             Action::SetPassword { opens_owner, relocates } => {
                 if relocates {
-                    self.relocate(known).await?;
+                    self.relocate(state).await?;
                 }
-                known.store(self.set_password(connection, known.needed()?, &known.found, opens_owner).await?);
+                state.store(
+                    self.set_password(connection, state.needed()?, &state.catalog, opens_owner).await?,
+                );
             }
             Action::PrepareSwitch => {
                 let blockers =
-                    self.prepare_switch(connection, &known.needed()?.credential, &known.found).await?;
+                    self.prepare_switch(connection, &state.needed()?.credential, &state.catalog).await?;
                 if !blockers.is_empty() {
                     return Err(Stop::Failed(DatabaseReason::Provisioning, blockers.join(" ")));
                 }
-                known.findings.can_switch = true;
+                state.results.can_switch = true;
             }
             Action::Switch => {
-                self.relocate(known).await?;
-                known.store(self.switch(connection, known.needed()?).await?);
-                known.findings.has_logged_in = true;
+                self.relocate(state).await?;
+                state.store(self.switch(connection, state.needed()?).await?);
+                state.results.has_logged_in = true;
             }
-            Action::CancelSwitch => known.store(self.cancel_switch(known.needed()?).await?),
-            Action::RecordDelivery(at) => known.store(self.record_delivery(known.needed()?, at).await?),
+            Action::CancelSwitch => state.store(self.cancel_switch(state.needed()?).await?),
+            Action::RecordDelivery(at) => state.store(self.record_delivery(state.needed()?, at).await?),
             Action::Retire(role) => {
-                if let Some(stored) = self.retire(connection, known.stored(), role.as_deref()).await? {
-                    known.store(stored);
+                if let Some(stored) = self.retire(connection, state.stored(), role.as_deref()).await? {
+                    state.store(stored);
                 }
             }
             Action::ClearOwnerPassword => {
-                self.clear_owner_password(connection, known.needed()?, &known.found).await?;
+                self.clear_owner_password(connection, state.needed()?, &state.catalog).await?;
                 self.pool.record_cleared_owner(self.uid());
-                known.findings.is_owner_cleared = true;
+                state.results.is_owner_cleared = true;
             }
             Action::StartDrop => self.start_drop().await?,
             Action::EndSessions => {
-                self.drop_provisioned(connection, &known.found, None).await?;
-                known.findings.has_ended_access = true;
+                self.drop_provisioned(connection, &state.catalog, None).await?;
+                state.results.has_ended_access = true;
             }
             Action::Drop(step) => {
-                self.drop_provisioned(connection, &known.found, Some(&step)).await?;
-                known.findings.has_ended_access |= step == DropAction::CloseLogins;
-                known.findings.is_credential_removed = step == DropAction::Done;
+                self.drop_provisioned(connection, &state.catalog, Some(&step)).await?;
+                state.results.has_ended_access |= step == DropAction::CloseLogins;
+                state.results.is_credential_removed = step == DropAction::Done;
             }
-            Action::DropImported => self.drop_imported(connection, &known.found).await?,
+            Action::DropImported => self.drop_imported(connection, &state.catalog).await?,
         }
         Ok(())
     }
 
     /// Moves the credential to the store that `--credential-store` selects. This precedes the password change, so that the
     /// pending change repeats an interrupted move.
-    async fn relocate(&self, known: &mut Known) -> Result<(), Stop> {
-        if let Some(moved) = self.backend.credentials.relocate(&self.owner(), known.needed()?).await? {
-            known.store(moved);
+    async fn relocate(&self, state: &mut RunState) -> Result<(), Stop> {
+        if let Some(moved) = self.backend.credentials.relocate(&self.owner(), state.needed()?).await? {
+            state.store(moved);
         }
         Ok(())
     }

@@ -9,12 +9,13 @@ use crate::api::postgresql_tenant::requests::Request;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret;
-use crate::controller::database::binding::{Database, Delivery, Instance, Tenant};
+use crate::controller::database::binding::Delivery;
 use crate::controller::database::credentials::{Credential, StoreError, Stored};
 use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret, Written};
-use crate::controller::database::duties::{Facts, LoginDigest, Scope, UNTESTED};
-use crate::controller::database::provision::Endpoint;
+use crate::controller::database::duties::{ClusterView, LoginDigest, Scope, UNTESTED};
+use crate::controller::database::objects::{Database, Instance, Tenant};
 use crate::controller::database::rotation::Method;
+use crate::controller::database::server::Endpoint;
 use crate::process::clock;
 use crate::rules::conditions::time;
 use crate::rules::facts::{Lookup, ReadFailure};
@@ -112,7 +113,7 @@ impl PostgresBackend {
     }
 
     /// Fails if the admission policy that limits which Secrets this controller may write is missing. A success is cached.
-    pub(crate) async fn check_guard(&self) -> Result<(), DeliveryError> {
+    pub(super) async fn check_guard(&self) -> Result<(), DeliveryError> {
         self.guarded.get_or_try_init(|| delivery::check_guard(&self.client)).await.copied()
     }
 
@@ -197,8 +198,8 @@ fn rotation_status(
     database: &Database,
     credential: &Credential,
 ) -> (Requests, Option<Box<LoginStatus>>) {
-    let rotation =
-        Facts::new(database, Some(tenant), Scope::Access, clock::now()).rotation(Some(&credential.rotation));
+    let rotation = ClusterView::new(database, Some(tenant), Scope::Access, clock::now())
+        .rotation(Some(&credential.rotation));
     // During a password reset, keep the `rotate` and `revoke` values that the Tenant's status already has. The stored
     // credential marks a request as done when the reset begins, which is too early to report it.
     let (of_database, of_tenant) = match (&credential.next, rotation.method) {

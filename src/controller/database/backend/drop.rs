@@ -9,11 +9,11 @@ use super::job::Worker;
 use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::{ConditionStatus, DatabaseReason, READY};
-use crate::controller::database::binding::Database;
 use crate::controller::database::duties::DROP_STARTED;
+use crate::controller::database::objects::Database;
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
-use crate::controller::database::provision::{DropAction, DropBlockers, Found, Remains, drop_name};
-use crate::controller::database::rotation::twin_name;
+use crate::controller::database::provision::{DropAction, DropBlockers, Remains};
+use crate::controller::database::server::{Catalog, drop_name, twin_name};
 use crate::process::clock;
 use crate::rules::conditions::{Wanted, merged};
 
@@ -38,7 +38,7 @@ impl Worker<'_> {
     pub(super) async fn drop_provisioned(
         &self,
         connection: &Connection<'_>,
-        found: &Found,
+        found: &Catalog,
         action: Option<&DropAction>,
     ) -> Result<(), Stop> {
         let uid = self.uid();
@@ -114,7 +114,7 @@ impl Worker<'_> {
     pub(super) async fn drop_imported(
         &self,
         connection: &mut Connection<'_>,
-        found: &Found,
+        found: &Catalog,
     ) -> Result<(), Stop> {
         let database = self.database;
         let (Some(location), Some(evidence), Some(found)) =

@@ -6,9 +6,8 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::StoreError;
-use crate::controller::database::provision::{
-    foreign_tables_note, import_faults, import_note, is_still_imported, reassigned,
-};
+use crate::controller::database::provision::{import_faults, import_note, is_still_imported, reassigned};
+use crate::controller::database::server::foreign_tables_note;
 
 impl Worker<'_> {
     pub(super) async fn import(&self) -> Result<Observation, Stop> {

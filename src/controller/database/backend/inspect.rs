@@ -6,9 +6,9 @@ use super::access::Access;
 use super::pool::Connection;
 use super::{Change, ChangeKind, Inspection, PostgresBackend, Report, Unusable};
 use crate::api::conditions::InstanceReason;
-use crate::controller::database::binding::Instance;
+use crate::controller::database::objects::Instance;
 use crate::controller::database::postgres::{PgError, PgErrorKind, Session};
-use crate::controller::database::provision::{ServerInfo, roles_without_admin_option, server_faults};
+use crate::controller::database::server::{ServerInfo, roles_without_admin_option, server_faults};
 
 impl PostgresBackend {
     /// See [`Backend::inspect`](super::Backend::inspect).

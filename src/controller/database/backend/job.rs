@@ -5,19 +5,19 @@ use parking_lot::Mutex;
 use super::pool::{Connection, Pool};
 use super::stop::Stop;
 use super::{Change, ChangeKind, Job, PostgresBackend};
-use crate::controller::database::binding::{Database, Instance, Tenant};
 use crate::controller::database::credentials::{Credential, Owner, Password, Stored};
-use crate::controller::database::duties::{Facts, LoginDigest, Scope};
-use crate::controller::database::provision::Found;
+use crate::controller::database::duties::{ClusterView, LoginDigest, Scope};
+use crate::controller::database::objects::{Database, Instance, Tenant};
+use crate::controller::database::server::Catalog;
 use crate::process::clock;
 
 /// Carries out actions for one version of a [`Job`].
-pub(crate) struct Worker<'a> {
-    pub(crate) backend: &'a PostgresBackend,
-    pub(crate) database: &'a Database,
+pub(super) struct Worker<'a> {
+    pub(super) backend: &'a PostgresBackend,
+    pub(super) database: &'a Database,
     pub(super) instance: &'a Instance,
     /// The Tenant that uses the database.
-    pub(crate) tenant: Option<&'a Tenant>,
+    pub(super) tenant: Option<&'a Tenant>,
     scope: Scope,
     pub(super) pool: &'a Pool,
     changes: &'a Mutex<Vec<Change>>,
@@ -36,31 +36,31 @@ impl<'a> Worker<'a> {
         Self { backend, database, instance, tenant, scope, pool, changes }
     }
 
-    pub(crate) fn facts(&self) -> Facts<'a> {
-        Facts::new(self.database, self.tenant, self.scope, clock::now())
+    pub(super) fn cluster(&self) -> ClusterView<'a> {
+        ClusterView::new(self.database, self.tenant, self.scope, clock::now())
     }
 
-    pub(crate) fn uid(&self) -> &str {
+    pub(super) fn uid(&self) -> &str {
         &self.database.metadata.uid
     }
 
-    pub(crate) fn owner(&self) -> Owner<'_> {
+    pub(super) fn owner(&self) -> Owner<'_> {
         Owner { name: &self.database.metadata.name, uid: self.uid() }
     }
 
     /// Replaces the stored credential, unless it has changed since it was read.
-    pub(crate) async fn store(&self, read: &Stored, credential: Credential) -> Result<Stored, Stop> {
+    pub(super) async fn store(&self, read: &Stored, credential: Credential) -> Result<Stored, Stop> {
         Ok(self.backend.credentials.replace(&self.owner(), read, &credential).await?)
     }
 
     /// Remembers that the server has just accepted or been given this login, which allows delivering it.
-    pub(crate) fn record_test(&self, username: &str, password: &Password) {
+    pub(super) fn record_test(&self, username: &str, password: &Password) {
         let login = LoginDigest::of(username, password.expose());
         self.backend.tested.lock().entry(self.uid().to_owned()).or_default().record_test(login);
     }
 
     /// Waits for a connection from the pool, and looks up the database and its roles with [`Self::find`].
-    pub(crate) async fn inspect(&self) -> Result<(Connection<'a>, Found), Stop> {
+    pub(super) async fn inspect(&self) -> Result<(Connection<'a>, Catalog), Stop> {
         let connection = self.pool.connection(self.instance, self.database.tenant_namespace()).await;
         let mut connection = connection.map_err(Stop::Unreachable)?;
         let found = self.find(&mut connection).await?;
@@ -69,7 +69,7 @@ impl<'a> Worker<'a> {
 
     /// Looks up the database and its roles in the server's catalogs. Fails if the server's system identifier differs from
     /// the one in the Instance's status, unless an administrator has confirmed the new server.
-    pub(crate) async fn find(&self, connection: &mut Connection<'_>) -> Result<Found, Stop> {
+    pub(super) async fn find(&self, connection: &mut Connection<'_>) -> Result<Catalog, Stop> {
         let Database { database, login_role, .. } = self.database;
         let found = connection.administrator().await?.inspect(database, login_role, self.uid()).await?;
         let recorded = self.instance.status.system_identifier.as_deref().unwrap_or_default();
@@ -81,7 +81,7 @@ impl<'a> Worker<'a> {
     }
 
     /// Fails if another process may be the leader by now.
-    pub(crate) fn check_leadership(&self) -> Result<(), Stop> {
+    pub(super) fn check_leadership(&self) -> Result<(), Stop> {
         if self.backend.fence.is_open() {
             return Ok(());
         }
@@ -89,12 +89,12 @@ impl<'a> Worker<'a> {
     }
 
     /// Records a change on the server. `what` is the start of the message; the Instance's name is appended to it.
-    pub(crate) fn changed(&self, kind: ChangeKind, what: impl AsRef<str>) {
+    pub(super) fn changed(&self, kind: ChangeKind, what: impl AsRef<str>) {
         self.changed_with_advice(kind, what.as_ref(), "");
     }
 
     /// Like [`Self::changed`], but appends `advice` to the message.
-    pub(crate) fn changed_with_advice(&self, kind: ChangeKind, what: &str, advice: &str) {
+    pub(super) fn changed_with_advice(&self, kind: ChangeKind, what: &str, advice: &str) {
         let message = format!("{what} on PostgreSQLInstance {:?}.{advice}", self.instance.metadata.name);
         self.changes.lock().push(Change { kind, message });
     }

@@ -9,7 +9,8 @@ use crate::api::Kind;
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::cluster::objects;
-use crate::controller::database::binding::{Database, Metadata, Object, Resource, Tenant};
+use crate::controller::database::binding::Object;
+use crate::controller::database::objects::{Database, Metadata, Resource, Tenant};
 use crate::rules::facts::Lookup;
 
 const fn failed(message: String) -> Stop {
@@ -29,7 +30,7 @@ impl Worker<'_> {
 
     /// Fails if the Database or its Tenant was edited, deleted or abandoned since the action was decided. A request for a
     /// new password cannot be withdrawn by its annotation, so other annotations do not count.
-    pub(crate) async fn check_objects(&self) -> Result<(), Stop> {
+    pub(super) async fn check_objects(&self) -> Result<(), Stop> {
         let version = |database: &Database, tenant: Option<&Tenant>| {
             let tenant = tenant.filter(|tenant| !database.has_released(tenant));
             (
@@ -44,7 +45,7 @@ impl Worker<'_> {
     }
 
     /// Replaces the Database's status, unless the Database has changed since it was read.
-    pub(crate) async fn write_status(&self, status: PostgreSQLDatabaseStatus) -> Result<(), Stop> {
+    pub(super) async fn write_status(&self, status: PostgreSQLDatabaseStatus) -> Result<(), Stop> {
         let read = self.read_database().await?;
         if Metadata::of_object(Resource::Database, &read).as_ref() != Some(&self.database.metadata) {
             return Err(Stop::Outdated);

@@ -12,7 +12,8 @@ use crate::cluster::{stored_secret, workloads};
 use crate::controller::database::credentials::{Credential, Password};
 use crate::controller::database::duties::{Duty, SecretLogin};
 use crate::controller::database::postgres::{Login, PgErrorKind};
-use crate::controller::database::rotation::{Consumer, other_login, twin_name};
+use crate::controller::database::rotation::Consumer;
+use crate::controller::database::server::{other_login, twin_name};
 use crate::rules::facts::{Lookup, ReadFailure};
 
 /// The login in the Tenant's Secret.
@@ -59,7 +60,7 @@ impl Worker<'_> {
     }
 
     /// The Pods that use the Secret. They are listed on demand rather than watched, because they are rarely needed.
-    pub(crate) async fn consumers(&self) -> Result<Vec<Consumer>, Stop> {
+    pub(super) async fn consumers(&self) -> Result<Vec<Consumer>, Stop> {
         let Some(tenant) = self.tenant else { return Ok(Vec::new()) };
         let (namespace, secret) = (&tenant.metadata.namespace, secret_name(tenant, self.instance));
         let (all, mut consumers) = (json!({}), Vec::new());
@@ -89,7 +90,7 @@ impl Worker<'_> {
             DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused => false,
             // Test the login only if a password reset was requested. Otherwise the password in the Tenant's Secret should
             // still be valid, and a credential store outage would cause a needless test login for every database.
-            DatabaseReason::CredentialStoreFailed => self.facts().asks_for(Duty::SetPassword),
+            DatabaseReason::CredentialStoreFailed => self.cluster().asks_for(Duty::SetPassword),
             _ => true,
         };
         let was_delivered = self.tenant.is_some_and(|tenant| tenant.status.binding.is_some());

@@ -1,23 +1,23 @@
 //! Sums up a Database's duties as the observation from which its Ready condition is written.
 
-use super::act::Known;
+use super::act::RunState;
 use super::job::Worker;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::duties::{Cause, Duties, Duty, Scope, State};
-use crate::controller::database::rotation::twin_name;
+use crate::controller::database::server::twin_name;
 
 impl Worker<'_> {
     /// The observation for `duties`, none of which is runnable.
-    pub(super) fn observation(&self, duties: &Duties, known: Known) -> Result<Observation, Stop> {
-        if let Scope::Drop(_) = self.facts().scope {
+    pub(super) fn observation(&self, duties: &Duties, state: RunState) -> Result<Observation, Stop> {
+        if let Scope::Drop(_) = self.cluster().scope {
             let kept_role = self.database.is_import().then(|| self.database.login_role.clone());
-            let dropped = Observation::Dropped { kept_role, kept_database: known.found.database.is_some() };
+            let dropped = Observation::Dropped { kept_role, kept_database: state.catalog.database.is_some() };
             return duties.cause(Duty::Drop).map_or(Ok(dropped), blocked);
         }
         if let Some(Cause::Failed(_, cause)) = duties.cause(Duty::SetPassword)
-            && known.findings.has_ended_access
+            && state.results.has_ended_access
             && duties.is_done(Duty::Revoke)
         {
             let message = format!(
@@ -30,15 +30,15 @@ impl Worker<'_> {
         match lost.or(duties.cause(Duty::Revoke)).or(provision) {
             Some(cause) => blocked(cause),
             None => {
-                Ok(self.verification(duties, known).map_or(Observation::NotYet, |found| self.verified(found)))
+                Ok(self.verification(duties, state).map_or(Observation::NotYet, |found| self.verified(found)))
             }
         }
     }
 
     /// The result of the login, brought up to date with the steps that followed it.
-    fn verification(&self, duties: &Duties, mut known: Known) -> Option<Verification> {
-        let verification = known.verification.take().filter(|_| known.findings.has_logged_in)?;
-        let stored = known.stored()?;
+    fn verification(&self, duties: &Duties, mut state: RunState) -> Option<Verification> {
+        let verification = state.verification.take().filter(|_| state.results.has_logged_in)?;
+        let stored = state.stored()?;
         let credential = &stored.credential;
         self.record_test(&credential.username, &credential.password);
         let rotation_waits =
@@ -51,7 +51,7 @@ impl Worker<'_> {
             answered: credential.rotation.database.clone(),
             tenant_revocation: credential.rotation.tenant.revoke.clone(),
             is_password_inherited: self.is_password_inherited(credential),
-            twin_role: known.found.own_twin().map(|_| twin_name(&self.database.login_role)),
+            twin_role: state.catalog.own_twin().map(|_| twin_name(&self.database.login_role)),
             credential_url: stored.url(),
             recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),
             rotation_waits,

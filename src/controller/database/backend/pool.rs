@@ -7,9 +7,9 @@ use parking_lot::Mutex;
 
 use super::Unusable;
 use super::access::Access;
-use crate::controller::database::binding::Instance;
+use crate::controller::database::objects::Instance;
 use crate::controller::database::postgres::{Login, PgError, Session};
-use crate::controller::database::provision::ServerInfo;
+use crate::controller::database::server::ServerInfo;
 use crate::controller::runtime::fair::{FairSemaphore, Permit};
 
 /// The most connections to a server at once.
@@ -47,7 +47,7 @@ struct AdminSession {
 }
 
 /// A permit for one connection to the server, and the session that currently uses it.
-pub(crate) struct Connection<'a> {
+pub(super) struct Connection<'a> {
     pool: &'a Pool,
     pub(super) access: Arc<Access>,
     administrator: Option<AdminSession>,
@@ -127,7 +127,7 @@ impl Pool {
 
 impl Connection<'_> {
     /// Returns the administrator's session. Reconnects if it is closed, or if the endpoint or credentials have changed.
-    pub(crate) async fn administrator(&mut self) -> Result<&Session, PgError> {
+    pub(super) async fn administrator(&mut self) -> Result<&Session, PgError> {
         let admin = match self.administrator.take() {
             Some(admin) if !admin.session.is_closed() && admin.access == self.access => admin,
             outdated => {
@@ -149,7 +149,7 @@ impl Connection<'_> {
     }
 
     /// The session that [`Self::log_in`] opened, if it is still open.
-    pub(crate) const fn login_session(&self) -> Option<&Session> {
+    pub(super) const fn login_session(&self) -> Option<&Session> {
         self.other.as_ref()
     }
 
@@ -162,7 +162,7 @@ impl Connection<'_> {
     }
 
     /// Closes the current session and opens one with `login`, so that only one connection is in use.
-    pub(crate) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, PgError> {
+    pub(super) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, PgError> {
         self.close().await;
         Ok(self.other.insert(Session::open(&self.access.endpoint, login).await?))
     }

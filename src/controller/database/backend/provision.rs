@@ -7,9 +7,10 @@ use super::stop::Stop;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::{Kind, raw};
 use crate::cluster::objects;
-use crate::controller::database::binding::Database;
 use crate::controller::database::credentials::{Credential, Password, Stored};
-use crate::controller::database::provision::{Creation, Found, marker};
+use crate::controller::database::objects::Database;
+use crate::controller::database::provision::Creation;
+use crate::controller::database::server::{Catalog, marker};
 use crate::process::clock;
 use crate::rules::facts::Lookup;
 
@@ -20,7 +21,7 @@ impl Worker<'_> {
         step: Creation,
         mut connection: Connection<'_>,
         stored: Option<&Stored>,
-        found: &Found,
+        found: &Catalog,
         former_uid: Option<&str>,
     ) -> Result<Option<Stored>, Stop> {
         let Database { database: name, login_role: role, locale, .. } = self.database;
@@ -86,13 +87,13 @@ impl Worker<'_> {
     }
 
     /// Generates a credential with a new password. All current `rotate` and `revoke` requests are marked as done in it.
-    pub(crate) fn new_credential(&self, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {
-        let facts = self.facts();
+    pub(super) fn new_credential(&self, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {
+        let cluster = self.cluster();
         Ok(Credential {
             username: self.database.login_role.clone(),
             password: Password::random()?,
             next: None,
-            rotation: facts.requests(&facts.rotation(None), None).answered(),
+            rotation: cluster.requests(&cluster.rotation(None), None).answered(),
             evidence,
             changed_at: clock::now(),
         })

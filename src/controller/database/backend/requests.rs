@@ -17,7 +17,7 @@ fn tenant_uid(release: &Release) -> Option<&str> {
 impl Worker<'_> {
     /// Whether a former Tenant still knows the password of a Database that an administrator has made available again. False
     /// if the new Tenant has the former Tenant's namespace and name, because that is the same team.
-    pub(crate) fn is_password_inherited(&self, credential: &Credential) -> bool {
+    pub(super) fn is_password_inherited(&self, credential: &Credential) -> bool {
         let status = &self.database.status;
         let Some(release) = &status.last_release else { return false };
         // Compare whole seconds, because `releasedAt` is stored without fractions.

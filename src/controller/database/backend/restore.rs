@@ -16,12 +16,11 @@ use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::postgres::{Login, PgErrorKind};
-use crate::controller::database::provision::{Found, marked_uid, marker};
-use crate::controller::database::rotation::twin_name;
+use crate::controller::database::server::{Catalog, marked_uid, marker, twin_name};
 
 impl Worker<'_> {
     /// The UID in the role's comment, if this Database is being handed back and the comment names another Database.
-    pub(super) fn marked_former_uid(&self, found: &Found) -> Option<String> {
+    pub(super) fn marked_former_uid(&self, found: &Catalog) -> Option<String> {
         let marked = marked_uid(found.role.as_ref()?.comment.as_deref()?)?;
         (self.database.is_being_handed_back() && marked != self.uid()).then(|| marked.to_owned())
     }
@@ -31,7 +30,7 @@ impl Worker<'_> {
     pub(super) async fn take_over(
         &self,
         connection: &mut Connection<'_>,
-        found: &Found,
+        found: &Catalog,
         former_uid: &str,
         own: Option<&Stored>,
     ) -> Result<Option<Stored>, Stop> {
@@ -92,7 +91,7 @@ impl Worker<'_> {
     pub(super) async fn restored_credential(
         &self,
         connection: &mut Connection<'_>,
-        found: &Found,
+        found: &Catalog,
     ) -> Result<Option<Stored>, Stop> {
         let store = &self.backend.credentials;
         let Some(uid) = self.backed_up_uid() else { return Ok(None) };

@@ -8,7 +8,7 @@ use std::borrow::Cow;
 
 use parking_lot::Mutex;
 
-use super::act::Known;
+use super::act::RunState;
 use super::job::Worker;
 use super::pool::{Connection, Pool};
 use super::stop::Stop;
@@ -16,9 +16,10 @@ use super::{Change, Check, Job, PostgresBackend, Report};
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::Observation;
 use crate::controller::database::credentials::Stored;
-use crate::controller::database::duties::{self, Action, Cause, Duties, Duty, Findings, Scope, Server};
-use crate::controller::database::provision::{Creation, DropCause, Found};
+use crate::controller::database::duties::{self, Action, ActionResults, Cause, Duties, Duty, Scope, Server};
+use crate::controller::database::provision::{Creation, DropCause};
 use crate::controller::database::rotation::Waiting;
+use crate::controller::database::server::Catalog;
 use crate::process::clock;
 
 /// The limit on actions in one call. It is enough to finish one rotation and begin the next.
@@ -80,8 +81,8 @@ impl<'a> Run<'a> {
         Worker::new(self.backend, &self.job, self.scope, self.pool, self.changes)
     }
 
-    fn duties(&self, known: &Known) -> Duties {
-        duties::list(&self.worker().facts(), Server::Seen(&known.seen()))
+    fn duties(&self, state: &RunState) -> Duties {
+        duties::list(&self.worker().cluster(), Server::Seen(&state.server()))
     }
 
     async fn fulfil(&mut self) -> Check {
@@ -90,12 +91,12 @@ impl<'a> Run<'a> {
             (Duties::default(), self.worker().import().await)
         } else {
             match Box::pin(self.run_actions()).await {
-                Ok((duties, known)) => {
-                    let result = self.worker().observation(&duties, known);
+                Ok((duties, state)) => {
+                    let result = self.worker().observation(&duties, state);
                     (duties, result)
                 }
                 Err(stop) => {
-                    (duties::list(&self.worker().facts(), Server::Unusable(stop.message())), Err(stop))
+                    (duties::list(&self.worker().cluster(), Server::Unusable(stop.message())), Err(stop))
                 }
             }
         };
@@ -109,36 +110,36 @@ impl<'a> Run<'a> {
 
     /// Runs actions until none is runnable. A failed action blocks only its own duty. Fails if the server or the objects
     /// cannot be read.
-    async fn run_actions(&mut self) -> Result<(Duties, Known), Stop> {
+    async fn run_actions(&mut self) -> Result<(Duties, RunState), Stop> {
         let is_owner_cleared = self.pool.has_cleared_owner(&self.job.database.metadata.uid);
-        let mut known = Known {
+        let mut state = RunState {
             stored: self.read_credential().await,
-            found: Found::default(),
+            catalog: Catalog::default(),
             former_uid: self.job.database.former_uid.clone(),
-            findings: Findings { is_owner_cleared, ..Findings::default() },
+            results: ActionResults { is_owner_cleared, ..ActionResults::default() },
             verification: None,
         };
-        let mut connection = self.connect(&mut known).await?;
+        let mut connection = self.connect(&mut state).await?;
         let (mut is_live, mut outdated) = (false, 0);
         for _ in 0..MAX_ACTIONS {
-            let mut duties = self.duties(&known);
+            let mut duties = self.duties(&state);
             if !is_live && duties.next().is_some_and(|(_, action)| action.needs_live_objects()) {
-                self.read_again(&mut connection, &mut known).await?;
-                duties = self.duties(&known);
+                self.read_again(&mut connection, &mut state).await?;
+                duties = self.duties(&state);
             }
             let Some((duty, action)) = duties.next().map(|(duty, action)| (duty, action.clone())) else {
                 if duties.cause(Duty::Provision) == Some(&Cause::NoAttempt) {
-                    self.worker().check_locale(&mut connection, &known.found).await?;
+                    self.worker().check_locale(&mut connection, &state.catalog).await?;
                 }
-                return Ok((duties, known));
+                return Ok((duties, state));
             };
             let has_effects = action.needs_live_objects();
             let result = if let Action::Create(step) = action {
                 // Give the connection back after each step, so that a burst of new databases does not delay other work.
-                let result = self.create(step, connection, &mut known).await;
-                connection = self.connect(&mut known).await?;
+                let result = self.create(step, connection, &mut state).await;
+                connection = self.connect(&mut state).await?;
                 if let (Creation::CreateDatabase, Ok(()), Some(found)) =
-                    (step, &result, &known.found.database)
+                    (step, &result, &state.catalog.database)
                 {
                     self.created = Some(DropCause::Creation { database_oid: found.oid });
                 }
@@ -147,19 +148,19 @@ impl<'a> Run<'a> {
                 if has_effects {
                     self.worker().check_leadership()?;
                 }
-                self.worker().act(action, &mut connection, &mut known).await
+                self.worker().act(action, &mut connection, &mut state).await
             };
             is_live = has_effects || matches!(result, Err(Stop::Outdated));
             match result {
                 Ok(()) => {}
                 Err(Stop::Outdated) if outdated < MAX_OUTDATED => outdated += 1,
                 Err(Stop::Failed(reason, message)) => {
-                    known.findings.failures.push((duty, failure(duty, reason, message)));
+                    state.results.failures.push((duty, failure(duty, reason, message)));
                 }
                 Err(stop) => return Err(stop),
             }
             if is_live {
-                self.read_again(&mut connection, &mut known).await?;
+                self.read_again(&mut connection, &mut state).await?;
             }
         }
         Err(Stop::Outdated)
@@ -169,33 +170,33 @@ impl<'a> Run<'a> {
         &self,
         step: Creation,
         connection: Connection<'_>,
-        known: &mut Known,
+        state: &mut RunState,
     ) -> Result<(), Stop> {
-        let former_uid = known.former_uid.as_deref();
+        let former_uid = state.former_uid.as_deref();
         let created =
-            self.worker().create(step, connection, known.stored(), &known.found, former_uid).await?;
+            self.worker().create(step, connection, state.stored(), &state.catalog, former_uid).await?;
         if created.is_some() {
-            known.replace(Ok(created));
+            state.replace(Ok(created));
         }
-        known.forget();
+        state.forget();
         Ok(())
     }
 
-    async fn connect(&self, known: &mut Known) -> Result<Connection<'a>, Stop> {
+    async fn connect(&self, state: &mut RunState) -> Result<Connection<'a>, Stop> {
         let connection = self.pool.connection(&self.job.instance, self.job.database.tenant_namespace()).await;
         let mut connection = connection.map_err(Stop::Unreachable)?;
-        self.find(&mut connection, known).await?;
+        self.find(&mut connection, state).await?;
         Ok(connection)
     }
 
-    async fn find(&self, connection: &mut Connection<'_>, known: &mut Known) -> Result<(), Stop> {
+    async fn find(&self, connection: &mut Connection<'_>, state: &mut RunState) -> Result<(), Stop> {
         let worker = self.worker();
-        known.found = worker.find(connection).await?;
+        state.catalog = worker.find(connection).await?;
         // An administrator may have locked the team out since the login. No step that relies on it may open a role then.
-        let is_twin = known.credential().is_some_and(|stored| stored.username != worker.database.login_role);
-        let current = if is_twin { &known.found.twin } else { &known.found.role };
-        known.findings.has_logged_in &= current.as_ref().is_some_and(|role| role.can_login);
-        known.former_uid = worker.marked_former_uid(&known.found).or(known.former_uid.take());
+        let is_twin = state.credential().is_some_and(|stored| stored.username != worker.database.login_role);
+        let current = if is_twin { &state.catalog.twin } else { &state.catalog.role };
+        state.results.has_logged_in &= current.as_ref().is_some_and(|role| role.can_login);
+        state.former_uid = worker.marked_former_uid(&state.catalog).or(state.former_uid.take());
         Ok(())
     }
 
@@ -209,12 +210,16 @@ impl<'a> Run<'a> {
 
     /// Reads the credential, the catalog and the objects, in that order. A request is then never older than the credential
     /// that may have answered it.
-    async fn read_again(&mut self, connection: &mut Connection<'_>, known: &mut Known) -> Result<(), Stop> {
+    async fn read_again(
+        &mut self,
+        connection: &mut Connection<'_>,
+        state: &mut RunState,
+    ) -> Result<(), Stop> {
         // A store that is down would keep the connection waiting.
-        if known.stored.is_ok() {
-            known.replace(self.read_credential().await);
+        if state.stored.is_ok() {
+            state.replace(self.read_credential().await);
         }
-        self.find(connection, known).await?;
+        self.find(connection, state).await?;
         if matches!(self.scope, Scope::Drop(DropCause::Creation { .. })) {
             return Ok(());
         }

@@ -6,8 +6,7 @@ use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::postgres::PgErrorKind;
-use crate::controller::database::provision::{Found, needs_connection_limit};
-use crate::controller::database::rotation::twin_name;
+use crate::controller::database::server::{Catalog, needs_connection_limit, twin_name};
 
 impl Worker<'_> {
     /// Checks that the server supports the requested locale. This runs before the role is created, so that a bad locale
@@ -15,7 +14,7 @@ impl Worker<'_> {
     pub(super) async fn check_locale(
         &self,
         connection: &mut Connection<'_>,
-        found: &Found,
+        found: &Catalog,
     ) -> Result<(), Stop> {
         let locale = &self.database.locale;
         if found.role.is_some() || locale.is_default() {
@@ -40,7 +39,7 @@ impl Worker<'_> {
     pub(super) async fn apply_connection_limit(
         &self,
         connection: &mut Connection<'_>,
-        found: &Found,
+        found: &Catalog,
     ) -> Result<(), Stop> {
         let (wanted, applied) = (self.database.connection_limit, self.database.status.connection_limit);
         let owner = &self.database.login_role;
@@ -62,7 +61,7 @@ impl Worker<'_> {
     pub(super) async fn restore_twin_membership(
         &self,
         connection: &mut Connection<'_>,
-        found: &Found,
+        found: &Catalog,
     ) -> Result<(), Stop> {
         if found.own_twin().is_some_and(|twin| !twin.is_member_of_owner) {
             let owner = &self.database.login_role;

@@ -3,14 +3,15 @@
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::api::postgresql_tenant::requests::Request;
-use crate::controller::database::binding::{Database, Observation};
+use crate::controller::database::binding::Observation;
 use crate::controller::database::credentials::{CLUSTER_MOUNT, StoreError};
+use crate::controller::database::objects::Database;
 use crate::controller::database::postgres::{PgError, PgErrorKind};
 use crate::format::sql::identifier;
 
 /// The error that ends an attempt to provision, verify or drop a database.
 #[derive(Debug)]
-pub(crate) enum Stop {
+pub(super) enum Stop {
     /// The server cannot be used right now. This says nothing about the database, so its last known state is kept.
     Unreachable(String),
     /// The database has a problem, or a change to it failed.

@@ -7,7 +7,7 @@ use super::stop::Stop;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
-use crate::controller::database::provision::{Found, twin_tables_note};
+use crate::controller::database::server::{Catalog, twin_tables_note};
 use crate::rules::suggestion;
 
 /// What logging in as the database's role has shown.
@@ -26,7 +26,7 @@ impl Worker<'_> {
         &self,
         connection: &mut Connection<'_>,
         stored: &mut Stored,
-        found: &Found,
+        found: &Catalog,
         former_uid: Option<&str>,
     ) -> Result<Verification, Stop> {
         self.apply_connection_limit(connection, found).await?;
@@ -57,7 +57,7 @@ impl Worker<'_> {
 
     /// Returns a warning if the twin owns tables. Reuses the session that verified the login. Errors are ignored, because
     /// the next verification checks again.
-    async fn twin_tables_note(&self, connection: &Connection<'_>, found: &Found) -> Option<String> {
+    async fn twin_tables_note(&self, connection: &Connection<'_>, found: &Catalog) -> Option<String> {
         found.own_twin()?;
         let owner = &self.database.login_role;
         twin_tables_note(owner, &connection.login_session()?.foreign_owners(owner).await.ok()?)
@@ -77,7 +77,7 @@ impl Worker<'_> {
         &self,
         connection: &mut Connection<'_>,
         credential: &Credential,
-        found: &Found,
+        found: &Catalog,
     ) -> Result<LoginCheck, Stop> {
         let database = &self.database.database;
         let login = Login { user: &credential.username, password: credential.password.expose(), database };

@@ -10,8 +10,10 @@ use serde_json::Value;
 
 use super::claims::Lease;
 use super::index::{Index, Link};
-use super::objects::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant};
 use crate::controller::ObjectName;
+use crate::controller::database::objects::{
+    Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant,
+};
 use crate::rules::{Installation, shape, spec_of};
 
 /// An object of one of the four kinds that take part in binding Tenants to Databases.

@@ -4,7 +4,6 @@ use jiff::Timestamp;
 
 use super::graph::Graph;
 use super::index::Link;
-use super::objects::{Instance, Tenant};
 use super::observation::{Crds, InstanceObservation};
 use super::report::Ready;
 use super::step::{Act, Step, StepName, add_finalizer, remove_finalizer};
@@ -13,6 +12,7 @@ use crate::api::conditions::InstanceReason;
 use crate::api::names;
 use crate::api::phases::InstancePhase;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
+use crate::controller::database::objects::{Instance, Tenant};
 
 /// The CRD's length limits for `status.postgresqlVersion` (in bytes) and `status.systemIdentifier` (in characters).
 const VERSION_BYTES: usize = 128;

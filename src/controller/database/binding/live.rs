@@ -4,9 +4,9 @@
 use super::claims::{ClaimState, Claims};
 use super::graph::{Graph, Object};
 use super::index::Link;
-use super::objects::{Database, ObjectKey, Resource, Tenant};
 use super::step::{StepName, Write};
 use crate::controller::ObjectName;
+use crate::controller::database::objects::{Database, ObjectKey, Resource, Tenant};
 
 /// A read that goes to the API server instead of the watch cache.
 #[derive(Clone, Debug, PartialEq, Eq)]

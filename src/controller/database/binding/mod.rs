@@ -45,10 +45,8 @@ mod graph;
 mod index;
 mod instance;
 mod live;
-mod objects;
 mod observation;
 mod outcome;
-mod read;
 mod report;
 mod requests;
 mod restore;
@@ -66,7 +64,6 @@ pub(crate) use database::plan_duties;
 pub use graph::{Graph, Object};
 pub use instance::plan as plan_instance;
 pub use live::{LiveReads, Read};
-pub use objects::{Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant, tenant_key};
 pub use observation::{
     Crds, Delivery, InstanceObservation, Observation, SecretName, SharedDatabase, Verification, WantedSecret,
     Withdrawal,
@@ -74,3 +71,5 @@ pub use observation::{
 pub use outcome::{Outcome, Tried};
 pub use step::{Act, Event, EventReason, Operation, Status, Step, StepName, Write};
 pub use tenant::plan as plan_tenant;
+
+pub use super::compat::binding::*;

@@ -3,11 +3,11 @@
 
 use jiff::Timestamp;
 
-use super::objects::{Database, Instance};
 use crate::api::conditions::{DatabaseReason, InstanceReason, MAX_MESSAGE_BYTES, TenantReason};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::AvailableExtension;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
+use crate::controller::database::objects::{Database, Instance};
 use crate::controller::database::rotation::Waiting;
 
 /// The observed state of a database on its server.

@@ -2,7 +2,6 @@
 
 use jiff::Timestamp;
 
-use super::objects::{Database, Instance, Metadata, Tenant};
 use super::observation::Observation;
 use super::step::{EventReason, Operation, Status, Step, StepName};
 use super::texts;
@@ -13,6 +12,7 @@ use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::controller::database::objects::{Database, Instance, Metadata, Tenant};
 use crate::rules::conditions::{Wanted, merged, same_ignoring_time};
 
 /// The desired Ready condition.
@@ -76,32 +76,7 @@ fn reachable(observation: &Observation) -> Option<Wanted<'static>> {
     Some(Wanted { type_: DatabaseCondition::ServerReachable.as_str(), status, reason, message })
 }
 
-fn stored_ready(conditions: &[Condition]) -> Option<&Condition> {
-    conditions.iter().find(|condition| condition.type_ == READY)
-}
-
 impl Tenant {
-    /// The parsed `status.phase`, or `None` if it is missing or unknown to this version of Covenant.
-    pub(super) fn phase(&self) -> Option<TenantPhase> {
-        TenantPhase::from_word(self.status.phase.as_deref()?)
-    }
-
-    /// Whether admission now stops the Tenant from asking for a different database. This applies once binding has begun: in
-    /// every phase except Pending. False if no phase is set.
-    pub(super) fn is_frozen(&self) -> bool {
-        !matches!(self.status.phase.as_deref(), None | Some("" | "Pending"))
-    }
-
-    /// The reason of the Ready condition in the stored status.
-    pub(super) fn reason(&self) -> Option<TenantReason> {
-        TenantReason::from_word(&stored_ready(&self.status.conditions)?.reason)
-    }
-
-    /// The message of the Ready condition in the stored status.
-    pub(super) fn message(&self) -> Option<&str> {
-        Some(&stored_ready(&self.status.conditions)?.message)
-    }
-
     /// Plans a status write that changes only the conditions. Returns `Idle` if they are unchanged.
     pub(super) fn report_conditions(&self, conditions: Vec<Condition>) -> Step {
         if same_ignoring_time(&self.status.conditions, &conditions) {
@@ -144,21 +119,6 @@ impl Tenant {
 }
 
 impl Database {
-    /// The parsed `status.phase`, or `None` if it is missing or unknown to this version of Covenant.
-    pub(super) fn phase(&self) -> Option<DatabasePhase> {
-        DatabasePhase::from_word(self.status.phase.as_deref()?)
-    }
-
-    /// The reason of the Ready condition in the stored status.
-    pub(super) fn reason(&self) -> Option<DatabaseReason> {
-        DatabaseReason::from_word(&stored_ready(&self.status.conditions)?.reason)
-    }
-
-    /// The message of the Ready condition in the stored status.
-    pub(super) fn message(&self) -> Option<&str> {
-        Some(&stored_ready(&self.status.conditions)?.message)
-    }
-
     /// Plans a status write, or returns `Idle` if nothing would change. The new status is `fields` with the observed
     /// generation, the phase and the conditions filled in.
     pub(super) fn report(
@@ -194,27 +154,6 @@ impl Database {
 }
 
 impl Instance {
-    /// The reason of the Ready condition in the stored status.
-    pub(super) fn reason(&self) -> Option<InstanceReason> {
-        InstanceReason::from_word(&stored_ready(&self.status.conditions)?.reason)
-    }
-
-    /// The message of the Ready condition in the stored status.
-    pub(super) fn message(&self) -> Option<&str> {
-        Some(&stored_ready(&self.status.conditions)?.message)
-    }
-
-    /// Whether the status has the phase Deleting.
-    pub(crate) fn reports_deletion(&self) -> bool {
-        self.status.phase.as_deref() == Some(InstancePhase::Deleting.as_str())
-    }
-
-    /// Whether the status reports that a different, unconfirmed server answers at the Instance's endpoint. It is safe to
-    /// trust the status here: a forged value can block work, but cannot grant access.
-    pub fn is_another_server(&self) -> bool {
-        self.reason() == Some(InstanceReason::InstanceIdentityChanged)
-    }
-
     /// Plans a status write, or returns `Idle` if nothing would change. The new status is `fields` with the observed
     /// generation, the phase and the conditions filled in.
     pub(super) fn report(

@@ -4,8 +4,8 @@
 use super::claims::{CLAIMS, Lease};
 use super::graph::{Graph, Object};
 use super::index::Link;
-use super::objects::{Database, Metadata, Resource, Tenant};
 use crate::api::conditions::DatabaseReason;
+use crate::controller::database::objects::{Database, Metadata, Resource, Tenant};
 
 impl Database {
     /// Whether the status shows that provisioning has begun, or that the database was verified.

@@ -7,12 +7,12 @@ use std::ops::ControlFlow;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::objects::{Metadata, Resource};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::TenantRef;
 use crate::api::words::closed_words;
+use crate::controller::database::objects::{Metadata, Resource};
 
 /// The next step of a reconcile.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,10 +11,10 @@ pub(super) mod instance;
 pub(super) use self::database::*;
 pub(super) use self::duties::*;
 use super::claims::{Claim, ClaimKind};
-use super::objects::{Database, Target};
 use super::observation::WantedSecret;
 use crate::api::names::HAND_BACK_ANNOTATION;
 use crate::api::refs::TenantRef;
+use crate::controller::database::objects::{Database, Target};
 use crate::rules::text;
 
 /// The maximum number of bytes to quote from a server's message.

@@ -5,6 +5,7 @@ mod import;
 pub(super) mod metadata;
 mod openbao;
 mod record;
+pub(super) mod secret_store;
 pub(super) mod secrets;
 mod store;
 

@@ -5,7 +5,7 @@
 
 use kube::Client;
 
-use super::{Credential, Entry, OpenBao, import, secrets};
+use super::{Credential, Entry, OpenBao, import, secret_store, secrets};
 use crate::api::{Kind, raw};
 use crate::cluster::objects;
 use crate::cluster::stored_secret::StoredSecret;
@@ -112,7 +112,7 @@ impl CredentialStore {
     pub async fn check_delivery(&self) -> Result<(), StoreError> {
         match self.place {
             StoreKind::Cluster => Ok(()),
-            StoreKind::OpenBao => crate::controller::database::delivery::check_store(&self.client).await,
+            StoreKind::OpenBao => secret_store::check_store(&self.client).await,
         }
     }
 

@@ -7,7 +7,7 @@ use zeroize::Zeroizing;
 use super::{Delivery, DeliveryError};
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::api::postgresql_tenant::delivery::{ENCODED_PASSWORD, ENCODED_USERNAME, OWNER, Segment, segments};
-use crate::controller::database::provision::Endpoint;
+use crate::controller::database::server::Endpoint;
 use crate::format::uri::escape;
 
 /// The API server's limit for the data of a Secret.

@@ -15,31 +15,13 @@ use super::{Delivery, DeliveryError};
 use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::cluster::stored_secret::StoredSecret;
-use crate::controller::database::credentials::{Entry, StoreError};
+use crate::controller::database::credentials::Entry;
+use crate::controller::database::credentials::secret_store::{API_VERSION, STORE};
 use crate::controller::database::duties::UNTESTED;
 use crate::rules::facts::{ExternalSecretFacts, Lookup};
 
-const API_VERSION: &str = "external-secrets.io/v1";
-/// The names of Covenant's ClusterSecretStore, and of the admission policy that stops teams from using that store.
-const STORE: &str = "covenant";
+/// The admission policy that stops teams from using Covenant's ClusterSecretStore.
 const POLICY: &str = "covenant-deliver";
-
-/// Fails unless Covenant's ClusterSecretStore is Ready, which means that the External Secrets Operator can log in to
-/// OpenBao.
-pub(crate) async fn check_store(client: &Client) -> Result<(), StoreError> {
-    let is_ready = |condition: &Value| condition["type"] == "Ready" && condition["status"] == "True";
-    let state = match objects::get(client, &format!("/apis/{API_VERSION}/clustersecretstores"), STORE).await {
-        Ok(store) => match store.pointer("/status/conditions").and_then(Value::as_array) {
-            Some(conditions) if conditions.iter().any(is_ready) => return Ok(()),
-            _ => "is not Ready".to_owned(),
-        },
-        Err(error) => format!("cannot be read ({error})"),
-    };
-    Err(StoreError::Refused(format!(
-        "the rotation waits, and the old password stays valid, because the ClusterSecretStore {STORE} {state}: kubectl \
-         describe clustersecretstore {STORE}"
-    )))
-}
 
 /// The ExternalSecret of one Tenant.
 pub struct ExternalSecret<'a> {

@@ -15,7 +15,6 @@ mod withdraw;
 mod write;
 
 pub use external::ExternalSecret;
-pub(super) use external::check_store;
 pub use guard::check_guard;
 pub(super) use name::is_name_taken;
 pub use secret::Delivery;

@@ -10,7 +10,7 @@ use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::cluster::stored_secret::StoredSecret;
 use crate::controller::database::credentials::metadata::Metadata;
-use crate::controller::database::rotation::twin_name;
+use crate::controller::database::server::twin_name;
 
 /// What a Secret or ExternalSecret with Covenant's type and labels says about where it came from.
 #[derive(Debug)]

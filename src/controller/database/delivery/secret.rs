@@ -12,7 +12,7 @@ use crate::api::{Kind, names};
 use crate::cluster::stored_secret::StoredSecret;
 use crate::controller::database::credentials::Credential;
 use crate::controller::database::credentials::metadata::Metadata;
-use crate::controller::database::provision::Endpoint;
+use crate::controller::database::server::Endpoint;
 
 /// The `type` field of every Secret that gives a Tenant its credentials.
 pub(super) const TYPE: &str = "servicebinding.io/postgresql";

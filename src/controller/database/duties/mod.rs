@@ -25,7 +25,7 @@
 mod action;
 mod delivery;
 mod drop;
-mod facts;
+mod inputs;
 mod overlap;
 mod password;
 mod provision;
@@ -35,7 +35,9 @@ mod tests;
 pub(crate) use self::action::Action;
 pub(crate) use self::delivery::{LoginDigest, TestedLogins, UNTESTED};
 pub(crate) use self::drop::DROP_STARTED;
-pub(crate) use self::facts::{Facts, Findings, Scope, SecretLogin, Seen, Server, StoredLogin, Users};
+pub(crate) use self::inputs::{
+    ActionResults, ClusterView, Scope, SecretLogin, Server, ServerView, StoredLogin, Users,
+};
 use super::provision::DropCause;
 use super::rotation::Waiting;
 use crate::api::conditions::DatabaseReason;
@@ -148,38 +150,38 @@ impl Duties {
 }
 
 /// Lists the duties of a Database.
-pub(crate) fn list(facts: &Facts<'_>, server: Server<'_>) -> Duties {
+pub(crate) fn list(cluster: &ClusterView<'_>, server: Server<'_>) -> Duties {
     let state = |duty| match server {
-        Server::Seen(seen) => seen.findings.applied_to(duty, decide(duty, facts, seen)),
-        _ if facts.database.is_import() && facts.asks_for(duty) => State::Blocked(password::IMPORTED),
+        Server::Seen(server) => server.results.applied_to(duty, decide(duty, cluster, server)),
+        _ if cluster.database.is_import() && cluster.asks_for(duty) => State::Blocked(password::IMPORTED),
         Server::Checked(last) => last.state(duty).clone(),
-        _ if !facts.asks_for(duty) => State::Done,
+        _ if !cluster.asks_for(duty) => State::Done,
         Server::Due => State::Runnable(Action::Inspect),
         Server::Unusable(cause) => State::Blocked(Cause::Server(cause.to_owned())),
     };
     let states = Duty::ALL.into_iter().map(|duty| (duty, state(duty)));
     let answered = match server {
-        Server::Seen(seen) => password::answered(facts, seen),
+        Server::Seen(server) => password::answered(cluster, server),
         Server::Checked(last) => last.answered.clone(),
         Server::Due | Server::Unusable(_) => None,
     };
     Duties { open: states.filter(|(_, state)| *state != State::Done).collect(), answered }
 }
 
-fn decide(duty: Duty, facts: &Facts<'_>, seen: &Seen<'_>) -> State {
-    match (duty, facts.scope) {
-        (Duty::Drop, Scope::Drop(cause)) => drop::drop(facts, seen, cause),
+fn decide(duty: Duty, cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+    match (duty, cluster.scope) {
+        (Duty::Drop, Scope::Drop(cause)) => drop::drop(cluster, server, cause),
         // An empty database whose Database is gone has nobody to serve.
         (Duty::Drop, _) | (_, Scope::Drop(DropCause::Creation { .. })) => State::Done,
         // Covenant never changes the roles of an imported database.
-        _ if facts.database.is_import() => State::Done,
-        (Duty::SetPassword, _) => password::set_password(facts, seen),
-        (Duty::Revoke, _) => password::revoke(facts, seen),
+        _ if cluster.database.is_import() => State::Done,
+        (Duty::SetPassword, _) => password::set_password(cluster, server),
+        (Duty::Revoke, _) => password::revoke(cluster, server),
         // A drop closes both logins.
         (_, Scope::Drop(_)) => State::Done,
-        _ if facts.database.has_started_drop() => State::Done,
-        (Duty::Provision, _) => provision::provision(facts, seen),
-        (Duty::Retire, _) => overlap::retire(facts, seen),
-        (Duty::Switch, _) => overlap::switch(facts, seen),
+        _ if cluster.database.has_started_drop() => State::Done,
+        (Duty::Provision, _) => provision::provision(cluster, server),
+        (Duty::Retire, _) => overlap::retire(cluster, server),
+        (Duty::Switch, _) => overlap::switch(cluster, server),
     }
 }

@@ -4,10 +4,10 @@
 //! reset is finished from then on even if its request is withdrawn.
 
 use super::provision::{creation, lacks_attempt, may_be_restored};
-use super::{Action, Cause, Duty, Facts, Scope, Seen, State};
+use super::{Action, Cause, ClusterView, Duty, Scope, ServerView, State};
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::rotation::Requests;
-use crate::controller::database::binding::Tenant;
+use crate::controller::database::objects::Tenant;
 use crate::controller::database::provision::Blocker;
 use crate::controller::database::rotation::{Method, Rotation};
 
@@ -31,93 +31,96 @@ struct Reset {
 
 impl Reset {
     /// Whether this is for a `revoke`, which waits for nothing that it can do without.
-    fn is_urgent(self, facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
-        let is_new = facts.requests(&seen.rotation(facts), seen.login()).wants_revocation();
-        self.ends_access && (is_new || facts.asks_for(Duty::Revoke))
+    fn is_urgent(self, cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
+        let is_new = cluster.requests(&server.rotation(cluster), server.login()).wants_revocation();
+        self.ends_access && (is_new || cluster.asks_for(Duty::Revoke))
     }
 }
 
 /// The reset that is owed, if any.
-fn owed(facts: &Facts<'_>, seen: &Seen<'_>) -> Option<Reset> {
-    let database = facts.database;
+fn owed(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<Reset> {
+    let database = cluster.database;
     let new = |ends_access| Some(Reset { has_begun: false, ends_access });
-    if seen.stored.is_err() {
+    if server.stored.is_err() {
         // Only a status that shows earlier work proves that the request is new. After a restore, it may be an old one.
         let is_revoking = database.awaits_revocation()
             || database.status.login_was_open
-            || facts.tenant.is_some_and(Tenant::awaits_revocation)
-            || (database.has_started_drop() && facts.asks_for(Duty::Revoke));
-        return if is_revoking || facts.asks_for(Duty::SetPassword) { new(is_revoking) } else { None };
+            || cluster.tenant.is_some_and(Tenant::awaits_revocation)
+            || (database.has_started_drop() && cluster.asks_for(Duty::Revoke));
+        return if is_revoking || cluster.asks_for(Duty::SetPassword) { new(is_revoking) } else { None };
     }
-    let rotation = seen.rotation(facts);
-    let requests = facts.requests(&rotation, seen.login());
-    match seen.pending() {
+    let rotation = server.rotation(cluster);
+    let requests = cluster.requests(&rotation, server.login());
+    match server.pending() {
         // A revocation overtakes a reset in progress, which a session with the leaked password may be blocking.
         _ if requests.wants_revocation() => new(true),
         Some(Method::Reset { ends_sessions, .. }) => {
             Some(Reset { has_begun: true, ends_access: ends_sessions })
         }
-        _ if database.status.login_was_open && !is_open(facts, seen) => new(true),
+        _ if database.status.login_was_open && !is_open(cluster, server) => new(true),
         // Without a Tenant, end the sessions too. The former team could use one to set the old password again.
-        _ if requests.wants_reset() => new(facts.tenant.is_none() || database.status.login_was_open),
-        _ if is_reopened(facts, seen, &rotation) => new(true),
+        _ if requests.wants_reset() => new(cluster.tenant.is_none() || database.status.login_was_open),
+        _ if is_reopened(cluster, server, &rotation) => new(true),
         _ => None,
     }
 }
 
-pub(super) fn is_owed(facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
-    owed(facts, seen).is_some()
+pub(super) fn is_owed(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
+    owed(cluster, server).is_some()
 }
 
 /// Whether a Database with a twin has become free, and the former team is not locked out yet.
-fn is_reopened(facts: &Facts<'_>, seen: &Seen<'_>, rotation: &Rotation) -> bool {
+fn is_reopened(cluster: &ClusterView<'_>, server: &ServerView<'_>, rotation: &Rotation) -> bool {
     let has_access =
-        seen.found.own_twin().is_some() && rotation.locked_out.as_deref() != facts.former_tenant();
-    facts.is_free() && (has_access || facts.requests(rotation, seen.login()).has_two_logins())
+        server.catalog.own_twin().is_some() && rotation.locked_out.as_deref() != cluster.former_tenant();
+    cluster.is_free() && (has_access || cluster.requests(rotation, server.login()).has_two_logins())
 }
 
 /// Whether the team may log in. If not, and Covenant has not closed the logins itself, an administrator has locked it out.
-fn is_open(facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
-    let reported = || Some(facts.tenant?.status.login.as_ref()?.username.as_str());
-    let username = seen.login().map(|login| login.username).or_else(reported);
-    seen.found.is_open(username.is_some_and(|username| username != facts.database.login_role))
-        || seen.roles(facts.database).iter().any(|(_, role)| role.can_login)
+fn is_open(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
+    let reported = || Some(cluster.tenant?.status.login.as_ref()?.username.as_str());
+    let username = server.login().map(|login| login.username).or_else(reported);
+    server.catalog.is_open(username.is_some_and(|username| username != cluster.database.login_role))
+        || server.roles(cluster.database).iter().any(|(_, role)| role.can_login)
 }
 
 /// Whether Covenant has recorded that it closed an open login for the reset in progress.
-fn has_closed_open_login(facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
-    facts.database.status.login_was_open
-        || seen.pending() == Some(Method::Reset { ends_sessions: true, opens_owner: true })
+fn has_closed_open_login(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
+    cluster.database.status.login_was_open
+        || server.pending() == Some(Method::Reset { ends_sessions: true, opens_owner: true })
 }
 
 /// Whether the Database is going away, and has no role that a password could be used with.
-fn has_nothing_to_protect(facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
-    facts.database.metadata.is_deleting && seen.found.role.is_none() && seen.roles(facts.database).is_empty()
+fn has_nothing_to_protect(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
+    cluster.database.metadata.is_deleting
+        && server.catalog.role.is_none()
+        && server.roles(cluster.database).is_empty()
 }
 
 /// Closes the logins for a revocation, a re-opening, or `rotate` on a Database without a Tenant.
-pub(super) fn revoke(facts: &Facts<'_>, seen: &Seen<'_>) -> State {
-    let database = facts.database;
-    let Some(reset) = owed(facts, seen).filter(|reset| reset.ends_access) else { return State::Done };
-    if has_nothing_to_protect(facts, seen) {
+pub(super) fn revoke(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+    let database = cluster.database;
+    let Some(reset) = owed(cluster, server).filter(|reset| reset.ends_access) else { return State::Done };
+    if has_nothing_to_protect(cluster, server) {
         return State::Done;
     }
-    if may_be_restored(facts, seen) {
+    if may_be_restored(cluster, server) {
         return State::Blocked(Cause::After(Duty::Provision));
     }
-    let roles: Vec<String> = seen.roles(database).into_iter().map(|(name, _)| name).collect();
-    if !roles.is_empty() && !seen.findings.has_ended_access {
+    let roles: Vec<String> = server.roles(database).into_iter().map(|(name, _)| name).collect();
+    if !roles.is_empty() && !server.results.has_ended_access {
         // A `revoke` does not wait for a new password that cannot be stored. The other causes do.
-        if !reset.has_begun && !reset.is_urgent(facts, seen) {
+        if !reset.has_begun && !reset.is_urgent(cluster, server) {
             return State::Blocked(Cause::After(Duty::SetPassword));
         }
-        let was_open =
-            is_open(facts, seen) && !has_closed_open_login(facts, seen) && !database.has_started_drop();
+        let was_open = is_open(cluster, server)
+            && !has_closed_open_login(cluster, server)
+            && !database.has_started_drop();
         return State::Runnable(Action::CloseLogins { roles, was_open });
     }
     // An owner role without the marker may still accept the password, but it is not Covenant's to change.
-    let is_foreign = seen.found.role.is_some() && seen.role(database, &database.login_role).is_none();
-    match facts.scope {
+    let is_foreign = server.catalog.role.is_some() && server.role(database, &database.login_role).is_none();
+    match cluster.scope {
         _ if !roles.is_empty() && !is_foreign => State::Done,
         Scope::Drop(_) => State::Blocked(Cause::After(Duty::Drop)),
         Scope::Access | Scope::Provision => State::Blocked(Cause::After(Duty::Provision)),
@@ -125,72 +128,76 @@ pub(super) fn revoke(facts: &Facts<'_>, seen: &Seen<'_>) -> State {
 }
 
 /// Replaces the owner's password.
-pub(super) fn set_password(facts: &Facts<'_>, seen: &Seen<'_>) -> State {
-    let (database, findings) = (facts.database, seen.findings);
-    let Some(reset) = owed(facts, seen) else { return State::Done };
+pub(super) fn set_password(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+    let (database, results) = (cluster.database, server.results);
+    let Some(reset) = owed(cluster, server) else { return State::Done };
     // A new password would open the owner again.
     if database.has_started_drop() {
-        return if reset.is_urgent(facts, seen) { State::Done } else { State::Blocked(DROPPING) };
+        return if reset.is_urgent(cluster, server) { State::Done } else { State::Blocked(DROPPING) };
     }
-    if has_nothing_to_protect(facts, seen) {
+    if has_nothing_to_protect(cluster, server) {
         return State::Done;
     }
-    let Some(owner) = seen.role(database, &database.login_role).filter(|_| !may_be_restored(facts, seen))
+    let Some(owner) =
+        server.role(database, &database.login_role).filter(|_| !may_be_restored(cluster, server))
     else {
         return State::Blocked(Cause::After(Duty::Provision));
     };
-    if let Err(cause) = seen.stored {
+    if let Err(cause) = server.stored {
         return State::Blocked(Cause::Failed(DatabaseReason::CredentialStoreFailed, cause.to_owned()));
     }
-    if facts.scope == Scope::Provision && seen.login().is_none() && lacks_attempt(facts, seen) {
+    if cluster.scope == Scope::Provision && server.login().is_none() && lacks_attempt(cluster, server) {
         return State::Blocked(Cause::NoAttempt);
     }
-    if !reset.has_begun && !reset.is_urgent(facts, seen) {
-        if facts.scope != Scope::Provision && !facts.is_released() {
+    if !reset.has_begun && !reset.is_urgent(cluster, server) {
+        if cluster.scope != Scope::Provision && !cluster.is_released() {
             return State::Blocked(UNSETTLED);
         }
-        if !matches!(creation(facts, seen), Ok(None) | Err(Blocker::CredentialLost)) {
+        if !matches!(creation(cluster, server), Ok(None) | Err(Blocker::CredentialLost)) {
             return State::Blocked(Cause::After(Duty::Provision));
         }
     }
     // The old password works until this reset, so do not replace it with one that cannot be delivered.
-    if !reset.ends_access && facts.tenant.is_some() && !findings.can_deliver {
+    if !reset.ends_access && cluster.tenant.is_some() && !results.can_deliver {
         return State::Runnable(Action::TryDelivery);
     }
     if !reset.has_begun {
-        return State::Runnable(Action::StoreNext(begun(facts, seen, reset)));
+        return State::Runnable(Action::StoreNext(begun(cluster, server, reset)));
     }
-    if reset.ends_access && !findings.has_ended_access {
+    if reset.ends_access && !results.has_ended_access {
         return State::Blocked(Cause::After(Duty::Revoke));
     }
     // Decide this from the catalog and from what Covenant did, so that a login that an administrator closed stays closed.
-    let opens_owner = !owner.can_login && (is_open(facts, seen) || has_closed_open_login(facts, seen));
-    State::Runnable(Action::SetPassword { opens_owner, relocates: !reset.is_urgent(facts, seen) })
+    let opens_owner =
+        !owner.can_login && (is_open(cluster, server) || has_closed_open_login(cluster, server));
+    State::Runnable(Action::SetPassword { opens_owner, relocates: !reset.is_urgent(cluster, server) })
 }
 
 /// The rotation state to store with the new password. It answers all current requests.
-fn begun(facts: &Facts<'_>, seen: &Seen<'_>, reset: Reset) -> Rotation {
-    let rotation = seen.rotation(facts);
-    let answered = facts.requests(&rotation, seen.login()).answered();
-    let method =
-        Method::Reset { ends_sessions: reset.ends_access, opens_owner: has_closed_open_login(facts, seen) };
+fn begun(cluster: &ClusterView<'_>, server: &ServerView<'_>, reset: Reset) -> Rotation {
+    let rotation = server.rotation(cluster);
+    let answered = cluster.requests(&rotation, server.login()).answered();
+    let method = Method::Reset {
+        ends_sessions: reset.ends_access,
+        opens_owner: has_closed_open_login(cluster, server),
+    };
     // A Database with a twin needs one more reset when it becomes free. Recording the lock-out earlier would prevent that.
-    let is_final = facts.is_free() || seen.found.own_twin().is_none();
-    let locked_out = facts.former_tenant().filter(|_| is_final).map(str::to_owned);
+    let is_final = cluster.is_free() || server.catalog.own_twin().is_none();
+    let locked_out = cluster.former_tenant().filter(|_| is_final).map(str::to_owned);
     Rotation { method, locked_out: locked_out.or(answered.locked_out), ..answered }
 }
 
 /// The Database's requests that the server has carried out, if no reset is owed.
-pub(super) fn answered(facts: &Facts<'_>, seen: &Seen<'_>) -> Option<Requests> {
-    let database = facts.database;
+pub(super) fn answered(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<Requests> {
+    let database = cluster.database;
     if database.is_import() {
         return None;
     }
-    if database.has_started_drop() || has_nothing_to_protect(facts, seen) {
+    if database.has_started_drop() || has_nothing_to_protect(cluster, server) {
         // No new password follows, so closed logins complete a revocation.
-        let is_revoked = facts.asks_for(Duty::Revoke) && revoke(facts, seen) == State::Done;
+        let is_revoked = cluster.asks_for(Duty::Revoke) && revoke(cluster, server) == State::Done;
         return is_revoked.then(|| Requests { rotate: None, revoke: database.requests.revoke.clone() });
     }
-    seen.role(database, &database.login_role)?;
-    seen.login().filter(|_| !is_owed(facts, seen)).map(|login| login.rotation.database.clone())
+    server.role(database, &database.login_role)?;
+    server.login().filter(|_| !is_owed(cluster, server)).map(|login| login.rotation.database.clone())
 }

@@ -1,90 +1,94 @@
 //! Decides when a missing part of the database is created, and when the stored login is verified.
 
-use super::{Action, Cause, Duty, Facts, Scope, Seen, State, password};
+use super::{Action, Cause, ClusterView, Duty, Scope, ServerView, State, password};
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_tenant::requests::Request;
-use crate::controller::database::binding::Database;
-use crate::controller::database::provision::{Blocker, Creation, StoredState, Wanted};
-use crate::controller::database::rotation::{Rotation, other_login};
+use crate::controller::database::objects::Database;
+use crate::controller::database::provision::{Blocker, Creation, Progress, Wanted};
+use crate::controller::database::rotation::Rotation;
+use crate::controller::database::server::other_login;
 
 const UNCREATED: Cause = Cause::Binding(
     "the role or the database must be created or taken over first, which waits until the Database is bound or free",
 );
 
 /// The server's identity from the first login. The status has a copy, in case the stored credential is lost.
-fn evidence<'a>(facts: &Facts<'a>, seen: &Seen<'a>) -> Option<&'a ServerIdentity> {
-    seen.login().and_then(|login| login.evidence).or(facts.database.status.identity.as_ref())
+fn evidence<'a>(cluster: &ClusterView<'a>, server: &ServerView<'a>) -> Option<&'a ServerIdentity> {
+    server.login().and_then(|login| login.evidence).or(cluster.database.status.identity.as_ref())
 }
 
 /// Whether nothing records yet that this Database has something on the server or in the credential store.
-pub(super) fn lacks_attempt(facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
-    evidence(facts, seen).is_none() && facts.database.status.attempt.is_none()
+pub(super) fn lacks_attempt(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
+    evidence(cluster, server).is_none() && cluster.database.status.attempt.is_none()
 }
 
 /// The next part to create, or `None` if the database is complete.
-pub(super) fn creation(facts: &Facts<'_>, seen: &Seen<'_>) -> Result<Option<Creation>, Blocker> {
-    let Database { metadata, database, login_role, .. } = facts.database;
-    let wanted = Wanted { uid: &metadata.uid, former_uid: seen.former_uid, database, role: login_role };
-    let (has_credential, evidence) = (seen.login().is_some(), evidence(facts, seen));
-    let stored = StoredState { has_credential, evidence, ..StoredState::default() };
-    if facts.database.is_being_handed_back() {
-        wanted.next_for_hand_back(&stored, seen.found)
+pub(super) fn creation(
+    cluster: &ClusterView<'_>,
+    server: &ServerView<'_>,
+) -> Result<Option<Creation>, Blocker> {
+    let Database { metadata, database, login_role, .. } = cluster.database;
+    let wanted = Wanted { uid: &metadata.uid, former_uid: server.former_uid, database, role: login_role };
+    let (has_credential, evidence) = (server.login().is_some(), evidence(cluster, server));
+    let stored = Progress { has_credential, evidence };
+    if cluster.database.is_being_handed_back() {
+        wanted.next_for_hand_back(&stored, server.catalog)
     } else {
-        wanted.next_creation(&stored, seen.found)
+        wanted.next_creation(&stored, server.catalog)
     }
 }
 
 /// Whether the credential may have been restored later than the Database. It must be looked for before any request is
 /// considered, because it records which annotations are answered already.
-pub(super) fn may_be_restored(facts: &Facts<'_>, seen: &Seen<'_>) -> bool {
-    let database = facts.database;
-    facts.scope == Scope::Provision
+pub(super) fn may_be_restored(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
+    let database = cluster.database;
+    cluster.scope == Scope::Provision
         && database.is_being_handed_back()
-        && matches!(seen.stored, Ok(None))
-        && seen.role(database, &database.login_role).is_some()
-        && !seen.findings.has_looked_for_restored
+        && matches!(server.stored, Ok(None))
+        && server.role(database, &database.login_role).is_some()
+        && !server.results.has_looked_for_restored
 }
 
-pub(super) fn provision(facts: &Facts<'_>, seen: &Seen<'_>) -> State {
-    let database = facts.database;
-    if let Err(cause) = seen.stored {
+pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+    let database = cluster.database;
+    if let Err(cause) = server.stored {
         return State::Blocked(Cause::Failed(DatabaseReason::CredentialStoreFailed, cause.to_owned()));
     }
-    if may_be_restored(facts, seen) {
+    if may_be_restored(cluster, server) {
         return State::Runnable(Action::FindRestored);
     }
-    if let Some(rotation) = outdated_state(facts, seen) {
+    if let Some(rotation) = outdated_state(cluster, server) {
         return State::Runnable(Action::StoreState(rotation));
     }
-    let is_resetting = password::is_owed(facts, seen);
-    match creation(facts, seen) {
+    let is_resetting = password::is_owed(cluster, server);
+    match creation(cluster, server) {
         Ok(None) | Err(Blocker::CredentialLost) if is_resetting => {
             State::Blocked(Cause::After(Duty::SetPassword))
         }
         Err(blocker) => State::Blocked(blocked(blocker, database)),
-        Ok(Some(step)) if !may_create(facts, step) => State::Blocked(UNCREATED),
-        Ok(Some(_)) if lacks_attempt(facts, seen) => State::Blocked(Cause::NoAttempt),
+        Ok(Some(step)) if !may_create(cluster, step) => State::Blocked(UNCREATED),
+        Ok(Some(_)) if lacks_attempt(cluster, server) => State::Blocked(Cause::NoAttempt),
         Ok(Some(step)) => State::Runnable(Action::Create(step)),
-        Ok(None) if !seen.findings.has_logged_in => State::Runnable(Action::Verify),
-        Ok(None) => compared_with_secret(facts, seen),
+        Ok(None) if !server.results.has_logged_in => State::Runnable(Action::Verify),
+        Ok(None) => compared_with_secret(cluster, server),
     }
 }
 
-fn may_create(facts: &Facts<'_>, step: Creation) -> bool {
-    let database = facts.database;
+fn may_create(cluster: &ClusterView<'_>, step: Creation) -> bool {
+    let database = cluster.database;
     let is_named = database.former_uid.is_some() && !database.is_being_handed_back();
     // A kept database that was loaded from a dump is open to everyone, and nothing needs to be created to restrict it.
     let is_for_kept = step == Creation::Open || (step == Creation::TakeOver && is_named);
-    facts.scope == Scope::Provision || (is_for_kept && facts.is_released())
+    cluster.scope == Scope::Provision || (is_for_kept && cluster.is_released())
 }
 
 /// The rotation state to store, if the stored one has a former Tenant's answers or outdated overlap limits. The stored
 /// limits apply once the Tenant or its `spec.rotation` is gone.
-fn outdated_state(facts: &Facts<'_>, seen: &Seen<'_>) -> Option<Rotation> {
-    let login = seen.login()?;
-    let mut rotation = seen.rotation(facts);
-    let requests = facts.requests(&rotation, Some(login));
+fn outdated_state(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<Rotation> {
+    let login = server.login()?;
+    let mut rotation = server.rotation(cluster);
+    let requests = cluster.requests(&rotation, Some(login));
     if requests.uses_twin || rotation.overlap.is_some() {
         rotation.limits = requests.limits();
     }
@@ -93,16 +97,16 @@ fn outdated_state(facts: &Facts<'_>, seen: &Seen<'_>) -> Option<Rotation> {
 
 /// Detects a stored credential from before a rotation, as after a restore. It still works during the overlap, but the
 /// Tenant's Secret has the newer login and must keep it.
-fn compared_with_secret(facts: &Facts<'_>, seen: &Seen<'_>) -> State {
-    let database = facts.database;
-    let Some(login) = seen.login().filter(|login| login.rotation.overlap.is_none()) else {
+fn compared_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+    let database = cluster.database;
+    let Some(login) = server.login().filter(|login| login.rotation.overlap.is_none()) else {
         return State::Done;
     };
     let other = other_login(&database.login_role, login.username);
-    if facts.tenant.is_none() || !seen.role(database, &other).is_some_and(|role| role.can_login) {
+    if cluster.tenant.is_none() || !server.role(database, &other).is_some_and(|role| role.can_login) {
         return State::Done;
     }
-    match &seen.findings.secret {
+    match &server.results.secret {
         None => State::Runnable(Action::ReadSecret { tries_other: true }),
         Some(secret) if secret.is_other_working => State::Blocked(Cause::Failed(
             DatabaseReason::CredentialRefused,

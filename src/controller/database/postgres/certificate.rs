@@ -15,7 +15,7 @@ use x509_parser::prelude::{X509Certificate, X509Version};
 use super::x509::{self, Names};
 use super::{PgError, PgErrorKind};
 use crate::api::postgresql_instance::effective::SslMode;
-use crate::controller::database::provision::Endpoint;
+use crate::controller::database::server::Endpoint;
 
 /// How error messages refer to the place where the trusted CAs are configured.
 const CA_FILE: &str = "ca.crt of the administrator's Secret";

@@ -11,9 +11,8 @@ use super::inspect::find;
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::provision::{
-    DropBlocker, DropBlockers, FoundDatabase, FoundRole, Remains, drop_name, marker,
-};
+use crate::controller::database::provision::{DropBlocker, DropBlockers, Remains};
+use crate::controller::database::server::{CatalogDatabase, CatalogRole, drop_name, marker};
 
 impl Session {
     /// Sets NOLOGIN on `roles` and removes their passwords, in one transaction. Fails and changes nothing if a role's
@@ -232,7 +231,7 @@ struct Expected {
 }
 
 impl Expected {
-    fn check(&self, role: Option<FoundRole>, database: Option<FoundDatabase>) -> Result<(), PgError> {
+    fn check(&self, role: Option<CatalogRole>, database: Option<CatalogDatabase>) -> Result<(), PgError> {
         let marker = Some(&self.marker);
         let is_role = role.is_some_and(|role| role.oid == self.role && role.comment.as_ref() == marker);
         let is_database = database.as_ref().map(|found| found.oid) == self.database

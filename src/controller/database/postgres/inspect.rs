@@ -9,10 +9,9 @@ use tokio_postgres::{Client, GenericClient, Row};
 use super::session::{SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
 use crate::api::postgresql_instance::AvailableExtension;
-use crate::controller::database::provision::{
-    Found, FoundDatabase, FoundRole, MarkedRole, ServerInfo, drop_name, marker,
+use crate::controller::database::server::{
+    Catalog, CatalogDatabase, CatalogRole, MarkedRole, ServerInfo, drop_name, marker, twin_name,
 };
-use crate::controller::database::rotation::twin_name;
 
 impl Session {
     /// Reads the server's version, settings, databases and Covenant's roles. The session must be logged in as the
@@ -65,12 +64,12 @@ impl Session {
 
     /// Looks up the database and roles of the PostgreSQLDatabase with this UID. Checks both their normal names and
     /// `covenant-drop-<uid>`, the name that they get just before a drop.
-    pub async fn inspect(&self, database: &str, role: &str, uid: &str) -> Result<Found, PgError> {
+    pub async fn inspect(&self, database: &str, role: &str, uid: &str) -> Result<Catalog, PgError> {
         let client = self.client.lock().await;
         let action = format!("cannot inspect database \"{database}\" and role \"{role}\"");
         let work = async {
             let server = self.system_identifier(&client).await?;
-            Ok(Found { server, ..find(&*client, database, role, uid).await? })
+            Ok(Catalog { server, ..find(&*client, database, role, uid).await? })
         };
         self.within(SHORT, &action, work).await
     }
@@ -107,13 +106,13 @@ impl Session {
     }
 }
 
-/// Like [`Session::inspect`], but also works inside a transaction, and leaves `Found::server` empty.
+/// Like [`Session::inspect`], but also works inside a transaction, and leaves `Catalog::server` empty.
 pub(super) async fn find(
     client: &impl GenericClient,
     database: &str,
     role: &str,
     uid: &str,
-) -> Result<Found, PgError> {
+) -> Result<Catalog, PgError> {
     let (renamed, twin) = (drop_name(uid), twin_name(role));
     let names: [(&(dyn ToSql + Sync), Type); 4] =
         [(&database, Type::TEXT), (&role, Type::TEXT), (&renamed, Type::TEXT), (&twin, Type::TEXT)];
@@ -121,7 +120,7 @@ pub(super) async fn find(
     let [own, renamed, twin] = rows.as_slice() else {
         return Err(PgError::new(PgErrorKind::Other, "the server's answer does not have three rows"));
     };
-    Ok(Found {
+    Ok(Catalog {
         server: String::new(),
         role: found_role(own)?,
         twin: found_role(twin)?,
@@ -159,9 +158,9 @@ fn marked_role(row: &Row) -> Result<MarkedRole, tokio_postgres::Error> {
     })
 }
 
-fn found_role(row: &Row) -> Result<Option<FoundRole>, tokio_postgres::Error> {
+fn found_role(row: &Row) -> Result<Option<CatalogRole>, tokio_postgres::Error> {
     let Some(oid) = row.try_get(0)? else { return Ok(None) };
-    Ok(Some(FoundRole {
+    Ok(Some(CatalogRole {
         oid,
         comment: row.try_get(1)?,
         can_login: row.try_get(2)?,
@@ -172,9 +171,9 @@ fn found_role(row: &Row) -> Result<Option<FoundRole>, tokio_postgres::Error> {
     }))
 }
 
-fn found_database(row: &Row) -> Result<Option<FoundDatabase>, tokio_postgres::Error> {
+fn found_database(row: &Row) -> Result<Option<CatalogDatabase>, tokio_postgres::Error> {
     let Some(oid) = row.try_get(5)? else { return Ok(None) };
-    Ok(Some(FoundDatabase {
+    Ok(Some(CatalogDatabase {
         oid,
         owner: row.try_get(6)?,
         owner_comment: row.try_get(7)?,

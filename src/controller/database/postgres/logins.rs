@@ -8,7 +8,8 @@ use tokio_postgres::types::{ToSql, Type};
 
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
-use crate::controller::database::rotation::{Parameter, RoleSettings, twin_name};
+use crate::controller::database::rotation::{Parameter, RoleSettings};
+use crate::controller::database::server::twin_name;
 
 /// The maximum number of passes when terminating a disabled role's sessions. A single pass misses sessions that are still
 /// logging in.

@@ -4,7 +4,7 @@ use postgres_protocol::password::scram_sha_256;
 
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, statements};
-use crate::controller::database::provision::Locale;
+use crate::controller::database::server::Locale;
 
 impl Session {
     /// Creates a login role with `marker` as its comment. Only a SCRAM verifier of the password is sent to the server.

@@ -5,17 +5,16 @@
 //! aborted if the server asks for a cleartext password or requires no password.
 
 mod certificate;
-mod deprecated;
 mod drop;
 mod error;
 mod inspect;
 mod logins;
 mod manage;
-mod ownership;
 mod session;
 mod settings;
 mod statements;
 mod stream;
+mod tables;
 mod x509;
 
 pub use error::{PgError, PgErrorKind};

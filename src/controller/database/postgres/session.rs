@@ -13,7 +13,7 @@ use tokio_postgres::{CancelToken, Client, Config};
 
 use super::stream::{Connected, Stream};
 use super::{Login, PgError, PgErrorKind, statements};
-use crate::controller::database::provision::Endpoint;
+use crate::controller::database::server::Endpoint;
 
 /// The timeout for connecting and logging in. It is short enough to report a wrong address within ten seconds.
 const LOGIN: Duration = Duration::from_secs(7);

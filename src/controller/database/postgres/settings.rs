@@ -5,7 +5,7 @@ use tokio_postgres::types::Type;
 
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
-use crate::controller::database::provision::Locale;
+use crate::controller::database::server::Locale;
 
 impl Session {
     /// Fails if the server would refuse a database with this locale and encoding. It creates nothing.

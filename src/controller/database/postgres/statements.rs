@@ -5,8 +5,7 @@
 
 use postgres_protocol::escape::{escape_identifier as name, escape_literal as text};
 
-use crate::controller::database::provision::{Locale, drop_name, foreign_relations};
-use crate::controller::database::rotation::twin_name;
+use crate::controller::database::server::{Locale, drop_name, foreign_relations, twin_name};
 
 /// The startup options of every session. They override settings on the role or database.
 ///

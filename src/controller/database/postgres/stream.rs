@@ -22,7 +22,7 @@ use tokio_rustls::TlsConnector;
 use super::certificate::{ServerVerifier, handshake_error};
 use super::{PgError, PgErrorKind};
 use crate::api::postgresql_instance::effective::SslMode;
-use crate::controller::database::provision::Endpoint;
+use crate::controller::database::server::Endpoint;
 
 /// PostgreSQL's `SSLRequest` message: the length 8, followed by a special code in place of the protocol version.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];

@@ -1,9 +1,8 @@
 //! Plans the drop of a database that Covenant has created.
 
 use super::ensure::adoption;
-use super::{Found, FoundRole, drop_name, marked_uid, marker};
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::rotation::twin_name;
+use crate::controller::database::server::{Catalog, CatalogRole, drop_name, marked_uid, marker, twin_name};
 
 /// The only two reasons for which Covenant drops a database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +22,7 @@ pub enum DropCause {
 impl DropCause {
     /// Whether Covenant may drop the database in `found`. `Deletion` always allows it. `Creation` allows it only for the
     /// database that was just created, which is recognized by its OID.
-    pub fn covers(self, found: &Found) -> bool {
+    pub fn covers(self, found: &Catalog) -> bool {
         let Self::Creation { database_oid } = self else { return true };
         [&found.database, &found.renamed_database]
             .into_iter()
@@ -55,16 +54,9 @@ pub enum DropAction {
     Done,
 }
 
-/// A former variant name, kept for compatibility with earlier versions of this crate.
-#[doc(hidden)]
-#[expect(non_upper_case_globals, reason = "it was a variant")]
-impl DropAction {
-    pub const CloseTwin: Self = Self::CloseLogins;
-}
-
 /// Returns the roles that Covenant created for the Database `uid`, as pairs of current name and role. They are recognized by
 /// the UID in their SQL comment.
-pub(crate) fn marked_roles<'a>(uid: &str, owner: &str, found: &'a Found) -> Vec<(String, &'a FoundRole)> {
+pub(crate) fn marked_roles<'a>(uid: &str, owner: &str, found: &'a Catalog) -> Vec<(String, &'a CatalogRole)> {
     let roles = [
         (owner.to_owned(), &found.role),
         (drop_name(uid), &found.renamed_role),
@@ -76,12 +68,12 @@ pub(crate) fn marked_roles<'a>(uid: &str, owner: &str, found: &'a Found) -> Vec<
 
 /// Decides the next step of a drop. It ignores roles whose comment does not hold `uid`, and their databases. So a newer
 /// database that reuses the names is never dropped.
-pub fn next_drop_action(uid: &str, role_name: &str, found: &Found) -> DropAction {
+pub fn next_drop_action(uid: &str, role_name: &str, found: &Catalog) -> DropAction {
     if marked_roles(uid, role_name, found).iter().any(|(_, role)| role.can_login) {
         return DropAction::CloseLogins;
     }
     let marker = Some(marker(uid));
-    let is_ours = |role: &Option<FoundRole>| role.as_ref().is_some_and(|role| role.comment == marker);
+    let is_ours = |role: &Option<CatalogRole>| role.as_ref().is_some_and(|role| role.comment == marker);
     if found.renamed_database.as_ref().is_some_and(|database| database.owner_comment == marker) {
         return DropAction::DropDatabase;
     }
@@ -110,7 +102,7 @@ pub fn lost_marker(
     uid: &str,
     name: &str,
     recorded: Option<&ServerIdentity>,
-    found: &Found,
+    found: &Catalog,
 ) -> Option<String> {
     let (recorded, role) = (recorded?, found.role.as_ref()?);
     let is_unmarked = role.comment.as_deref().and_then(marked_uid).is_none();

@@ -1,8 +1,8 @@
 //! Builds the status message for a blocked drop: what is done, what remains, and the SQL statements that unblock it.
 
 use super::drop::marked_roles;
-use super::{Found, FoundDatabase, drop_name, marker};
 use crate::api::conditions::DatabaseReason;
+use crate::controller::database::server::{Catalog, CatalogDatabase, drop_name, marker};
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::{counted, first_of};
 
@@ -72,8 +72,8 @@ pub struct Remains {
 
 impl Remains {
     /// Determines what remains to be dropped of a database that Covenant created.
-    pub fn of_provisioned(uid: &str, name: &str, owner: &str, found: &Found) -> Self {
-        let is_ours = |database: &&FoundDatabase| database.owner_comment == Some(marker(uid));
+    pub fn of_provisioned(uid: &str, name: &str, owner: &str, found: &Catalog) -> Self {
+        let is_ours = |database: &&CatalogDatabase| database.owner_comment == Some(marker(uid));
         let renamed = found.renamed_database.as_ref().filter(is_ours).map(|found| (drop_name(uid), found));
         let unrenamed = found.database.as_ref().filter(is_ours).filter(|found| found.owner == owner);
         let database = renamed.or(unrenamed.map(|found| (name.to_owned(), found)));
@@ -102,7 +102,7 @@ impl Remains {
     }
 
     /// Determines what remains to be dropped of an imported database. Its role is never dropped.
-    pub fn of_import(name: &str, found: &FoundDatabase) -> Self {
+    pub fn of_import(name: &str, found: &CatalogDatabase) -> Self {
         Self {
             database: Some(name.to_owned()),
             is_database_closed: !found.allows_connections,
@@ -219,40 +219,40 @@ impl Remains {
 
 #[cfg(test)]
 mod tests {
-    use super::super::FoundRole;
     use super::*;
     use crate::api::conditions::MAX_MESSAGE_BYTES;
+    use crate::controller::database::server::CatalogRole;
 
-    fn role(can_login: bool) -> FoundRole {
-        FoundRole { comment: Some(marker("7")), can_login, ..FoundRole::default() }
+    fn role(can_login: bool) -> CatalogRole {
+        CatalogRole { comment: Some(marker("7")), can_login, ..CatalogRole::default() }
     }
 
-    fn database(owner: &str, uid: &str, allows_connections: bool) -> FoundDatabase {
+    fn database(owner: &str, uid: &str, allows_connections: bool) -> CatalogDatabase {
         let (owner, owner_comment) = (owner.to_owned(), Some(marker(uid)));
-        FoundDatabase { owner, owner_comment, allows_connections, ..FoundDatabase::default() }
+        CatalogDatabase { owner, owner_comment, allows_connections, ..CatalogDatabase::default() }
     }
 
-    fn remains(found: &Found) -> Remains {
+    fn remains(found: &Catalog) -> Remains {
         Remains::of_provisioned("7", "shop", "shop", found)
     }
 
     #[test]
     fn progress_reflects_the_state_of_the_server() {
-        let whole = Found {
+        let whole = Catalog {
             role: Some(role(false)),
             twin: Some(role(true)),
             database: Some(database("shop", "7", true)),
-            ..Found::default()
+            ..Catalog::default()
         };
-        let closed = Found { twin: None, database: Some(database("shop", "7", false)), ..whole.clone() };
-        let role_only = Found { renamed_role: Some(role(false)), ..Found::default() };
-        let reassigned = Found { database: Some(database("copy", "8", true)), ..role_only.clone() };
+        let closed = Catalog { twin: None, database: Some(database("shop", "7", false)), ..whole.clone() };
+        let role_only = Catalog { renamed_role: Some(role(false)), ..Catalog::default() };
+        let reassigned = Catalog { database: Some(database("copy", "8", true)), ..role_only.clone() };
         for (found, expected) in [
             (whole, r#"Done: nothing. Left: the database "shop", the role "shop", the role "_shop"."#),
             (closed, r#"are closed, the database is closed. Left: the database "shop", the role "shop"."#),
             (role_only, r#"the database "shop" is gone. Left: the role "covenant-drop-7"."#),
             (reassigned, r#"belongs to the role "copy" and stays. Left: the role "covenant-drop-7"."#),
-            (Found::default(), "is gone. Left: the stored password."),
+            (Catalog::default(), "is gone. Left: the stored password."),
         ] {
             let progress = remains(&found).progress();
             assert!(progress.ends_with(expected), "{progress}");
@@ -266,7 +266,7 @@ mod tests {
             new_owner: Some("o".repeat(63)),
         };
         let blockers = DropBlockers { user: "admin".to_owned(), all: (0..20).map(blocker).collect() };
-        let found = Found { renamed_role: Some(role(false)), ..Found::default() };
+        let found = Catalog { renamed_role: Some(role(false)), ..Catalog::default() };
         let (_, message) = remains(&found).report(&blockers, "");
         assert!(message.ends_with("; This message then shows 18 more steps."), "{message}");
         assert!(message.len() < MAX_MESSAGE_BYTES - 200, "the advice to abandon it must fit too");

@@ -1,8 +1,7 @@
 //! Plans the next step for a database that Covenant creates.
 
-use super::{Found, FoundDatabase, FoundRole, marked_uid, marker};
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::rotation::Reset;
+use crate::controller::database::server::{Catalog, CatalogDatabase, CatalogRole, marked_uid, marker};
 use crate::format::sql::identifier;
 
 /// The database and role that a PostgreSQLDatabase should have on the server.
@@ -18,25 +17,19 @@ pub struct Wanted<'a> {
     pub role: &'a str,
 }
 
-/// The state that Covenant has stored about a database outside the PostgreSQL server.
+/// How far provisioning has got, according to the records outside the PostgreSQL server.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct StoredState<'a> {
+pub(crate) struct Progress<'a> {
     /// Whether a credential is stored.
-    pub has_credential: bool,
-    /// The progress of a reset, which replaces the owner's password immediately.
-    #[doc(hidden)]
-    pub reset: Reset,
-    /// Whether the database rotates passwords by alternating between two login roles.
-    #[doc(hidden)]
-    pub is_rotating: bool,
+    pub(crate) has_credential: bool,
     /// The OIDs and system identifier recorded after a successful login. `None` before the first login.
-    pub evidence: Option<&'a ServerIdentity>,
+    pub(crate) evidence: Option<&'a ServerIdentity>,
 }
 
-impl StoredState<'_> {
+impl Progress<'_> {
     /// Whether Covenant has never logged in to this database, for example because it was just created or restored. Covenant
     /// restricts who may connect only until its first login. After that, the database's owner controls access.
-    fn is_new(&self, database: &FoundDatabase) -> bool {
+    fn is_new(&self, database: &CatalogDatabase) -> bool {
         self.evidence.is_none_or(|evidence| evidence.database_oid != database.oid)
     }
 }
@@ -71,7 +64,7 @@ pub enum Blocker {
 
 impl Wanted<'_> {
     /// Whether `role` owns `database`.
-    fn owns(&self, role: &FoundRole, database: &FoundDatabase) -> bool {
+    fn owns(&self, role: &CatalogRole, database: &CatalogDatabase) -> bool {
         database.owner == self.role && database.owner_comment == role.comment
     }
 
@@ -79,8 +72,8 @@ impl Wanted<'_> {
     /// provisioning resumes at the right step after a crash.
     pub(crate) fn next_creation(
         &self,
-        stored: &StoredState<'_>,
-        found: &Found,
+        stored: &Progress<'_>,
+        found: &Catalog,
     ) -> Result<Option<Creation>, Blocker> {
         let (role, database) = match (&found.role, &found.database) {
             (None, _) if stored.evidence.is_some() => return Err(lost("role", self.role)),
@@ -118,18 +111,18 @@ impl Wanted<'_> {
     /// the evidence. So a missing role or database is reported as lost, and is never created.
     pub(crate) fn next_for_hand_back(
         &self,
-        stored: &StoredState<'_>,
-        found: &Found,
+        stored: &Progress<'_>,
+        found: &Catalog,
     ) -> Result<Option<Creation>, Blocker> {
         // Take the role over even if its database is gone, so that the role can be dropped with this Database.
         if self.next_creation(stored, found) == Ok(Some(Creation::TakeOver)) {
             return Ok(Some(Creation::TakeOver));
         }
         let unknown = ServerIdentity::default();
-        self.next_creation(&StoredState { evidence: stored.evidence.or(Some(&unknown)), ..*stored }, found)
+        self.next_creation(&Progress { evidence: stored.evidence.or(Some(&unknown)), ..*stored }, found)
     }
 
-    fn foreign_role(&self, role: &FoundRole, evidence: Option<&ServerIdentity>) -> Blocker {
+    fn foreign_role(&self, role: &CatalogRole, evidence: Option<&ServerIdentity>) -> Blocker {
         let name = self.role;
         if evidence.is_some_and(|evidence| evidence.role_oid == role.oid) {
             return Blocker::Foreign(format!(
@@ -157,7 +150,7 @@ impl Wanted<'_> {
         ))
     }
 
-    fn foreign_database(&self, database: &FoundDatabase) -> Blocker {
+    fn foreign_database(&self, database: &CatalogDatabase) -> Blocker {
         let (name, owner) = (self.database, &database.owner);
         Blocker::Foreign(format!(
             "a database {name:?} exists on the server, belongs to the role {owner:?}, and was not made for this \
@@ -172,7 +165,7 @@ pub(super) fn adoption(role: &str, uid: &str) -> String {
 }
 
 /// Builds the error message for a database whose owner has changed since Covenant verified it.
-pub fn reassigned(name: &str, role: &str, database: &FoundDatabase) -> String {
+pub fn reassigned(name: &str, role: &str, database: &CatalogDatabase) -> String {
     format!(
         "the database {name:?} now belongs to the role {}. REASSIGN OWNED does that, even if it is run in another database. If it \
          has the data of this PostgreSQLDatabase, an administrator of the server runs: ALTER DATABASE {name:?} OWNER TO {role:?};",
@@ -184,7 +177,7 @@ pub fn reassigned(name: &str, role: &str, database: &FoundDatabase) -> String {
 /// immutable once the controller starts to bind it to a Database.
 const OTHER_NAMES: &str = "choose other names (a PostgreSQLTenant must be recreated for that)";
 
-impl FoundDatabase {
+impl CatalogDatabase {
     const fn is_open_to_its_owner(&self) -> bool {
         self.allows_connections && !self.is_public
     }

@@ -1,10 +1,10 @@
 //! The requirements for importing a database. An import changes nothing on the server.
 
-use super::Found;
 use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::server::Catalog;
 
 /// Returns an error message for each problem that prevents importing `database` with its owner `role`.
-pub fn import_faults(database: &str, role: &str, administrator: &str, found: &Found) -> Vec<String> {
+pub fn import_faults(database: &str, role: &str, administrator: &str, found: &Catalog) -> Vec<String> {
     let mut errors = Vec::new();
     match &found.database {
         None => errors.push(format!("the database {database:?} does not exist")),
@@ -48,7 +48,7 @@ pub fn import_faults(database: &str, role: &str, administrator: &str, found: &Fo
 }
 
 /// Returns a warning if every role on the server, including other teams' roles, may connect to the imported database.
-pub fn import_note(database: &str, found: &Found) -> Option<String> {
+pub fn import_note(database: &str, found: &Catalog) -> Option<String> {
     found.database.as_ref().filter(|found| found.is_public).map(|_| {
         format!(
             "Every role of the server may connect to the database. To keep other teams out, its owner runs: REVOKE CONNECT, \
@@ -61,7 +61,7 @@ pub fn import_note(database: &str, found: &Found) -> Option<String> {
 ///
 /// If the server has been replaced, this returns true, because OIDs differ between servers. That is safe: an administrator
 /// must approve a new server before Covenant uses it.
-pub fn is_still_imported(recorded: &ServerIdentity, found: &Found) -> bool {
+pub fn is_still_imported(recorded: &ServerIdentity, found: &Catalog) -> bool {
     let is_other_server = !recorded.system_identifier.is_empty()
         && !found.server.is_empty()
         && recorded.system_identifier != found.server;

@@ -4,6 +4,7 @@
 
 use super::*;
 use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::server::{Catalog, CatalogDatabase, CatalogRole};
 
 const UID: &str = "7";
 
@@ -11,26 +12,31 @@ fn wanted() -> Wanted<'static> {
     Wanted { uid: UID, database: "shop", role: "shop", ..Wanted::default() }
 }
 
-fn role(comment: &str) -> Option<FoundRole> {
-    Some(FoundRole { oid: 11, comment: Some(comment.to_owned()), can_login: true, ..FoundRole::default() })
+fn role(comment: &str) -> Option<CatalogRole> {
+    Some(CatalogRole {
+        oid: 11,
+        comment: Some(comment.to_owned()),
+        can_login: true,
+        ..CatalogRole::default()
+    })
 }
 
-fn database(owner_comment: &str) -> Option<FoundDatabase> {
-    Some(FoundDatabase {
+fn database(owner_comment: &str) -> Option<CatalogDatabase> {
+    Some(CatalogDatabase {
         oid: 22,
         owner: "shop".to_owned(),
         owner_comment: Some(owner_comment.to_owned()),
         allows_connections: true,
-        ..FoundDatabase::default()
+        ..CatalogDatabase::default()
     })
 }
 
-fn whole() -> Found {
-    Found {
+fn whole() -> Catalog {
+    Catalog {
         server: "s1".to_owned(),
         role: role("covenant:7"),
         database: database("covenant:7"),
-        ..Found::default()
+        ..Catalog::default()
     }
 }
 
@@ -40,19 +46,19 @@ fn evidence() -> ServerIdentity {
 
 #[test]
 fn provisioning_resumes_after_each_step() {
-    let credential = StoredState { has_credential: true, ..StoredState::default() };
-    let role_only = Found { database: None, ..whole() };
-    let closed = Found {
-        database: database("covenant:7").map(|found| FoundDatabase { allows_connections: false, ..found }),
+    let credential = Progress { has_credential: true, ..Progress::default() };
+    let role_only = Catalog { database: None, ..whole() };
+    let closed = Catalog {
+        database: database("covenant:7").map(|found| CatalogDatabase { allows_connections: false, ..found }),
         ..whole()
     };
-    let open_to_all = Found {
-        database: database("covenant:7").map(|found| FoundDatabase { is_public: true, ..found }),
+    let open_to_all = Catalog {
+        database: database("covenant:7").map(|found| CatalogDatabase { is_public: true, ..found }),
         ..whole()
     };
     for (stored, found, action) in [
-        (StoredState::default(), Found::default(), Some(Creation::StoreCredential)),
-        (credential, Found::default(), Some(Creation::CreateRole)),
+        (Progress::default(), Catalog::default(), Some(Creation::StoreCredential)),
+        (credential, Catalog::default(), Some(Creation::CreateRole)),
         (credential, role_only, Some(Creation::CreateDatabase)),
         (credential, closed, Some(Creation::Open)),
         (credential, open_to_all, Some(Creation::Open)),
@@ -64,21 +70,20 @@ fn provisioning_resumes_after_each_step() {
 
 #[test]
 fn foreign_roles_and_databases_are_not_changed() {
-    let unmarked = |found: Option<FoundRole>| found.map(|role| FoundRole { comment: None, ..role });
-    let foreign = |found: Option<FoundDatabase>| {
-        found.map(|database| FoundDatabase { owner: "dba".to_owned(), owner_comment: None, ..database })
+    let unmarked = |found: Option<CatalogRole>| found.map(|role| CatalogRole { comment: None, ..role });
+    let foreign = |found: Option<CatalogDatabase>| {
+        found.map(|database| CatalogDatabase { owner: "dba".to_owned(), owner_comment: None, ..database })
     };
     for found in [
-        Found { role: unmarked(role("")), ..Found::default() },
-        Found { role: unmarked(role("")), ..whole() },
-        Found { role: role("covenant:8"), database: None, ..whole() },
-        Found { role: None, ..whole() },
-        Found { database: foreign(database("")), ..whole() },
-        Found { role: None, database: foreign(database("")), ..whole() },
+        Catalog { role: unmarked(role("")), ..Catalog::default() },
+        Catalog { role: unmarked(role("")), ..whole() },
+        Catalog { role: role("covenant:8"), database: None, ..whole() },
+        Catalog { role: None, ..whole() },
+        Catalog { database: foreign(database("")), ..whole() },
+        Catalog { role: None, database: foreign(database("")), ..whole() },
     ] {
         for has_credential in [false, true] {
-            let next =
-                wanted().next_creation(&StoredState { has_credential, ..StoredState::default() }, &found);
+            let next = wanted().next_creation(&Progress { has_credential, ..Progress::default() }, &found);
             assert!(matches!(next, Err(Blocker::Foreign(_))), "{found:?}: {next:?}");
         }
     }
@@ -87,36 +92,36 @@ fn foreign_roles_and_databases_are_not_changed() {
 #[test]
 fn verified_database_is_never_recreated() {
     let evidence = evidence();
-    let stored = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
+    let stored = Progress { has_credential: true, evidence: Some(&evidence) };
     assert_eq!(wanted().next_creation(&stored, &whole()), Ok(None));
-    let half = database("covenant:7").map(|found| FoundDatabase { is_half_dropped: true, ..found });
+    let half = database("covenant:7").map(|found| CatalogDatabase { is_half_dropped: true, ..found });
     for found in [
-        Found::default(),
-        Found { database: None, ..whole() },
-        Found { role: None, ..whole() },
-        Found { database: half, ..whole() },
-        Found { database: database("covenant:9"), ..whole() },
+        Catalog::default(),
+        Catalog { database: None, ..whole() },
+        Catalog { role: None, ..whole() },
+        Catalog { database: half, ..whole() },
+        Catalog { database: database("covenant:9"), ..whole() },
     ] {
         let next = wanted().next_creation(&stored, &found);
         assert!(matches!(next, Err(Blocker::Lost(_))), "{found:?}: {next:?}");
     }
-    let elsewhere = Found { server: "s2".to_owned(), ..Found::default() };
+    let elsewhere = Catalog { server: "s2".to_owned(), ..Catalog::default() };
     assert!(matches!(wanted().next_creation(&stored, &elsewhere), Err(Blocker::Lost(_))));
 }
 
 #[test]
 fn restored_database_is_adopted_and_closed_to_others() {
     let evidence = evidence();
-    let stored = StoredState { has_credential: true, evidence: Some(&evidence), ..StoredState::default() };
-    let restored = |is_public| Found {
-        role: role("covenant:7").map(|found| FoundRole { oid: 12, ..found }),
-        database: database("covenant:7").map(|found| FoundDatabase { oid: 23, is_public, ..found }),
+    let stored = Progress { has_credential: true, evidence: Some(&evidence) };
+    let restored = |is_public| Catalog {
+        role: role("covenant:7").map(|found| CatalogRole { oid: 12, ..found }),
+        database: database("covenant:7").map(|found| CatalogDatabase { oid: 23, is_public, ..found }),
         ..whole()
     };
     assert_eq!(wanted().next_creation(&stored, &restored(true)), Ok(Some(Creation::Open)));
     assert_eq!(wanted().next_creation(&stored, &restored(false)), Ok(None));
-    let opened_by_its_owner = Found {
-        database: database("covenant:7").map(|found| FoundDatabase { is_public: true, ..found }),
+    let opened_by_its_owner = Catalog {
+        database: database("covenant:7").map(|found| CatalogDatabase { is_public: true, ..found }),
         ..whole()
     };
     assert_eq!(wanted().next_creation(&stored, &opened_by_its_owner), Ok(None));
@@ -124,36 +129,33 @@ fn restored_database_is_adopted_and_closed_to_others() {
 
 #[test]
 fn a_login_that_an_administrator_has_closed_is_not_open() {
-    let closed = role("covenant:7").map(|role| FoundRole { can_login: false, ..role });
-    let on_twin = Found { role: closed.clone(), twin: role("covenant:7"), ..whole() };
+    let closed = role("covenant:7").map(|role| CatalogRole { can_login: false, ..role });
+    let on_twin = Catalog { role: closed.clone(), twin: role("covenant:7"), ..whole() };
     assert_eq!([true, false].map(|uses_twin| on_twin.is_open(uses_twin)), [true; 2]);
-    let both_closed = Found { twin: closed, ..on_twin.clone() };
+    let both_closed = Catalog { twin: closed, ..on_twin.clone() };
     assert_eq!([true, false].map(|uses_twin| both_closed.is_open(uses_twin)), [false; 2]);
-    let twin_gone = Found { twin: role("another's"), ..on_twin };
+    let twin_gone = Catalog { twin: role("another's"), ..on_twin };
     assert_eq!([true, false].map(|uses_twin| twin_gone.is_open(uses_twin)), [true, false]);
 }
 
 #[test]
 fn takeover_needs_a_matching_former_uid() {
     let restored = Wanted { uid: "8", former_uid: Some("7"), ..wanted() };
-    assert_eq!(restored.next_creation(&StoredState::default(), &whole()), Ok(Some(Creation::TakeOver)));
-    let other_owner = Found { database: database("covenant:9"), ..whole() };
-    assert!(matches!(
-        restored.next_creation(&StoredState::default(), &other_owner),
-        Err(Blocker::Foreign(_))
-    ));
+    assert_eq!(restored.next_creation(&Progress::default(), &whole()), Ok(Some(Creation::TakeOver)));
+    let other_owner = Catalog { database: database("covenant:9"), ..whole() };
+    assert!(matches!(restored.next_creation(&Progress::default(), &other_owner), Err(Blocker::Foreign(_))));
     let wrong = Wanted { former_uid: Some("6"), ..restored };
-    assert!(matches!(wrong.next_creation(&StoredState::default(), &whole()), Err(Blocker::Foreign(_))));
+    assert!(matches!(wrong.next_creation(&Progress::default(), &whole()), Err(Blocker::Foreign(_))));
 }
 
-fn closed(comment: &str) -> Option<FoundRole> {
-    role(comment).map(|role| FoundRole { can_login: false, ..role })
+fn closed(comment: &str) -> Option<CatalogRole> {
+    role(comment).map(|role| CatalogRole { can_login: false, ..role })
 }
 
 #[test]
 fn a_drop_touches_only_marked_roles_and_their_database() {
-    let whole = Found { role: closed("covenant:7"), ..whole() };
-    let renamed = Found {
+    let whole = Catalog { role: closed("covenant:7"), ..whole() };
+    let renamed = Catalog {
         role: role("covenant:9"),
         database: database("covenant:9"),
         renamed_role: closed("covenant:7"),
@@ -166,13 +168,13 @@ fn a_drop_touches_only_marked_roles_and_their_database() {
     };
     for (found, next) in [
         (whole.clone(), rename(true)),
-        (Found { database: None, ..whole.clone() }, rename(false)),
-        (Found { database: database("covenant:9"), ..whole.clone() }, rename(false)),
+        (Catalog { database: None, ..whole.clone() }, rename(false)),
+        (Catalog { database: database("covenant:9"), ..whole.clone() }, rename(false)),
         (renamed.clone(), DropAction::DropDatabase),
-        (Found { renamed_database: None, ..renamed.clone() }, DropAction::DropRole),
-        (Found { renamed_database: None, renamed_role: None, ..renamed }, DropAction::Done),
-        (Found { role: None, ..whole }, DropAction::Done),
-        (Found::default(), DropAction::Done),
+        (Catalog { renamed_database: None, ..renamed.clone() }, DropAction::DropRole),
+        (Catalog { renamed_database: None, renamed_role: None, ..renamed }, DropAction::Done),
+        (Catalog { role: None, ..whole }, DropAction::Done),
+        (Catalog::default(), DropAction::Done),
     ] {
         assert_eq!(next_drop_action(UID, "shop", &found), next, "{found:?}");
     }
@@ -180,20 +182,20 @@ fn a_drop_touches_only_marked_roles_and_their_database() {
 
 #[test]
 fn logins_are_closed_first_and_the_twin_is_dropped_after_the_database() {
-    let both = Found { role: closed("covenant:7"), twin: closed("covenant:7"), ..whole() };
+    let both = Catalog { role: closed("covenant:7"), twin: closed("covenant:7"), ..whole() };
     let renamed =
-        Found { twin: closed("covenant:7"), renamed_role: closed("covenant:7"), ..Found::default() };
+        Catalog { twin: closed("covenant:7"), renamed_role: closed("covenant:7"), ..Catalog::default() };
     let rename = DropAction::Rename { with_database: true, evidence: evidence() };
     for (found, next) in [
         (whole(), DropAction::CloseLogins),
-        (Found { twin: role("covenant:7"), ..both.clone() }, DropAction::CloseLogins),
+        (Catalog { twin: role("covenant:7"), ..both.clone() }, DropAction::CloseLogins),
         // An earlier version of Covenant could leave a renamed role with LOGIN when it failed to drop that role.
-        (Found { renamed_role: role("covenant:7"), ..Found::default() }, DropAction::CloseLogins),
-        (Found { twin: role("covenant:9"), ..both.clone() }, rename.clone()),
+        (Catalog { renamed_role: role("covenant:7"), ..Catalog::default() }, DropAction::CloseLogins),
+        (Catalog { twin: role("covenant:9"), ..both.clone() }, rename.clone()),
         (both, rename),
-        (Found { renamed_database: database("covenant:7"), ..renamed.clone() }, DropAction::DropDatabase),
+        (Catalog { renamed_database: database("covenant:7"), ..renamed.clone() }, DropAction::DropDatabase),
         (renamed.clone(), DropAction::DropTwin),
-        (Found { twin: role("covenant:9"), ..renamed }, DropAction::DropRole),
+        (Catalog { twin: role("covenant:9"), ..renamed }, DropAction::DropRole),
     ] {
         assert_eq!(next_drop_action(UID, "shop", &found), next, "{found:?}");
     }
@@ -201,7 +203,7 @@ fn logins_are_closed_first_and_the_twin_is_dropped_after_the_database() {
 
 #[test]
 fn a_creation_permits_dropping_only_the_database_that_it_created() {
-    let renamed = Found { renamed_database: database("covenant:7"), ..Found::default() };
+    let renamed = Catalog { renamed_database: database("covenant:7"), ..Catalog::default() };
     for found in [whole(), renamed] {
         let covers = |database_oid| DropCause::Creation { database_oid }.covers(&found);
         assert!(covers(22) && !covers(23), "{found:?}");
@@ -210,32 +212,32 @@ fn a_creation_permits_dropping_only_the_database_that_it_created() {
 
 #[test]
 fn only_the_recorded_role_without_any_marker_blocks_a_drop() {
-    let blocks = |role| lost_marker(UID, "shop", Some(&evidence()), &Found { role, ..whole() }).is_some();
+    let blocks = |role| lost_marker(UID, "shop", Some(&evidence()), &Catalog { role, ..whole() }).is_some();
     assert!(blocks(role("the shop's role")));
     assert!(!blocks(role("covenant:7")) && !blocks(role("covenant:9")) && !blocks(None));
-    assert!(!blocks(role("").map(|successor| FoundRole { oid: 12, ..successor })));
+    assert!(!blocks(role("").map(|successor| CatalogRole { oid: 12, ..successor })));
 }
 
 #[test]
 fn import_reports_all_errors_at_once() {
     assert!(import_faults("shop", "shop", "admin", &whole()).is_empty());
-    let found = Found {
-        role: role("").map(|role| FoundRole {
+    let found = Catalog {
+        role: role("").map(|role| CatalogRole {
             can_login: false,
             is_expired: true,
             is_privileged: true,
             ..role
         }),
-        database: database("").map(|found| FoundDatabase {
+        database: database("").map(|found| CatalogDatabase {
             is_template: true,
             allows_connections: false,
             owner: "dba".to_owned(),
             ..found
         }),
-        ..Found::default()
+        ..Catalog::default()
     };
     assert_eq!(import_faults("shop", "shop", "shop", &found).len(), 7);
-    assert_eq!(import_faults("shop", "shop", "admin", &Found::default()).len(), 2);
+    assert_eq!(import_faults("shop", "shop", "admin", &Catalog::default()).len(), 2);
     assert!(is_still_imported(&evidence(), &whole()));
     assert!(!is_still_imported(&ServerIdentity { database_oid: 23, ..evidence() }, &whole()));
 }
@@ -244,14 +246,15 @@ fn import_reports_all_errors_at_once() {
 fn a_hand_back_creates_nothing() {
     let wanted = Wanted { former_uid: Some("6"), ..wanted() };
     for has_credential in [false, true] {
-        let stored = StoredState { has_credential, ..StoredState::default() };
-        for found in [Found::default(), Found { database: None, ..whole() }, Found { role: None, ..whole() }]
+        let stored = Progress { has_credential, ..Progress::default() };
+        for found in
+            [Catalog::default(), Catalog { database: None, ..whole() }, Catalog { role: None, ..whole() }]
         {
             assert!(matches!(wanted.next_for_hand_back(&stored, &found), Err(Blocker::Lost(_))), "{found:?}");
         }
-        let former_role = Found { role: role("covenant:6"), ..Found::default() };
+        let former_role = Catalog { role: role("covenant:6"), ..Catalog::default() };
         assert_eq!(wanted.next_for_hand_back(&stored, &former_role), Ok(Some(Creation::TakeOver)));
     }
-    let stored = StoredState { has_credential: true, ..StoredState::default() };
+    let stored = Progress { has_credential: true, ..Progress::default() };
     assert_eq!(wanted.next_for_hand_back(&stored, &whole()), Ok(None));
 }

@@ -1,7 +1,8 @@
 //! Checks whether a rotation can safely switch between the owner role and its twin, the second login role. Each problem is
 //! returned as a message that includes the fix.
 
-use super::{Consumer, Logins, MAX_LISTED, Waiting, twin_name};
+use super::{Consumer, Logins, MAX_LISTED, Waiting};
+use crate::controller::database::server::twin_name;
 use crate::format::sql::identifier;
 use crate::rules::text::listed;
 
@@ -38,7 +39,7 @@ pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer
     blockers
 }
 
-pub(super) fn username_blocker(pods: &[Consumer]) -> Option<String> {
+pub(crate) fn username_blocker(pods: &[Consumer]) -> Option<String> {
     let lacking: Vec<&str> =
         pods.iter().filter(|pod| pod.lacks_username).map(|pod| pod.name.as_str()).collect();
     (!lacking.is_empty()).then(|| {

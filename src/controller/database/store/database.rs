@@ -10,10 +10,9 @@ use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::cluster::backoff;
 use crate::controller::database::backend::{Check, Job};
-use crate::controller::database::binding::{
-    Database, Delivery, Observation, Resource, Tenant, Verification, tenant_key,
-};
+use crate::controller::database::binding::{Delivery, Observation, Verification};
 use crate::controller::database::duties::{Duties, Duty, Server, UNTESTED};
+use crate::controller::database::objects::{Database, Resource, Tenant, tenant_key};
 use crate::controller::runtime::retry;
 use crate::process::clock;
 

@@ -16,11 +16,11 @@ use self::database::DatabaseState;
 use self::server::ServerState;
 use super::backend::Job;
 use super::binding::{
-    Act, Context, Crds, Database, Delivery, Graph, Instance, InstanceObservation, Metadata, Object,
-    ObjectKey, Resource, SecretName, Step, StepName, Tenant, WantedSecret, Write, plan_duties, plan_instance,
-    plan_tenant,
+    Act, Context, Crds, Delivery, Graph, InstanceObservation, Object, SecretName, Step, StepName,
+    WantedSecret, Write, plan_duties, plan_instance, plan_tenant,
 };
 use super::duties::Scope;
+use super::objects::{Database, Instance, Metadata, ObjectKey, Resource, Tenant};
 use crate::cluster::request::FailureClass;
 use crate::controller::runtime::engine::Next;
 use crate::controller::runtime::retry;

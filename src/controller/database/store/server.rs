@@ -5,11 +5,9 @@ use std::time::Instant;
 
 use super::{Affected, RETRY, Store};
 use crate::controller::database::backend::{Inspection, Unusable};
-use crate::controller::database::binding::{
-    Instance, InstanceObservation, Observation, Verification, tenant_key,
-};
-use crate::controller::database::provision::{Endpoint, ServerInfo, server_notes, setup_notes};
-use crate::controller::database::rotation::twin_name;
+use crate::controller::database::binding::{InstanceObservation, Observation, Verification};
+use crate::controller::database::objects::{Instance, tenant_key};
+use crate::controller::database::server::{Endpoint, ServerInfo, server_notes, setup_notes, twin_name};
 use crate::process::clock;
 
 /// The last inspection of a server.

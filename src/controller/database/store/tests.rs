@@ -10,7 +10,7 @@ use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::ObjectName;
 use crate::controller::database::backend::{Inspection, Unusable};
 use crate::controller::database::binding::{Observation, Verification};
-use crate::controller::database::provision::{Endpoint, MarkedRole, ServerInfo};
+use crate::controller::database::server::{Endpoint, MarkedRole, ServerInfo};
 use crate::rules::Installation;
 
 const MINUTE: Duration = Duration::from_mins(1);

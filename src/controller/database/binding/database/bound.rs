@@ -10,11 +10,11 @@ use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, Release};
 use crate::api::refs::TenantRef;
-use crate::controller::database::binding::objects::Tenant;
 use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Decided, Step, StepName, delete};
 use crate::controller::database::binding::texts;
+use crate::controller::database::objects::Tenant;
 
 pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Decided {
     let tenant_state = planner.tenant_state(&tenant.uid);

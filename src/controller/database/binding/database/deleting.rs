@@ -5,15 +5,14 @@ use super::{Planner, TenantState, record_release, releasing};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
-use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::refs::TenantRef;
 use crate::controller::database::binding::claims::CLAIMS;
-use crate::controller::database::binding::objects::{Database, Tenant};
 use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, EventReason, Step, StepName, remove_finalizer};
 use crate::controller::database::binding::texts;
 use crate::controller::database::duties::{Cause, Duty, Server};
+use crate::controller::database::objects::Tenant;
 
 pub(super) fn plan(planner: &Planner<'_>) -> Step {
     let database = planner.database;
@@ -85,34 +84,6 @@ fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
 /// gone.
 fn has_acknowledged_deletion(tenant: &Tenant) -> bool {
     tenant.phase() != Some(TenantPhase::Binding) || tenant.reason() == Some(TenantReason::DatabaseDeleting)
-}
-
-impl Database {
-    /// Whether the database must be dropped on the server. All of these must be true:
-    ///
-    /// - The Database object is being deleted.
-    ///
-    /// - The reclaim policy in the spec is Delete. If `status.release` has a policy, that is Delete too.
-    ///
-    /// - Provisioning has begun or, for an import, the database was verified.
-    ///
-    /// - No administrator has set the `abandon` annotation.
-    ///
-    /// Because the spec must say Delete, a forged status alone cannot cause a drop.
-    pub fn is_to_be_dropped(&self) -> bool {
-        self.metadata.is_deleting && self.has_policy_delete() && self.has_data() && !self.is_abandoned
-    }
-
-    fn has_policy_delete(&self) -> bool {
-        let release = self.tenant_ref.as_ref().and_then(|tenant| self.release_of(&tenant.uid));
-        let captured = release.and_then(|release| release.policy.as_deref());
-        self.reclaim_policy == ReclaimPolicy::Delete
-            && captured.is_none_or(|policy| policy == ReclaimPolicy::Delete.as_str())
-    }
-
-    fn has_data(&self) -> bool {
-        if self.is_import() { self.status.identity.is_some() } else { self.status.attempt.is_some() }
-    }
 }
 
 /// Drops the database if the reclaim policy asks for it, then removes the finalizer. Nothing is dropped while the CRDs are

@@ -13,12 +13,12 @@ use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::controller::database::binding::context::Context;
 use crate::controller::database::binding::graph::Graph;
-use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, EventReason, Operation, Status, Step, StepName};
 use crate::controller::database::binding::{requests, texts};
-use crate::controller::database::duties::{self, Cause, Duties, Duty, Facts, Scope, Server, State};
+use crate::controller::database::duties::{self, Cause, ClusterView, Duties, Duty, Scope, Server, State};
+use crate::controller::database::objects::Database;
 use crate::controller::database::provision::DropCause;
 
 /// The next step for a Database.
@@ -47,25 +47,25 @@ pub(crate) fn plan_duties(
         return (step, Scope::Access);
     }
     let planner = Planner { database, graph, context, server, now };
-    let facts = Facts::new(database, graph.bound_tenant(database), Scope::Access, now);
-    let is_concerned = facts.asks_for(Duty::SetPassword) || facts.needs_checks();
+    let cluster = ClusterView::new(database, graph.bound_tenant(database), Scope::Access, now);
+    let is_concerned = cluster.asks_for(Duty::SetPassword) || cluster.needs_checks();
     let untrusted = is_concerned.then(|| planner.instance().err()).flatten();
     let server = untrusted.as_ref().map_or(server, |blocker| Server::Unusable(&blocker.message));
-    let duties = duties::list(&facts, server);
+    let duties = duties::list(&cluster, server);
 
     let plain = without_notes(database, &duties);
     let planner = Planner { database: &plain, ..planner };
     let step = plan_by_state(&planner);
     // A request comes before the state's next write, which may be refused. A routine check waits for that write.
     let is_stalled = step.as_write().is_none() || context.tried.is_some();
-    let is_check_due = matches!(server, Server::Due) && facts.needs_checks() && is_stalled;
+    let is_check_due = matches!(server, Server::Due) && cluster.needs_checks() && is_stalled;
     match step {
         Step::Act(Act::Drop) => (step, Scope::Drop(DropCause::Deletion)),
         Step::Act(_) => (step, Scope::Provision),
         _ if duties.next().is_some() || is_check_due => (Step::Act(Act::Provision), Scope::Access),
         _ => {
-            let step = after_revocation(&planner, &facts, &duties, step);
-            (with_notes(step, database, &plain.status, &notes(&facts, &duties)), Scope::Access)
+            let step = after_revocation(&planner, &cluster, &duties, step);
+            (with_notes(step, database, &plain.status, &notes(&cluster, &duties)), Scope::Access)
         }
     }
 }
@@ -99,8 +99,8 @@ fn set_message(status: &mut PostgreSQLDatabaseStatus, message: impl FnOnce(&str)
 }
 
 /// The blocked duties that the Ready message must name, with their causes.
-fn notes<'a>(facts: &Facts<'_>, duties: &'a Duties) -> Vec<(Duty, &'a str)> {
-    let is_blocked = |duty: &Duty| facts.asks_for(*duty) && !duties.is_done(*duty);
+fn notes<'a>(cluster: &ClusterView<'_>, duties: &'a Duties) -> Vec<(Duty, &'a str)> {
+    let is_blocked = |duty: &Duty| cluster.asks_for(*duty) && !duties.is_done(*duty);
     let request = [Duty::Revoke, Duty::SetPassword].into_iter().find(is_blocked);
     let request = request.map(|duty| (duty, duties.cause(duty).map_or("", Cause::message)));
     // The Tenant's RotationComplete reports an ordinary wait.
@@ -145,14 +145,14 @@ fn with_notes(
 
 /// Keeps the finalizer for a blocked revocation, but only while the server answers. Otherwise an Event says that the
 /// revocation was left undone.
-fn after_revocation(planner: &Planner<'_>, facts: &Facts<'_>, duties: &Duties, step: Step) -> Step {
+fn after_revocation(planner: &Planner<'_>, cluster: &ClusterView<'_>, duties: &Duties, step: Step) -> Step {
     let (database, context) = (planner.database, planner.context);
     let Some(write) = step.as_write().filter(|write| write.name == StepName::RemoveDatabaseFinalizer) else {
         return step;
     };
     let has_password = database.status.attempt.is_some() || database.status.identity.is_some();
-    let is_open =
-        facts.asks_for(Duty::Revoke) && !(duties.is_done(Duty::Revoke) && duties.is_done(Duty::SetPassword));
+    let is_open = cluster.asks_for(Duty::Revoke)
+        && !(duties.is_done(Duty::Revoke) && duties.is_done(Duty::SetPassword));
     if !is_open
         || !has_password
         || database.is_import()

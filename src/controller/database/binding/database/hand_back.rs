@@ -16,10 +16,10 @@ use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::refs::TenantRef;
 use crate::controller::database::binding::claims::ClaimState;
-use crate::controller::database::binding::objects::{Database, Tenant};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{EventReason, Operation, Step, StepName, delete};
 use crate::controller::database::binding::texts;
+use crate::controller::database::objects::{Database, Tenant};
 
 pub(super) fn plan(planner: &Planner<'_>) -> Step {
     let database = planner.database;

@@ -11,10 +11,10 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::phases::DatabasePhase;
 use crate::api::refs::TenantRef;
 use crate::controller::database::binding::graph::Graph;
-use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName};
 use crate::controller::database::binding::texts;
+use crate::controller::database::objects::Database;
 
 /// Plans to restore the Database's `status.tenantRef` for a Tenant that is being deleted. Returns `None` if that is not
 /// needed.

@@ -25,7 +25,6 @@ use jiff::Timestamp;
 use super::claims::hold;
 use super::context::Context;
 use super::graph::Graph;
-use super::objects::{Database, Instance, Tenant};
 use super::observation::Observation;
 use super::report::Ready;
 use super::requests;
@@ -38,6 +37,7 @@ use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{Attempt, PostgreSQLDatabaseStatus, Release};
 use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::controller::database::duties::Server;
+use crate::controller::database::objects::{Database, Instance, Tenant};
 use crate::rules::conditions::time;
 
 pub use duties::plan;

@@ -16,11 +16,11 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, Release};
 use crate::controller::database::binding::index::Link;
-use crate::controller::database::binding::objects::Instance;
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Decided, EventReason, Step, StepName};
 use crate::controller::database::binding::texts;
+use crate::controller::database::objects::Instance;
 use crate::rules::id::RuleId;
 use crate::rules::reserved_by;
 

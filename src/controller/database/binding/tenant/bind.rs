@@ -13,13 +13,13 @@ use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::DatabaseIdentity;
 use crate::controller::database::binding::claims::hold;
-use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::outcome::Outcome;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{
     Decided, EventReason, Step, StepName, add_finalizer, delete,
 };
 use crate::controller::database::binding::texts;
+use crate::controller::database::objects::Database;
 
 /// Plans the next step in linking the Tenant to `database`.
 pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {

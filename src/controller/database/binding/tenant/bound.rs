@@ -12,11 +12,11 @@ use crate::api::conditions::{DatabaseReason, InstanceReason, TenantReason};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::is_rotation_pending;
 use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
-use crate::controller::database::binding::objects::{Database, Instance};
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Decided, Step, StepName};
 use crate::controller::database::binding::texts;
+use crate::controller::database::objects::{Database, Instance};
 
 pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
     let on_record = planner.carrying.iter().find(|database| planner.tenant.records(database));

@@ -23,7 +23,6 @@ use jiff::Timestamp;
 use super::claims::{Claim, ClaimState, Claims, Holder};
 use super::context::Context;
 use super::graph::Graph;
-use super::objects::{Database, Metadata, Target, Tenant};
 use super::observation::Observation;
 use super::outcome::{Outcome, Tried};
 use super::report::Ready;
@@ -35,6 +34,7 @@ use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::Source;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::controller::database::objects::{Database, Metadata, Target, Tenant};
 
 /// The next step for a Tenant. A write that has failed in this reconcile is not planned again.
 pub fn plan(tenant: &Tenant, graph: &Graph, context: &Context, now: Timestamp) -> Step {

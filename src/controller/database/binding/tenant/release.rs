@@ -18,10 +18,10 @@ use crate::api::names;
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::controller::database::binding::database::{binding_left, record_release};
-use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::observation::{Crds, Withdrawal};
 use crate::controller::database::binding::step::{Act, Step, StepName, delete, remove_finalizer};
 use crate::controller::database::binding::texts;
+use crate::controller::database::objects::Database;
 
 /// The writes that must succeed before the Tenant can be deleted.
 const REQUIRED_STEPS: [StepName; 3] =

@@ -10,10 +10,10 @@ use crate::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
-use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::texts::{self, NOT_REVOKED};
+use crate::controller::database::objects::Database;
 use crate::controller::database::rotation::Waiting;
 use crate::rules::conditions::{Wanted, merged};
 

@@ -2,16 +2,9 @@
 
 use super::Planner;
 use crate::api::conditions::TenantReason;
-use crate::controller::database::binding::objects::{Database, Tenant};
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::texts;
-
-impl Tenant {
-    /// `spec.delivery.database`, unless that is the Tenant's own database.
-    pub(crate) fn shared_database(&self, own: &Database) -> Option<&str> {
-        self.delivery.database.as_deref().filter(|name| *name != own.database)
-    }
-}
+use crate::controller::database::objects::Database;
 
 /// Why the Tenant's login cannot be said to work in its shared database. `None` if it works, or if the Tenant has none.
 pub(super) fn blocker(planner: &Planner<'_>, own: &Database) -> Option<String> {

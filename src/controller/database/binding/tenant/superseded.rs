@@ -8,10 +8,10 @@ use super::Planner;
 use crate::api::conditions::TenantReason;
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
-use crate::controller::database::binding::objects::Database;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Step, StepName, delete};
 use crate::controller::database::binding::texts;
+use crate::controller::database::objects::Database;
 
 /// Clears the Tenant's `status.databaseRef`, then deletes the `unused` Database. In the other order, the reference would
 /// block the deletion.

@@ -16,14 +16,12 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::effective::delivery_name;
 use crate::api::{Kind, names};
 use crate::controller::database::binding::graph::Graph;
-use crate::controller::database::binding::objects::{
-    Database, Instance, Resource, Target, Tenant, tenant_database,
-};
 use crate::controller::database::binding::observation::{SecretName, WantedSecret};
 use crate::controller::database::binding::outcome::Outcome;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Decided, Operation, Step, StepName};
 use crate::controller::database::binding::texts;
+use crate::controller::database::objects::{Database, Instance, Resource, Target, Tenant, tenant_database};
 use crate::rules::id::RuleId;
 use crate::rules::reserved_by;
 

@@ -6,9 +6,10 @@ use super::simulation::{Simulation, SimulationConfig};
 use super::world::{Referred, TenantWorld, held, rival, world};
 use crate::api::conditions::ConditionStatus;
 use crate::controller::database::binding::{
-    Context, Crds, Database, Graph, Object, Observation, Operation, Resource, Status, Step, Target, Tenant,
-    Withdrawal, plan_database, plan_tenant,
+    Context, Crds, Graph, Object, Observation, Operation, Status, Step, Withdrawal, plan_database,
+    plan_tenant,
 };
+use crate::controller::database::objects::{Database, Resource, Target, Tenant};
 
 fn to_be_dropped() -> Database {
     Database { reclaim_policy: ReclaimPolicy::Delete, ..made().on_record("t1").attempted() }

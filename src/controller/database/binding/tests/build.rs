@@ -12,12 +12,13 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::delivery::DeliverySpec;
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::api::refs::{DatabaseIdentity, TenantIdentity, TenantRef};
-use crate::controller::database::binding::objects::tenant_database;
 use crate::controller::database::binding::{
-    Database, Instance, Metadata, Observation, Operation, Outcome, Resource, Status, Step, StepName, Target,
-    Tenant, Tried, Verification, Write,
+    Observation, Operation, Outcome, Status, Step, StepName, Tried, Verification, Write,
 };
-use crate::controller::database::provision::Locale;
+use crate::controller::database::objects::{
+    Database, Instance, Metadata, Resource, Target, Tenant, tenant_database,
+};
+use crate::controller::database::server::Locale;
 
 pub(super) fn now() -> Timestamp {
     "2026-10-10T08:30:00Z".parse().unwrap()

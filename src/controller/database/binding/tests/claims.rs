@@ -8,7 +8,8 @@ use super::databases::{self, complete};
 use super::tenants;
 use super::world::*;
 use crate::controller::database::binding::claims::{ClaimKind, ClaimState, Holder, hold, lease_name};
-use crate::controller::database::binding::{Database, Graph, Lease, Object, Resource};
+use crate::controller::database::binding::{Graph, Lease, Object};
+use crate::controller::database::objects::{Database, Resource};
 
 /// A Database with UID d5 whose database and role are named `goods` instead of `orders`.
 fn stranger() -> Database {

@@ -4,7 +4,8 @@ use super::build::*;
 use super::world::*;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::claims::ClaimState;
-use crate::controller::database::binding::{Database, Observation, Operation, Status, Step, Tenant};
+use crate::controller::database::binding::{Observation, Operation, Status, Step};
+use crate::controller::database::objects::{Database, Tenant};
 
 macro_rules! scenarios {
     ($($name:ident: $world:expr => $step:expr;)+) => {

@@ -6,9 +6,9 @@ use super::databases::{self, complete};
 use super::tenants::{alone, claimed, role_taken, wanting_legacy, with};
 use super::world::*;
 use crate::api::names;
+use crate::controller::database::binding::Observation;
 use crate::controller::database::binding::claims::ClaimState;
-use crate::controller::database::binding::objects::tenant_database;
-use crate::controller::database::binding::{Database, Observation, Tenant};
+use crate::controller::database::objects::{Database, Tenant, tenant_database};
 
 /// A Tenant and a Database that were bound, and whose statuses were then both cleared.
 fn both_emptied() -> TenantWorld {

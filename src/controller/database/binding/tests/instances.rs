@@ -4,8 +4,9 @@ use super::build::*;
 use crate::api::conditions::{ConditionStatus, InstanceReason};
 use crate::api::names;
 use crate::controller::database::binding::{
-    Crds, Graph, Instance, InstanceObservation, Object, Operation, Status, Step, Tenant, plan_instance,
+    Crds, Graph, InstanceObservation, Object, Operation, Status, Step, plan_instance,
 };
+use crate::controller::database::objects::{Instance, Tenant};
 
 fn protected() -> Instance {
     let mut instance = instance();

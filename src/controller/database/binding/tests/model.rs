@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::build::instance;
-use crate::controller::database::binding::{
-    Database, Graph, Instance, Lease, Metadata, Object, ObjectKey, Operation, Outcome, Read, Resource,
-    Status, Target, Tenant,
+use crate::controller::database::binding::{Graph, Lease, Object, Operation, Outcome, Read, Status};
+use crate::controller::database::objects::{
+    Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant,
 };
 use crate::rules::finding::Findings;
 

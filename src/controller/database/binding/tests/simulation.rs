@@ -7,10 +7,10 @@ use super::build::now;
 use super::model::Server;
 use crate::controller::ObjectName;
 use crate::controller::database::binding::{
-    Context, Crds, Database, Graph, InstanceObservation, LiveReads, Object, ObjectKey, Observation,
-    Operation, Outcome, Read, Resource, Step, StepName, Tried, Verification, Withdrawal, Write,
-    plan_database, plan_instance, plan_tenant,
+    Context, Crds, Graph, InstanceObservation, LiveReads, Object, Observation, Operation, Outcome, Read,
+    Step, StepName, Tried, Verification, Withdrawal, Write, plan_database, plan_instance, plan_tenant,
 };
+use crate::controller::database::objects::{Database, ObjectKey, Resource};
 
 /// A seeded random number generator, so that failures are reproducible.
 pub(super) struct Random(u64);

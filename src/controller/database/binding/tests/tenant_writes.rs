@@ -8,8 +8,9 @@ use crate::api::refs::DatabaseIdentity;
 use crate::api::{Kind, names};
 use crate::controller::database::binding::claims::ClaimState;
 use crate::controller::database::binding::{
-    Database, Delivery, Observation, Operation, Outcome, Resource, Status, Step, StepName, Withdrawal,
+    Delivery, Observation, Operation, Outcome, Status, Step, StepName, Withdrawal,
 };
+use crate::controller::database::objects::{Database, Resource};
 use crate::rules::Installation;
 
 /// Returns the scenario with the step's status write applied to its Tenant.

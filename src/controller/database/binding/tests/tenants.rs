@@ -3,7 +3,8 @@
 use super::build::*;
 use super::world::*;
 use crate::controller::database::binding::claims::ClaimState;
-use crate::controller::database::binding::{Database, Outcome, StepName, Tenant, Withdrawal};
+use crate::controller::database::binding::{Outcome, StepName, Withdrawal};
+use crate::controller::database::objects::{Database, Tenant};
 
 macro_rules! scenarios {
     ($($name:ident: $world:expr => $step:expr;)+) => {

@@ -6,9 +6,9 @@ use jiff::Timestamp;
 use super::build::{DatabaseExt as _, TenantExt as _, instance, legacy, metadata, tenant};
 use crate::controller::database::binding::claims::{ClaimKind, ClaimState, Holder, lease_name};
 use crate::controller::database::binding::{
-    self, Context, Crds, Database, Delivery, Graph, Instance, Lease, Object, Observation, Resource, Step,
-    Tenant, Tried, Withdrawal,
+    self, Context, Crds, Delivery, Graph, Lease, Object, Observation, Step, Tried, Withdrawal,
 };
+use crate::controller::database::objects::{Database, Instance, Resource, Tenant};
 
 /// The states of the two Leases that reserve the database name and the role name `orders` on the test Instance.
 pub(super) type Claims = [ClaimState; 2];

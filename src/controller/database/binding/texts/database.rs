@@ -8,8 +8,8 @@ use crate::api::postgresql_tenant::requests::Request;
 use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::controller::database::binding::claims::{Claim, Holder};
 use crate::controller::database::binding::graph::Graph;
-use crate::controller::database::binding::objects::{Database, Tenant};
-use crate::controller::database::provision::drop_name;
+use crate::controller::database::objects::{Database, Tenant};
+use crate::controller::database::server::drop_name;
 use crate::format::shell;
 use crate::rules::text;
 

@@ -3,8 +3,8 @@
 use super::database::abandon_command;
 use super::foreign_within;
 use crate::api::conditions::MAX_MESSAGE_BYTES;
-use crate::controller::database::binding::objects::Database;
 use crate::controller::database::duties::Duty;
+use crate::controller::database::objects::Database;
 
 pub(crate) const NOT_REVOKED: &str = "the revocation is not done, and the old password may still work";
 

@@ -11,9 +11,10 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::api::names;
-use crate::controller::database::binding::{Database, Object, Resource, Tenant};
-use crate::controller::database::provision::{Found, FoundDatabase, FoundRole};
+use crate::controller::database::binding::Object;
+use crate::controller::database::objects::{Database, Resource, Tenant};
 use crate::controller::database::rotation::{Overlap, Rotation};
+use crate::controller::database::server::{Catalog, CatalogDatabase, CatalogRole};
 use crate::rules::Installation;
 
 fn parse(resource: Resource, name: &str, uid: &str, finalizer: &str, spec: Value, status: Value) -> Object {
@@ -60,8 +61,13 @@ fn release(database: &mut Database, policy: &str) {
 }
 
 #[expect(clippy::unnecessary_wraps, reason = "a role is there, or not")]
-fn role(can_login: bool) -> Option<FoundRole> {
-    Some(FoundRole { oid: 11, comment: Some("covenant:d1".to_owned()), can_login, ..FoundRole::default() })
+fn role(can_login: bool) -> Option<CatalogRole> {
+    Some(CatalogRole {
+        oid: 11,
+        comment: Some("covenant:d1".to_owned()),
+        can_login,
+        ..CatalogRole::default()
+    })
 }
 
 #[derive(Clone, Copy)]
@@ -76,41 +82,41 @@ struct Case {
     database: Database,
     tenant: Option<Tenant>,
     scope: Scope,
-    found: Found,
+    catalog: Catalog,
     store: Store,
     username: &'static str,
     has_next: bool,
     rotation: Rotation,
-    findings: Findings,
+    results: ActionResults,
 }
 
 impl Case {
     /// A healthy database without a request.
     fn new() -> Self {
-        let on_server = FoundDatabase {
+        let on_server = CatalogDatabase {
             oid: 22,
             owner: "shop".to_owned(),
             owner_comment: Some("covenant:d1".to_owned()),
             allows_connections: true,
-            ..FoundDatabase::default()
+            ..CatalogDatabase::default()
         };
         Self {
             database: database(),
             tenant: Some(tenant()),
             scope: Scope::Provision,
-            found: Found { role: role(true), database: Some(on_server), ..Found::default() },
+            catalog: Catalog { role: role(true), database: Some(on_server), ..Catalog::default() },
             store: Store::Works,
             username: "shop",
             has_next: false,
             rotation: Rotation::default(),
-            findings: Findings::default(),
+            results: ActionResults::default(),
         }
     }
 
     /// Begins an overlap in which the twin is the old login. Its `maxOverlap` has passed.
     fn overdue(&mut self) {
         let delivered_at = Some(Timestamp::UNIX_EPOCH);
-        self.found.twin = role(true);
+        self.catalog.twin = role(true);
         self.rotation.overlap = Some(Overlap { previous: "_shop".to_owned(), delivered_at });
         self.rotation.limits.max = Some(SignedDuration::from_hours(2));
         if let Some(tenant) = &mut self.tenant {
@@ -134,8 +140,8 @@ impl Case {
             Store::Lost => Ok(None),
             Store::Down => Err("sealed"),
         };
-        let seen = Seen { found: &self.found, stored, former_uid: None, findings: &self.findings };
-        list(&Facts::new(&self.database, self.tenant.as_ref(), self.scope, now), Server::Seen(&seen))
+        let server = ServerView { catalog: &self.catalog, stored, former_uid: None, results: &self.results };
+        list(&ClusterView::new(&self.database, self.tenant.as_ref(), self.scope, now), Server::Seen(&server))
     }
 
     fn next(&self) -> Option<Action> {
@@ -144,9 +150,9 @@ impl Case {
 
     /// Lets the stored login work, and the Tenant's Secret hold it.
     fn verified(mut self) -> Self {
-        self.findings.has_logged_in = true;
+        self.results.has_logged_in = true;
         let username = self.username.to_owned();
-        self.findings.secret = Some(SecretLogin { username, is_current: true, ..SecretLogin::default() });
+        self.results.secret = Some(SecretLogin { username, is_current: true, ..SecretLogin::default() });
         self
     }
 }

@@ -8,10 +8,9 @@ use crate::api::conditions::{InstanceReason, TenantReason};
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::controller::database::backend::{Inspection, Unusable};
-use crate::controller::database::binding::{
-    Context, Crds, Instance, Metadata, Operation, Status, StepName, Withdrawal, Write,
-};
-use crate::controller::database::provision::ServerInfo;
+use crate::controller::database::binding::{Context, Crds, Operation, Status, StepName, Withdrawal, Write};
+use crate::controller::database::objects::{Instance, Metadata};
+use crate::controller::database::server::ServerInfo;
 use crate::controller::database::store::{BackendCall, Plan, Store};
 
 #[derive(Clone)]

@@ -71,15 +71,15 @@ fn cell(duties: &Duties, duty: Duty) -> &'static str {
 }
 
 fn close_all(case: &mut Case) {
-    for role in [&mut case.found.role, &mut case.found.twin].into_iter().flatten() {
+    for role in [&mut case.catalog.role, &mut case.catalog.twin].into_iter().flatten() {
         role.can_login = false;
     }
 }
 
 fn refuse_login(case: &mut Case) {
-    case.findings.has_logged_in = false;
+    case.results.has_logged_in = false;
     let refused = Cause::Failed(DatabaseReason::CredentialRefused, "refused".to_owned());
-    case.findings.failures.push((Duty::Provision, refused));
+    case.results.failures.push((Duty::Provision, refused));
 }
 
 fn restrict(case: &mut Case) {
@@ -116,25 +116,25 @@ const TABLE: [Row; 13] = [
     ("store down", |case| case.store = Store::Down, ["runs", STORE, STORE, "runs", "runs", "abandoned"]),
     (
         "database dropped",
-        |case| case.found.database = None,
+        |case| case.catalog.database = None,
         ["runs", LOST, LOST, "runs", "runs", "abandoned"],
     ),
     (
         "another owner",
-        |case| "other".clone_into(&mut case.found.database.as_mut().unwrap().owner),
+        |case| "other".clone_into(&mut case.catalog.database.as_mut().unwrap().owner),
         ["runs", LOST, LOST, "runs", "runs", "abandoned"],
     ),
     (
         "interrupted drop",
-        |case| case.found.database.as_mut().unwrap().is_half_dropped = true,
+        |case| case.catalog.database.as_mut().unwrap().is_half_dropped = true,
         ["runs", LOST, LOST, "runs", "runs", "abandoned"],
     ),
     (
         "marker removed",
-        |case| case.found.role.as_mut().unwrap().comment = None,
+        |case| case.catalog.role.as_mut().unwrap().comment = None,
         ["Conflict", "Conflict", "Conflict", "runs", "ConflictOnDelete", "abandoned"],
     ),
-    ("all gone", |case| case.found = Found::default(), [LOST, LOST, LOST, LOST, "runs", "abandoned"]),
+    ("all gone", |case| case.catalog = Catalog::default(), [LOST, LOST, LOST, LOST, "runs", "abandoned"]),
     (
         "imported",
         |case| "Import".clone_into(&mut case.database.source),

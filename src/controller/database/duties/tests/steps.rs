@@ -21,16 +21,16 @@ fn rotate_tries_the_delivery_first_and_opens_no_login_that_was_closed_meanwhile(
     let mut case = Case::new();
     case.database.requests.rotate = Some("1".to_owned());
     assert_eq!(case.next(), Some(Action::TryDelivery));
-    case.findings.can_deliver = true;
+    case.results.can_deliver = true;
     store_next(&mut case);
     // The new password may have reached the server, so the reset no longer depends on its request.
     case.database.requests.rotate = None;
     assert_eq!(case.duties().answered, None);
     // Earlier releases stored the intention to open the owner.
     case.rotation.method = Method::Reset { ends_sessions: false, opens_owner: true };
-    case.found.role = role(false);
+    case.catalog.role = role(false);
     assert_eq!(case.next(), Some(set_password(false, true)));
-    case.found.twin = role(true);
+    case.catalog.twin = role(true);
     assert_eq!(case.next(), Some(set_password(true, true)));
 }
 
@@ -38,12 +38,12 @@ fn rotate_tries_the_delivery_first_and_opens_no_login_that_was_closed_meanwhile(
 fn revoke_opens_the_owner_only_if_it_has_closed_an_open_login() {
     for was_open in [false, true] {
         let mut case = Case::new();
-        case.found.role = role(was_open);
+        case.catalog.role = role(was_open);
         case.database.requests.revoke = Some("1".to_owned());
         store_next(&mut case);
         assert_eq!(case.next(), Some(Action::CloseLogins { roles: vec!["shop".to_owned()], was_open }));
         case.rotation.method = Method::Reset { ends_sessions: true, opens_owner: was_open };
-        (case.found.role, case.findings.has_ended_access) = (role(false), true);
+        (case.catalog.role, case.results.has_ended_access) = (role(false), true);
         assert_eq!(case.next(), Some(set_password(was_open, false)));
         // A second revocation overtakes the first, and keeps its record.
         case.database.requests.revoke = Some("2".to_owned());
@@ -55,7 +55,7 @@ fn revoke_opens_the_owner_only_if_it_has_closed_an_open_login() {
 #[test]
 fn logins_that_were_closed_without_the_store_get_a_new_password() {
     let mut case = Case::new();
-    (case.found.role, case.database.status.login_was_open) = (role(false), true);
+    (case.catalog.role, case.database.status.login_was_open) = (role(false), true);
     store_next(&mut case);
     assert_eq!(case.rotation.method, Method::Reset { ends_sessions: true, opens_owner: true });
 }
@@ -64,7 +64,7 @@ fn logins_that_were_closed_without_the_store_get_a_new_password() {
 fn a_database_with_a_twin_is_revoked_once_when_it_becomes_free() {
     let mut case = Case::new().verified();
     release(&mut case.database, "Retain");
-    (case.tenant, case.database.tenant_ref, case.found.twin) = (None, None, role(false));
+    (case.tenant, case.database.tenant_ref, case.catalog.twin) = (None, None, role(false));
     case.scope = Scope::Access;
     assert_eq!(case.next(), None, "a hand-back removes spec.tenantRef too");
     case.scope = Scope::Provision;
@@ -78,13 +78,13 @@ fn a_login_that_is_found_open_is_closed_only_if_the_other_one_works_and_is_deliv
     let close = Action::Retire(Some("_shop".to_owned()));
     for (username, action) in [("shop", close), ("_shop", Action::ClearOwnerPassword)] {
         let mut case = Case { username, ..Case::new() };
-        case.found.twin = role(true);
+        case.catalog.twin = role(true);
         assert!(matches!(case.duties().state(Duty::Retire), State::Blocked(_)));
         case = case.verified();
         assert_eq!(case.next(), Some(action));
-        case.findings.secret = Some(SecretLogin::default());
+        case.results.secret = Some(SecretLogin::default());
         assert!(case.next().is_none() && !case.duties().is_done(Duty::Retire));
-        case.findings.secret = Some(SecretLogin { is_other_working: true, ..SecretLogin::default() });
+        case.results.secret = Some(SecretLogin { is_other_working: true, ..SecretLogin::default() });
         let duties = case.duties();
         assert!(matches!(
             duties.cause(Duty::Provision),
@@ -97,7 +97,7 @@ fn a_login_that_is_found_open_is_closed_only_if_the_other_one_works_and_is_deliv
 fn max_overlap_spares_the_login_that_the_secret_holds() {
     let mut case = Case::new().verified();
     case.overdue();
-    case.findings.secret = Some(SecretLogin { username: "_shop".to_owned(), ..SecretLogin::default() });
+    case.results.secret = Some(SecretLogin { username: "_shop".to_owned(), ..SecretLogin::default() });
     assert_eq!(case.next(), None);
 }
 
@@ -120,10 +120,10 @@ fn a_released_database_that_was_loaded_from_a_dump_can_get_a_new_password() {
     let mut case = Case { tenant: None, scope: Scope::Access, ..Case::new() };
     release(&mut case.database, "Retain");
     case.database.requests.rotate = Some("1".to_owned());
-    let loaded = case.found.database.as_mut().unwrap();
+    let loaded = case.catalog.database.as_mut().unwrap();
     (loaded.oid, loaded.is_public) = (23, true);
     assert_eq!(case.next(), Some(Action::Create(Creation::Open)));
-    case.found.database.as_mut().unwrap().is_public = false;
+    case.catalog.database.as_mut().unwrap().is_public = false;
     store_next(&mut case);
 }
 
@@ -134,9 +134,9 @@ fn a_switch_waits_for_the_overlap_and_can_be_cancelled() {
     let tenant = case.tenant.as_mut().unwrap();
     tenant.requests.rotate = Some("2".to_owned());
     assert_eq!(case.duties().state(Duty::Switch), &State::Blocked(Cause::After(Duty::Retire)));
-    (case.rotation.overlap, case.found.twin) = (None, role(false));
+    (case.rotation.overlap, case.catalog.twin) = (None, role(false));
     assert_eq!(case.next(), Some(Action::PrepareSwitch));
-    case.findings.can_switch = true;
+    case.results.can_switch = true;
     store_next(&mut case);
     assert_eq!(case.next(), Some(Action::Switch));
     case.tenant.as_mut().unwrap().rotation = None;
@@ -156,7 +156,7 @@ fn a_drop_records_its_start_and_stops_when_it_is_abandoned() {
     assert_eq!(case.next(), Some(Action::StartDrop));
     case.database.status.conditions.push(started);
     assert_eq!(case.next(), Some(Action::Drop(DropAction::CloseLogins)));
-    (case.found.role, case.database.is_abandoned) = (role(false), true);
+    (case.catalog.role, case.database.is_abandoned) = (role(false), true);
     let left = r#"Done: its logins are closed. Left: the database "shop", the role "shop"."#;
     assert_eq!(case.duties().cause(Duty::Drop), Some(&Cause::Abandoned(left.to_owned())));
 }

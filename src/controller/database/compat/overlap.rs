@@ -2,8 +2,8 @@
 
 use jiff::Timestamp;
 
-use crate::controller::database::provision::Found;
 use crate::controller::database::rotation::{Method, Overlap, RotationPlanner};
+use crate::controller::database::server::Catalog;
 
 /// The next step of a rotation with overlap, which alternates between two login roles.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -46,7 +46,7 @@ impl RotationPlanner<'_> {
     /// Returns false if the second login role is disabled too, because the team has then been locked out.
     #[doc(hidden)]
     #[deprecated(note = "the controller lists a Database's duties instead")]
-    pub fn owner_needs_login(&self, found: &Found) -> bool {
+    pub fn owner_needs_login(&self, found: &Catalog) -> bool {
         // Do not restore LOGIN while a new password is pending, because restoring LOGIN also clears the owner's password.
         // Around a leader change, another controller process may be setting the new password on the owner.
         let is_settled = self.uses_twin && self.stored.overlap.is_none() && !self.has_next;

@@ -5,9 +5,10 @@ use jiff::Timestamp;
 use super::{Cause, Duties, Duty, State};
 use crate::api::postgresql_database::{Release, ServerIdentity};
 use crate::api::postgresql_tenant::rotation::Requests;
-use crate::controller::database::binding::{Database, Tenant};
-use crate::controller::database::provision::{DropCause, Found, FoundRole, marked_roles, marker};
-use crate::controller::database::rotation::{Consumer, Method, Rotation, RotationPlanner, twin_name};
+use crate::controller::database::objects::{Database, Tenant};
+use crate::controller::database::provision::{DropCause, marked_roles};
+use crate::controller::database::rotation::{Consumer, Method, Rotation, RotationPlanner};
+use crate::controller::database::server::{Catalog, CatalogRole, marker, twin_name};
 
 /// What the Database's binding allows on the server. Every scope allows ending access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,7 +23,7 @@ pub enum Scope {
 
 /// The objects and the time.
 #[derive(Clone, Copy)]
-pub(crate) struct Facts<'a> {
+pub(crate) struct ClusterView<'a> {
     pub(crate) database: &'a Database,
     /// The Tenant that uses the database.
     pub(crate) tenant: Option<&'a Tenant>,
@@ -38,7 +39,7 @@ pub(crate) enum Server<'a> {
     /// The server can be used, and the database must be looked at.
     Due,
     /// The backend is looking at the database now.
-    Seen(&'a Seen<'a>),
+    Seen(&'a ServerView<'a>),
     /// The backend has looked at the database recently, and ended with these duties.
     Checked(&'a Duties),
 }
@@ -48,13 +49,13 @@ impl Server<'_> {
 }
 
 /// What the backend has read while it holds a connection.
-pub(crate) struct Seen<'a> {
-    pub(crate) found: &'a Found,
+pub(crate) struct ServerView<'a> {
+    pub(crate) catalog: &'a Catalog,
     /// The stored credential, `None` if there is none, or why the store cannot be read.
     pub(crate) stored: Result<Option<StoredLogin<'a>>, &'a str>,
     /// The UID that the Database had before a restore, if its role may be taken over.
     pub(crate) former_uid: Option<&'a str>,
-    pub(crate) findings: &'a Findings,
+    pub(crate) results: &'a ActionResults,
 }
 
 /// The stored credential, without its passwords.
@@ -71,7 +72,7 @@ pub(crate) struct StoredLogin<'a> {
 /// What the actions of the current backend call have done or found out.
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
-pub(crate) struct Findings {
+pub(crate) struct ActionResults {
     /// The duties whose action has failed. They are not tried again in this call.
     pub(crate) failures: Vec<(Duty, Cause)>,
     /// Whether a restored credential was looked for.
@@ -111,7 +112,7 @@ pub(crate) struct Users {
     pub(crate) clients: Vec<String>,
 }
 
-impl Findings {
+impl ActionResults {
     pub(super) fn failure(&self, duty: Duty) -> Option<&Cause> {
         self.failures.iter().find(|(failed, _)| *failed == duty).map(|(_, cause)| cause)
     }
@@ -125,7 +126,7 @@ impl Findings {
     }
 }
 
-impl<'a> Facts<'a> {
+impl<'a> ClusterView<'a> {
     /// `tenant` is the Tenant in `spec.tenantRef`. It counts as gone once its release is recorded, because its requests are
     /// then moved to the Database.
     pub(crate) fn new(
@@ -223,14 +224,14 @@ impl<'a> Facts<'a> {
     }
 }
 
-impl<'a> Seen<'a> {
+impl<'a> ServerView<'a> {
     pub(super) fn login(&self) -> Option<StoredLogin<'a>> {
         self.stored.ok().flatten()
     }
 
-    /// See [`Facts::rotation`].
-    pub(super) fn rotation(&self, facts: &Facts<'_>) -> Rotation {
-        facts.rotation(self.login().map(|login| login.rotation))
+    /// See [`ClusterView::rotation`].
+    pub(super) fn rotation(&self, cluster: &ClusterView<'_>) -> Rotation {
+        cluster.rotation(self.login().map(|login| login.rotation))
     }
 
     /// How the stored new password will be applied, if there is one.
@@ -239,16 +240,16 @@ impl<'a> Seen<'a> {
     }
 
     /// The roles that have the Database's marker, with their current names.
-    pub(super) fn roles(&self, database: &Database) -> Vec<(String, &'a FoundRole)> {
-        marked_roles(&database.metadata.uid, &database.login_role, self.found)
+    pub(super) fn roles(&self, database: &Database) -> Vec<(String, &'a CatalogRole)> {
+        marked_roles(&database.metadata.uid, &database.login_role, self.catalog)
     }
 
     /// The owner or the twin, if it has the Database's marker.
-    pub(super) fn role(&self, database: &Database, name: &str) -> Option<&'a FoundRole> {
+    pub(super) fn role(&self, database: &Database, name: &str) -> Option<&'a CatalogRole> {
         let role = if name == database.login_role {
-            self.found.role.as_ref()
+            self.catalog.role.as_ref()
         } else {
-            self.found.twin.as_ref().filter(|_| name == twin_name(&database.login_role))
+            self.catalog.twin.as_ref().filter(|_| name == twin_name(&database.login_role))
         };
         role.filter(|role| role.comment == Some(marker(&database.metadata.uid)))
     }

@@ -1,6 +1,6 @@
 //! The settings of a database and its role, and when they have to be applied.
 
-use super::{FoundRole, ServerInfo};
+use super::{CatalogRole, ServerInfo};
 
 /// The locale and encoding of a new database. `None` selects the server's default.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -22,7 +22,7 @@ impl Locale {
 ///
 /// `applied` is the limit that Covenant last set. If no limit is wanted and Covenant has set none, this returns false, so
 /// that a limit set by hand is kept.
-pub fn needs_connection_limit(wanted: Option<i32>, applied: Option<i32>, role: &FoundRole) -> bool {
+pub fn needs_connection_limit(wanted: Option<i32>, applied: Option<i32>, role: &CatalogRole) -> bool {
     role.connection_limit != wanted && (wanted.is_some() || applied.is_some())
 }
 

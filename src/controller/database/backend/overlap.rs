@@ -3,13 +3,16 @@
 
 use jiff::Timestamp;
 
+use super::ChangeKind;
+use super::job::Worker;
 use super::logins::closed;
+use super::pool::Connection;
+use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
-use crate::controller::database::backend::{ChangeKind, Connection, Stop, Worker};
 use crate::controller::database::credentials::{Credential, Password, Stored};
 use crate::controller::database::postgres::{Login, LoginChange, PgError, PgErrorKind};
-use crate::controller::database::provision::{Found, marker};
-use crate::controller::database::rotation::{Logins, other_login, switch_blockers, twin_name};
+use crate::controller::database::rotation::{Logins, switch_blockers};
+use crate::controller::database::server::{Catalog, marker, other_login, twin_name};
 use crate::process::clock;
 
 impl Worker<'_> {
@@ -18,11 +21,11 @@ impl Worker<'_> {
     }
 
     /// Creates the twin if it is missing. Returns a message for each problem that prevents switching logins.
-    pub(crate) async fn prepare_switch(
+    pub(super) async fn prepare_switch(
         &self,
         connection: &mut Connection<'_>,
         credential: &Credential,
-        found: &Found,
+        found: &Catalog,
     ) -> Result<Vec<String>, Stop> {
         let (owner, database) = (&self.database.login_role, &self.database.database);
         let (twin, session) = (twin_name(owner), connection.administrator().await?);
@@ -43,7 +46,7 @@ impl Worker<'_> {
     }
 
     /// Opens the other role with the stored new password, tests it, and stores it as the current login.
-    pub(crate) async fn switch(
+    pub(super) async fn switch(
         &self,
         connection: &mut Connection<'_>,
         stored: &Stored,
@@ -65,7 +68,7 @@ impl Worker<'_> {
         self.check_objects().await?;
         self.record_test(&role, &password);
         let what = format!("Switched the login from role {:?} to {role:?}", before.username);
-        let rotation = self.facts().requests(&before.rotation, None).switched(&before.username);
+        let rotation = self.cluster().requests(&before.rotation, None).switched(&before.username);
         let changed_at = clock::now();
         let switched =
             Credential { username: role, password, next: None, rotation, changed_at, ..before.clone() };
@@ -105,13 +108,13 @@ impl Worker<'_> {
         })
     }
 
-    pub(crate) async fn cancel_switch(&self, stored: &Stored) -> Result<Stored, Stop> {
+    pub(super) async fn cancel_switch(&self, stored: &Stored) -> Result<Stored, Stop> {
         let credential = stored.credential.clone();
         let rotation = credential.rotation.abandoned(&self.other_login(&credential));
         self.store(stored, Credential { next: None, rotation, ..credential }).await
     }
 
-    pub(crate) async fn record_delivery(&self, stored: &Stored, at: Timestamp) -> Result<Stored, Stop> {
+    pub(super) async fn record_delivery(&self, stored: &Stored, at: Timestamp) -> Result<Stored, Stop> {
         let mut credential = stored.credential.clone();
         if let Some(overlap) = &mut credential.rotation.overlap {
             overlap.delivered_at = Some(at);
@@ -120,7 +123,7 @@ impl Worker<'_> {
     }
 
     /// Closes `role`, ends its sessions, and ends the stored overlap. Returns the credential if it has changed.
-    pub(crate) async fn retire(
+    pub(super) async fn retire(
         &self,
         connection: &mut Connection<'_>,
         stored: Option<&Stored>,
@@ -142,11 +145,11 @@ impl Worker<'_> {
     ///
     /// This must be a separate step after [`Self::retire`], which ends sessions only while the role has NOLOGIN. After a
     /// crash, NOLOGIN also shows that the retirement had already begun.
-    pub(crate) async fn clear_owner_password(
+    pub(super) async fn clear_owner_password(
         &self,
         connection: &mut Connection<'_>,
         stored: &Stored,
-        found: &Found,
+        found: &Catalog,
     ) -> Result<(), Stop> {
         let owner = &self.database.login_role;
         self.change_logins(connection, stored, &[LoginChange::OpenWithoutPassword(owner)]).await?;

@@ -1,8 +1,8 @@
 //! Functions that Covenant no longer uses, kept for code written against earlier versions of this crate.
 
-use super::{PgError, Session};
-use crate::controller::database::provision::marker;
-use crate::controller::database::rotation::{Logins, twin_name};
+use crate::controller::database::postgres::{PgError, Session};
+use crate::controller::database::rotation::Logins;
+use crate::controller::database::server::{marker, twin_name};
 
 impl Session {
     /// Disables the second login role of `owner`, and drops it if `drops` is set. Does nothing unless that role belongs to

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::objects::{Database, Instance, Metadata, Resource, Target, Tenant};
+use super::{Database, Instance, Metadata, Resource, Target, Tenant};
 use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy, Source};
 use crate::api::postgresql_database::{CredentialRef, PostgreSQLDatabaseStatus};
 use crate::api::postgresql_instance::effective::EffectiveInstance;
@@ -14,7 +14,7 @@ use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
 use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::api::refs::TenantRef;
 use crate::api::{names, raw};
-use crate::controller::database::provision::Locale;
+use crate::controller::database::server::Locale;
 use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
 
@@ -148,7 +148,7 @@ fn locale(name: Option<&str>, encoding: Option<&str>) -> Locale {
     Locale { name: name.map(str::to_owned), encoding: encoding.map(str::to_owned) }
 }
 
-pub(super) fn annotation(object: &Value, name: &str) -> Option<String> {
+pub(crate) fn annotation(object: &Value, name: &str) -> Option<String> {
     raw::text(object.pointer("/metadata/annotations"), name).map(str::to_owned)
 }
 

@@ -1,7 +1,7 @@
 //! Warnings about tables that the database's owner does not own. The application can log in, but gets "permission denied" on
 //! them.
 
-use crate::controller::database::rotation::twin_name;
+use super::twin_name;
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::first_of;
 

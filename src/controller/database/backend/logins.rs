@@ -2,8 +2,10 @@
 
 use futures::future::BoxFuture;
 
+use super::job::Worker;
+use super::pool::Connection;
+use super::stop::Stop;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
-use crate::controller::database::backend::{Connection, Stop, Worker};
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind, Session};
 use crate::controller::database::rotation::Method;

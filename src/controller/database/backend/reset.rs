@@ -1,18 +1,22 @@
 //! Carries out a *reset*, which replaces the owner role's password immediately. Users request one with the `rotate`
 //! annotation on a Database, or with the `revoke` annotation.
 
+use super::ChangeKind;
+use super::job::Worker;
 use super::logins::{closed, commit_if, with_permission_advice};
+use super::pool::Connection;
+use super::stop::Stop;
 use crate::api::postgresql_tenant::requests::Request;
-use crate::controller::database::backend::{ChangeKind, Connection, Stop, Worker};
 use crate::controller::database::credentials::{Credential, Password, Stored};
 use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind};
-use crate::controller::database::provision::{Found, marked_roles};
-use crate::controller::database::rotation::{Rotation, twin_name};
+use crate::controller::database::provision::marked_roles;
+use crate::controller::database::rotation::Rotation;
+use crate::controller::database::server::{Catalog, twin_name};
 use crate::process::clock;
 
 impl Worker<'_> {
     /// Generates a new password, and stores it with `rotation`. If the credential was lost, stores a new one.
-    pub(crate) async fn store_next(
+    pub(super) async fn store_next(
         &self,
         stored: Option<&Stored>,
         rotation: Rotation,
@@ -30,11 +34,11 @@ impl Worker<'_> {
     }
 
     /// Closes `roles` and ends their sessions. This needs no credential store.
-    pub(crate) async fn close_logins(
+    pub(super) async fn close_logins(
         &self,
         connection: &mut Connection<'_>,
         stored: Option<&Stored>,
-        found: &Found,
+        found: &Catalog,
         roles: &[String],
         was_open: bool,
     ) -> Result<(), Stop> {
@@ -53,11 +57,11 @@ impl Worker<'_> {
     }
 
     /// Gives the owner role the stored new password, and closes the twin (second login role).
-    pub(crate) async fn set_password(
+    pub(super) async fn set_password(
         &self,
         connection: &mut Connection<'_>,
         stored: &Stored,
-        found: &Found,
+        found: &Catalog,
         opens_owner: bool,
     ) -> Result<Stored, Stop> {
         let (owner, before) = (self.database.login_role.as_str(), stored.credential.clone());

@@ -1,4 +1,4 @@
-//! The results of inspecting a server, as plain data, and the names and comments that identify Covenant's roles.
+//! The results of inspecting a server, as plain data.
 #![expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 
 use std::collections::BTreeMap;
@@ -8,32 +8,12 @@ use jiff::Timestamp;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::AvailableExtension;
 
-/// The prefix of every [`marker`].
-const MARK: &str = "covenant:";
-
-/// Returns the *marker*: the comment that identifies a role as belonging to the PostgreSQLDatabase with this UID. Only an
-/// administrator can set a role's comment, so a team cannot forge or remove it.
-pub fn marker(uid: &str) -> String {
-    format!("{MARK}{uid}")
-}
-
-/// Extracts the UID from a role's comment, if the comment is a [`marker`].
-pub fn marked_uid(comment: &str) -> Option<&str> {
-    comment.strip_prefix(MARK)
-}
-
-/// The name to which a database and its role are renamed before they are dropped. It contains the PostgreSQLDatabase's UID,
-/// so the drop cannot hit a newer database that reuses the original name.
-pub fn drop_name(uid: &str) -> String {
-    format!("covenant-drop-{uid}")
-}
-
 /// A role, as read from `pg_roles`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct FoundRole {
+pub struct CatalogRole {
     /// The role's OID.
     pub oid: i64,
-    /// The role's comment. Covenant stores its [`marker`] there.
+    /// The role's comment. Covenant stores its [`marker`](super::marker) there.
     pub comment: Option<String>,
     /// Whether the role has LOGIN.
     pub can_login: bool,
@@ -49,7 +29,7 @@ pub struct FoundRole {
 
 /// A database, as read from `pg_database`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct FoundDatabase {
+pub struct CatalogDatabase {
     /// The database's OID.
     pub oid: i64,
     /// The name of the role that owns the database.
@@ -70,24 +50,24 @@ pub struct FoundDatabase {
 
 /// The roles and databases that exist on a server under the names that one PostgreSQLDatabase uses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Found {
+pub struct Catalog {
     /// The server's system identifier; empty if it cannot be read.
     pub server: String,
     /// The role with the name in `spec.loginRole`.
-    pub role: Option<FoundRole>,
+    pub role: Option<CatalogRole>,
     /// The role with the name of the twin, the second login role. It may belong to someone else; see [`Self::own_twin`].
-    pub twin: Option<FoundRole>,
+    pub twin: Option<CatalogRole>,
     /// The database with the name in `spec.database`.
-    pub database: Option<FoundDatabase>,
-    /// The role that was renamed to [`drop_name`] for a drop.
-    pub renamed_role: Option<FoundRole>,
-    /// The database that was renamed to [`drop_name`] for a drop.
-    pub renamed_database: Option<FoundDatabase>,
+    pub database: Option<CatalogDatabase>,
+    /// The role that was renamed to [`drop_name`](super::drop_name) for a drop.
+    pub renamed_role: Option<CatalogRole>,
+    /// The database that was renamed to [`drop_name`](super::drop_name) for a drop.
+    pub renamed_database: Option<CatalogDatabase>,
 }
 
-impl Found {
+impl Catalog {
     /// Returns the twin (second login role) if it belongs to this database. It must have the same comment as the owner role.
-    pub fn own_twin(&self) -> Option<&FoundRole> {
+    pub fn own_twin(&self) -> Option<&CatalogRole> {
         let marker = self.role.as_ref()?.comment.as_ref()?;
         self.twin.as_ref().filter(|twin| twin.comment.as_ref() == Some(marker))
     }
@@ -160,7 +140,7 @@ pub struct ServerInfo {
     pub databases: BTreeMap<String, i64>,
     /// Maps each database's OID to the OID of its owner.
     pub database_owners: BTreeMap<i64, i64>,
-    /// Every role with a [`marker`].
+    /// Every role with a [`marker`](super::marker).
     pub roles: Vec<MarkedRole>,
 }
 
@@ -169,7 +149,7 @@ pub struct ServerInfo {
 pub struct MarkedRole {
     /// The role's name.
     pub name: String,
-    /// The role's comment, which is a [`marker`].
+    /// The role's comment, which is a [`marker`](super::marker).
     pub comment: String,
     /// Whether the administrator may act as this role, alter it and drop it.
     pub is_manageable: bool,

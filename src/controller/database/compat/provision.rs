@@ -1,0 +1,106 @@
+//! The former items of `provision`.
+
+pub use super::overlap::OverlapStep;
+pub use super::reset::Reset;
+use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::provision::{Blocker, Creation, DropAction, Progress, Wanted};
+use crate::controller::database::rotation::username_blocker;
+pub use crate::controller::database::rotation::{
+    Consumer, Method, Overlap, Retirement, Rotation, RotationPlanner, Waiting, name_blocker,
+};
+pub use crate::controller::database::server::{
+    Catalog as Found, CatalogDatabase as FoundDatabase, CatalogRole as FoundRole, Endpoint, Locale,
+    MarkedRole, ServerInfo, drop_name, marked_uid, marker, needs_connection_limit,
+    roles_without_admin_option, server_faults, server_notes, setup_notes, twin_name,
+};
+
+/// The state that Covenant has stored about a database outside the PostgreSQL server.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct StoredState<'a> {
+    /// Whether a credential is stored.
+    pub has_credential: bool,
+    /// The progress of a reset, which replaces the owner's password immediately.
+    #[doc(hidden)]
+    pub reset: Reset,
+    /// Whether the database rotates passwords by alternating between two login roles.
+    #[doc(hidden)]
+    pub is_rotating: bool,
+    /// The OIDs and system identifier recorded after a successful login. `None` before the first login.
+    pub evidence: Option<&'a ServerIdentity>,
+}
+
+/// The next step of provisioning. Each is idempotent.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Action {
+    /// Store a new password. This comes before creating the role, so that a crash cannot lose the password.
+    StoreCredential,
+    /// Create the owner role, with the PostgreSQLDatabase's UID in its comment.
+    CreateRole,
+    /// Reassign the stored credential and the owner role from the PostgreSQLDatabase's former UID to its current UID. The
+    /// UID changes when the cluster is restored from a backup.
+    TakeOver,
+    /// Create the database, with connections disabled.
+    CreateDatabase,
+    /// Allow connections to the database, for its owner only.
+    Open,
+    /// Generate a new password and store it next to the current one.
+    BeginReset,
+    /// Set the new password on the owner role, then store it as the current password.
+    FinishReset,
+    /// Verify the credential by logging in.
+    LogIn,
+    /// Verify the credential, then run any steps that are due in a rotation between the two login roles.
+    RotateLogin,
+}
+
+/// Former variant names, kept for compatibility with earlier versions of this crate.
+#[doc(hidden)]
+#[expect(non_upper_case_globals, reason = "they were variants")]
+impl Action {
+    pub const StoreNext: Self = Self::BeginReset;
+    pub const Rotate: Self = Self::FinishReset;
+}
+
+impl Wanted<'_> {
+    /// Decides the next provisioning step.
+    #[doc(hidden)]
+    #[deprecated(note = "the controller lists a Database's duties instead")]
+    pub fn next(&self, stored: &StoredState<'_>, found: &Found) -> Result<Action, Blocker> {
+        let progress = Progress { has_credential: stored.has_credential, evidence: stored.evidence };
+        Ok(match (self.next_creation(&progress, found), stored.reset) {
+            (Ok(Some(Creation::StoreCredential)), _) => Action::StoreCredential,
+            (Ok(Some(Creation::CreateRole)), _) => Action::CreateRole,
+            (Ok(Some(Creation::TakeOver)), _) => Action::TakeOver,
+            (Ok(_) | Err(Blocker::CredentialLost), Reset::Begun) => Action::FinishReset,
+            (Ok(None) | Err(Blocker::CredentialLost), Reset::Requested) => Action::BeginReset,
+            (Ok(Some(Creation::CreateDatabase)), _) => Action::CreateDatabase,
+            (Ok(Some(Creation::Open)), _) => Action::Open,
+            (Ok(None), _) if stored.is_rotating => Action::RotateLogin,
+            (Ok(None), _) => Action::LogIn,
+            (Err(blocker), _) => return Err(blocker),
+        })
+    }
+}
+
+/// A former variant name, kept for compatibility with earlier versions of this crate.
+#[doc(hidden)]
+#[expect(non_upper_case_globals, reason = "it was a variant")]
+impl DropAction {
+    pub const CloseTwin: Self = Self::CloseLogins;
+}
+
+/// Returns a message for each problem that blocks a switch to the other role. `differences` are the names of the settings
+/// in which the two roles differ.
+#[deprecated(note = "use `rotation::switch_blockers`, which also gives the statements that fix a difference")]
+pub fn switch_blockers(
+    owner: &str,
+    _database: &str,
+    differences: &[String],
+    pods: &[Consumer],
+) -> Vec<String> {
+    let (twin, names) = (twin_name(owner), differences.join(", "));
+    let settings =
+        (!names.is_empty()).then(|| format!("The roles {owner:?} and {twin:?} differ in {names}."));
+    username_blocker(pods).into_iter().chain(settings).collect()
+}

@@ -1,0 +1,148 @@
+//! What a Database's spec and status say about its Tenant, its Instance and its deletion.
+
+use super::{Database, Instance, Metadata, Target, Tenant};
+use crate::api::names;
+use crate::api::phases::DatabasePhase;
+use crate::api::postgresql_database::Release;
+use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
+use crate::api::refs::TenantRef;
+
+impl Database {
+    /// Whether the database was imported instead of created by Covenant.
+    pub fn is_import(&self) -> bool {
+        self.source == Source::Import.as_str()
+    }
+
+    /// The namespace in `spec.tenantRef`, or an empty string if the Database is not bound.
+    pub fn tenant_namespace(&self) -> &str {
+        self.tenant_ref.as_ref().map_or("", |tenant| &tenant.namespace)
+    }
+
+    /// Whether `spec.tenantRef` has this UID.
+    pub(crate) fn carries(&self, tenant_uid: &str) -> bool {
+        self.tenant_ref.as_ref().is_some_and(|bound| bound.uid == tenant_uid)
+    }
+
+    /// The Tenant in `status.tenantRef`.
+    pub(crate) fn recorded_tenant(&self) -> Option<TenantRef> {
+        self.status.tenant_ref.as_ref().filter(|record| !record.uid.is_empty()).map(TenantRef::from)
+    }
+
+    /// `status.release`, if it names the Tenant with this UID.
+    pub(crate) fn release_of(&self, uid: &str) -> Option<&Release> {
+        let release = self.status.release.as_ref()?;
+        release.tenant_ref.as_ref().filter(|tenant| tenant.uid == uid).map(|_| release)
+    }
+
+    /// Whether the status has this phase for the current generation.
+    pub(crate) fn is_currently(&self, phase: DatabasePhase) -> bool {
+        self.phase() == Some(phase) && self.status.observed_generation == Some(self.metadata.generation)
+    }
+
+    /// The namespace and name of the Database's Tenant, from `spec.tenantRef`, else `status.release`, else
+    /// `status.tenantRef`.
+    pub(crate) fn named_tenant(&self) -> Option<(&str, &str)> {
+        if let Some(bound) = &self.tenant_ref {
+            return Some((&bound.namespace, &bound.name));
+        }
+        let released = self.status.release.as_ref().and_then(|release| release.tenant_ref.as_ref());
+        let record = released.or(self.status.tenant_ref.as_ref())?;
+        Some((&record.namespace, &record.name))
+    }
+
+    /// Whether this Database belongs on `instance`, judging by the Instance's UID. The UID must match `status.instanceUID`,
+    /// if that is set. An administrator can also accept a different UID with an annotation.
+    pub fn is_on(&self, instance: &Instance) -> bool {
+        let uid = Some(instance.metadata.uid.as_str());
+        let recorded = self.status.instance_uid.as_deref().filter(|uid| !uid.is_empty());
+        recorded.is_none() || recorded == uid || self.confirmed_instance.as_deref() == uid
+    }
+
+    /// Whether the Database could next be given to a Tenant or lose its finalizer.
+    ///
+    /// Both steps are unsafe if a Tenant still refers to the Database, and a stale cache could miss that Tenant. So the
+    /// caller must first list such Tenants from the API server.
+    pub(crate) const fn may_change_hands(&self) -> bool {
+        self.tenant_ref.is_none() || self.metadata.is_deleting
+    }
+
+    /// Whether the Database has no `spec.tenantRef`, but is not reported as Available yet.
+    pub fn becomes_free(&self) -> bool {
+        self.tenant_ref.is_none() && !self.is_currently(DatabasePhase::Available)
+    }
+
+    /// Whether the Database's database name and role name stay reserved even without their Leases. True if `spec.tenantRef`
+    /// or `status.instanceUID` is set, because the names may then be in use on the server.
+    pub const fn keeps_its_names(&self) -> bool {
+        self.tenant_ref.is_some() || self.status.instance_uid.is_some()
+    }
+
+    /// Whether Covenant created this Database for a Tenant with `spec.provision`. That Tenant need not be the current one.
+    pub(crate) fn is_dynamic(&self) -> bool {
+        self.metadata.name.starts_with(names::TENANT_DATABASE_PREFIX)
+    }
+
+    /// Whether a `hand-back` annotation was accepted and the database has not been verified on its server since.
+    pub fn is_being_handed_back(&self) -> bool {
+        self.status.hand_back_pending == Some(true)
+    }
+
+    /// Whether an administrator could give this Database to `tenant` with the `hand-back` annotation.
+    ///
+    /// `tenant` must be a recreation of the Tenant in `spec.tenantRef`: same namespace and name, but a new UID. Its spec
+    /// must also ask for this database.
+    pub(crate) fn is_kept_for(&self, tenant: &Tenant) -> bool {
+        let Metadata { namespace, name, uid, .. } = &tenant.metadata;
+        let is_former =
+            |former: &TenantRef| former.namespace == *namespace && former.name == *name && former.uid != *uid;
+        let is_asked_for = match &tenant.target {
+            Target::Provision { instance, database, login_role } => {
+                self.is_dynamic()
+                    && self.source == Source::Provision.as_str()
+                    && (&self.instance, &self.database, &self.login_role) == (instance, database, login_role)
+                    && (tenant.locale.is_default() || tenant.locale == self.locale)
+            }
+            Target::Existing { name } => self.metadata.name == *name,
+            Target::Invalid => false,
+        };
+        is_asked_for && !self.metadata.is_deleting && self.tenant_ref.as_ref().is_some_and(is_former)
+    }
+
+    /// The UID of the Database's previous Tenant, if that Tenant had the same namespace and name as the current one.
+    pub fn former_tenant_uid(&self) -> Option<&str> {
+        let (current, former) =
+            (self.tenant_ref.as_ref()?, self.status.last_release.as_ref()?.tenant_ref.as_ref()?);
+        (former.namespace == current.namespace && former.name == current.name).then_some(&former.uid)
+    }
+
+    /// Whether Covenant created this Database for the Tenant with this UID, judging by its name.
+    pub fn is_made_for(&self, tenant_uid: &str) -> bool {
+        self.metadata.name.strip_prefix(names::TENANT_DATABASE_PREFIX) == Some(tenant_uid)
+    }
+
+    /// Whether the database must be dropped on the server. All of these must be true:
+    ///
+    /// - The Database object is being deleted.
+    ///
+    /// - The reclaim policy in the spec is Delete. If `status.release` has a policy, that is Delete too.
+    ///
+    /// - Provisioning has begun or, for an import, the database was verified.
+    ///
+    /// - No administrator has set the `abandon` annotation.
+    ///
+    /// Because the spec must say Delete, a forged status alone cannot cause a drop.
+    pub fn is_to_be_dropped(&self) -> bool {
+        self.metadata.is_deleting && self.has_policy_delete() && self.has_data() && !self.is_abandoned
+    }
+
+    fn has_policy_delete(&self) -> bool {
+        let release = self.tenant_ref.as_ref().and_then(|tenant| self.release_of(&tenant.uid));
+        let captured = release.and_then(|release| release.policy.as_deref());
+        self.reclaim_policy == ReclaimPolicy::Delete
+            && captured.is_none_or(|policy| policy == ReclaimPolicy::Delete.as_str())
+    }
+
+    fn has_data(&self) -> bool {
+        if self.is_import() { self.status.identity.is_some() } else { self.status.attempt.is_some() }
+    }
+}
