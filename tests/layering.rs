@@ -316,6 +316,19 @@ fn the_parts_of_the_database_controller_use_only_lower_layers() {
 }
 
 #[test]
+fn duties_and_their_actions_read_no_marker() {
+    let folders = ["backend", "binding", "duties", "provision", "rotation"]
+        .map(|folder| format!("controller/database/{folder}"));
+    let readers = [".comment", "owner_comment", "marked_uid(", "own_twin(", "role_oid"];
+    for source in sources().iter().filter(|source| source.is_in(&folders.each_ref().map(String::as_str))) {
+        for (line, text) in code(source) {
+            let found = readers.into_iter().find(|reader| text.contains(reader));
+            assert_eq!(found, None, "src/{}:{line}: use the verdict of `ownership`", source.path.display());
+        }
+    }
+}
+
+#[test]
 fn one_module_reads_and_one_writes_an_admission_review() {
     for source in sources() {
         let inside =

@@ -23,6 +23,7 @@ pub mod credentials;
 pub mod delivery;
 mod duties;
 pub mod objects;
+mod ownership;
 #[cfg(feature = "controller")]
 pub mod postgres;
 pub mod provision;

@@ -7,6 +7,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::Verification;
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::duties::{Action, ActionResults, ServerView, StoredLogin, Users};
+use crate::controller::database::ownership::{Evidence, Ownership, Predecessor, decide};
 use crate::controller::database::provision::DropAction;
 use crate::controller::database::server::Catalog;
 
@@ -15,6 +16,9 @@ pub(super) struct RunState {
     pub(super) catalog: Catalog,
     /// The stored credential, or why the store cannot be read.
     pub(super) stored: Result<Option<Stored>, String>,
+    /// The evidence that was gathered about earlier Databases.
+    pub(super) predecessors: Vec<Predecessor>,
+    /// The UID of a predecessor whose credential is deleted once the Database's own works.
     pub(super) former_uid: Option<String>,
     pub(super) results: ActionResults,
     /// The result of the last login with the stored credential.
@@ -34,24 +38,22 @@ impl RunState {
         self.stored().ok_or(Stop::Outdated)
     }
 
-    pub(super) fn server(&self) -> ServerView<'_> {
-        let login = self.credential().map(|credential| StoredLogin {
+    fn login(&self) -> Option<StoredLogin<'_>> {
+        self.credential().map(|credential| StoredLogin {
             username: &credential.username,
             has_next: credential.next.is_some(),
             rotation: &credential.rotation,
             evidence: credential.evidence.as_ref(),
             changed_at: credential.changed_at,
-        });
-        let stored = self.stored.as_ref().map(|_| login).map_err(String::as_str);
-        ServerView {
-            catalog: &self.catalog,
-            stored,
-            former_uid: self.former_uid.as_deref(),
-            results: &self.results,
-        }
+        })
     }
 
-    /// Replaces the stored credential. If it has another login, the findings about the old one are void.
+    pub(super) fn server<'a>(&'a self, ownership: &'a Ownership) -> ServerView<'a> {
+        let stored = self.stored.as_ref().map(|_| self.login()).map_err(String::as_str);
+        ServerView { ownership, stored, results: &self.results }
+    }
+
+    /// Replaces the stored credential. If it has another login, the results about the old one are void.
     pub(super) fn replace(&mut self, stored: Result<Option<Stored>, String>) {
         let before = std::mem::replace(&mut self.stored, stored).ok().flatten();
         let is_same = match (before, self.credential()) {
@@ -76,6 +78,17 @@ impl RunState {
 }
 
 impl Worker<'_> {
+    /// Whose the database and its roles are, by all that this call has read.
+    pub(super) fn ownership(&self, state: &RunState) -> Ownership {
+        let claimant = self.cluster().claimant(state.login());
+        decide(&Evidence { claimant, catalog: &state.catalog, predecessors: &state.predecessors })
+    }
+
+    /// Like [`Self::ownership`], where no stored credential matters.
+    pub(super) fn ownership_in(&self, catalog: &Catalog) -> Ownership {
+        decide(&Evidence { claimant: self.cluster().claimant(None), catalog, predecessors: &[] })
+    }
+
     /// Carries out any action except `Create`, which gives the connection back.
     pub(super) async fn act(
         &self,
@@ -83,22 +96,19 @@ impl Worker<'_> {
         connection: &mut Connection<'_>,
         state: &mut RunState,
     ) -> Result<(), Stop> {
+        let ownership = &self.ownership(state);
         match action {
             Action::Inspect | Action::Create(_) => {}
             Action::StoreState(rotation) => {
                 let stored = state.needed()?;
                 state.store(self.store(stored, Credential { rotation, ..stored.credential.clone() }).await?);
             }
-            Action::FindRestored => {
-                if let Some(restored) = self.restored_credential(connection, &state.catalog).await? {
-                    state.store(restored);
-                }
-                state.results.has_looked_for_restored = true;
-            }
+            Action::Inquire(inquiry) => state.predecessors.push(self.inquire(connection, inquiry).await?),
+            Action::InheritCredential => state.replace(Ok(self.inherit_credential(ownership).await?)),
             Action::Verify => {
                 let Ok(Some(stored)) = &mut state.stored else { return Err(Stop::Outdated) };
                 let former_uid = state.former_uid.as_deref();
-                state.verification = Some(self.verify(connection, stored, &state.catalog, former_uid).await?);
+                state.verification = Some(self.verify(connection, stored, ownership, former_uid).await?);
                 state.results.has_logged_in = true;
             }
             Action::ReadSecret { tries_other } => {
@@ -115,20 +125,18 @@ impl Worker<'_> {
             }
             Action::StoreNext(rotation) => state.store(self.store_next(state.stored(), rotation).await?),
             Action::CloseLogins { roles, was_open } => {
-                self.close_logins(connection, state.stored(), &state.catalog, &roles, was_open).await?;
+                self.close_logins(connection, state.stored(), ownership, &roles, was_open).await?;
                 state.results.has_ended_access = true;
             }
             Action::SetPassword { opens_owner, relocates } => {
                 if relocates {
                     self.relocate(state).await?;
                 }
-                state.store(
-                    self.set_password(connection, state.needed()?, &state.catalog, opens_owner).await?,
-                );
+                state.store(self.set_password(connection, state.needed()?, ownership, opens_owner).await?);
             }
             Action::PrepareSwitch => {
                 let blockers =
-                    self.prepare_switch(connection, &state.needed()?.credential, &state.catalog).await?;
+                    self.prepare_switch(connection, &state.needed()?.credential, ownership).await?;
                 if !blockers.is_empty() {
                     return Err(Stop::Failed(DatabaseReason::Provisioning, blockers.join(" ")));
                 }
@@ -147,21 +155,21 @@ impl Worker<'_> {
                 }
             }
             Action::ClearOwnerPassword => {
-                self.clear_owner_password(connection, state.needed()?, &state.catalog).await?;
+                self.clear_owner_password(connection, state.needed()?, ownership).await?;
                 self.pool.record_cleared_owner(self.uid());
                 state.results.is_owner_cleared = true;
             }
             Action::StartDrop => self.start_drop().await?,
             Action::EndSessions => {
-                self.drop_provisioned(connection, &state.catalog, None).await?;
+                self.drop_provisioned(connection, ownership, None).await?;
                 state.results.has_ended_access = true;
             }
             Action::Drop(step) => {
-                self.drop_provisioned(connection, &state.catalog, Some(&step)).await?;
+                self.drop_provisioned(connection, ownership, Some(&step)).await?;
                 state.results.has_ended_access |= step == DropAction::CloseLogins;
                 state.results.is_credential_removed = step == DropAction::Done;
             }
-            Action::DropImported => self.drop_imported(connection, &state.catalog).await?,
+            Action::DropImported => self.drop_imported(connection, ownership).await?,
         }
         Ok(())
     }

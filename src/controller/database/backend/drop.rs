@@ -11,9 +11,10 @@ use super::stop::Stop;
 use crate::api::conditions::{ConditionStatus, DatabaseReason, READY};
 use crate::controller::database::duties::DROP_STARTED;
 use crate::controller::database::objects::Database;
+use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
 use crate::controller::database::provision::{DropAction, DropBlockers, Remains};
-use crate::controller::database::server::{Catalog, drop_name, twin_name};
+use crate::controller::database::server::{drop_name, twin_name};
 use crate::process::clock;
 use crate::rules::conditions::{Wanted, merged};
 
@@ -38,12 +39,12 @@ impl Worker<'_> {
     pub(super) async fn drop_provisioned(
         &self,
         connection: &Connection<'_>,
-        found: &Catalog,
+        ownership: &Ownership,
         action: Option<&DropAction>,
     ) -> Result<(), Stop> {
         let uid = self.uid();
         let Database { database: name, login_role: role, .. } = self.database;
-        let remains = Remains::of_provisioned(uid, name, role, found);
+        let remains = Remains::of(ownership);
         if action == Some(&DropAction::Done) {
             return self.backend.credentials.remove(uid).await.map_err(|error| {
                 let message = format!("{} It cannot be removed: {error}", remains.progress());
@@ -61,7 +62,7 @@ impl Worker<'_> {
             return Err(error.into());
         }
         // Inspect the server again for an accurate report, because the failed step may have been partly applied.
-        let remains = Remains::of_provisioned(uid, name, role, &session.inspect(name, role, uid).await?);
+        let remains = Remains::of(&self.ownership_in(&session.inspect(name, role, uid).await?));
         Err(blocked(&remains, &session.drop_blockers(&remains).await?, error))
     }
 
@@ -114,11 +115,11 @@ impl Worker<'_> {
     pub(super) async fn drop_imported(
         &self,
         connection: &mut Connection<'_>,
-        found: &Catalog,
+        ownership: &Ownership,
     ) -> Result<(), Stop> {
         let database = self.database;
         let (Some(location), Some(evidence), Some(found)) =
-            (&database.credential, &database.status.identity, &found.database)
+            (&database.credential, &database.status.identity, &ownership.database.found)
         else {
             let message = "Without spec.credentialRef, Covenant cannot log in as the owner of the database.";
             return Err(Stop::Failed(DatabaseReason::ConflictOnDelete, message.to_owned()));

@@ -6,7 +6,9 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::names;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::StoreError;
-use crate::controller::database::provision::{import_faults, import_note, is_still_imported, reassigned};
+use crate::controller::database::objects::Database;
+use crate::controller::database::ownership::{Ownership, Verdict};
+use crate::controller::database::provision::{import_faults, import_note, reassigned};
 use crate::controller::database::server::foreign_tables_note;
 
 impl Worker<'_> {
@@ -22,32 +24,8 @@ impl Worker<'_> {
         };
         let credential = &stored.credential;
         let (mut connection, found) = self.inspect().await?;
-        if let Some(recorded) = &database.status.identity
-            && !is_still_imported(recorded, &found)
-        {
-            let lost = |text| Err(Stop::Failed(DatabaseReason::DatabaseLost, text));
-            let (name, object) = (&database.database, &database.metadata.name);
-            let Some(oid) = found.database.as_ref().map(|found| found.oid.to_string()) else {
-                return lost(format!(
-                    "the imported database {name:?} does not exist any more. If an administrator restores it under the same name \
-                     and owner, this message shows how to confirm it. To give it up, delete the PostgreSQLTenant and then the \
-                     PostgreSQLDatabase"
-                ));
-            };
-            // Require an administrator to confirm the new OID. The database with this name may now belong to another team,
-            // and `reclaimPolicy: Delete` would drop it.
-            if database.confirmed_database.as_ref() != Some(&oid) {
-                return lost(format!(
-                    "the imported database {name:?} was dropped and created again. If it was restored from a dump, an \
-                     administrator with the verb reopen confirms it: kubectl annotate --overwrite pgdb {object} {}={oid}",
-                    names::CONFIRMED_DATABASE_ANNOTATION
-                ));
-            }
-        }
-        if database.status.identity.is_some()
-            && let Some(found) = found.database.as_ref().filter(|found| found.owner != database.login_role)
-        {
-            let text = reassigned(&database.database, &database.login_role, found);
+        let ownership = self.ownership_in(&found);
+        if let Some(text) = loss(database, &ownership) {
             return Err(Stop::Failed(DatabaseReason::DatabaseLost, text));
         }
         let mut errors =
@@ -61,7 +39,7 @@ impl Worker<'_> {
         if !errors.is_empty() {
             return Err(refused(format!("It cannot be imported: {}.", errors.join("; "))));
         }
-        let verification = self.log_in(&mut connection, credential, &found).await?.verification;
+        let verification = self.log_in(&mut connection, credential, &ownership).await?.verification;
         self.record_test(&credential.username, &credential.password);
         // The table owners are only needed for a note in the status, so ignore errors. The next verification tries again.
         let owners = match connection.login_session() {
@@ -72,9 +50,31 @@ impl Worker<'_> {
             .with_note(foreign_tables_note(&database.login_role, &owners))
             .with_note(import_note(&database.database, &found));
         Ok(self.verified(Verification {
-            identity: Some(found.identity()),
+            identity: Some(ownership.identity),
             credential_url: stored.url(),
             ..verification
         }))
+    }
+}
+
+/// The message for a database that was imported, and is not the same any more.
+fn loss(database: &Database, ownership: &Ownership) -> Option<String> {
+    database.status.identity.as_ref()?;
+    let (name, object) = (&database.database, &database.metadata.name);
+    match (&ownership.database.found, &ownership.database.verdict) {
+        (None, _) => Some(format!(
+            "the imported database {name:?} does not exist any more. If an administrator restores it under the same name and \
+             owner, this message shows how to confirm it. To give it up, delete the PostgreSQLTenant and then the \
+             PostgreSQLDatabase"
+        )),
+        // The database with this name may now belong to another team, and `reclaimPolicy: Delete` would drop it.
+        (Some(found), Verdict::Undecided(_)) => Some(format!(
+            "the imported database {name:?} was dropped and created again. If it was restored from a dump, an administrator \
+             with the verb reopen confirms it: kubectl annotate --overwrite pgdb {object} {}={}",
+            names::CONFIRMED_DATABASE_ANNOTATION,
+            found.oid
+        )),
+        (Some(found), Verdict::Foreign(_)) => Some(reassigned(name, &database.login_role, found)),
+        (Some(_), _) => None,
     }
 }

@@ -9,6 +9,7 @@ use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind, Session};
 use crate::controller::database::rotation::Method;
+use crate::format::sql::identifier;
 
 impl Worker<'_> {
     /// Fails if the credential has changed since `stored` was read, or the Database or its Tenant was edited or deleted.
@@ -110,7 +111,7 @@ pub(super) async fn commit_if(
 pub(super) fn with_permission_advice(mut error: PgError, roles: &[&str]) -> PgError {
     if error.kind == PgErrorKind::NotPermitted {
         let statements: Vec<String> =
-            roles.iter().map(|role| format!("ALTER ROLE {role:?} NOREPLICATION;")).collect();
+            roles.iter().map(|role| format!("ALTER ROLE {} NOREPLICATION;", identifier(role))).collect();
         error.message = format!(
             "{}. Unless the PostgreSQLInstance names a missing privilege, a superuser runs: {}",
             error.message,

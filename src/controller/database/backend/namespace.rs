@@ -128,7 +128,7 @@ impl Worker<'_> {
     }
 }
 
-const fn is_refusal(kind: PgErrorKind) -> bool {
+pub(super) const fn is_refusal(kind: PgErrorKind) -> bool {
     use PgErrorKind as Kind;
     matches!(
         kind,

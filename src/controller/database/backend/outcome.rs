@@ -12,7 +12,11 @@ impl Worker<'_> {
     /// The observation for `duties`, none of which is runnable.
     pub(super) fn observation(&self, duties: &Duties, state: RunState) -> Result<Observation, Stop> {
         if let Scope::Drop(_) = self.cluster().scope {
-            let kept_role = self.database.is_import().then(|| self.database.login_role.clone());
+            let ownership = self.ownership(&state);
+            let stray =
+                ownership.open_strays().last().or_else(|| ownership.roles().find(|role| role.is_stray()));
+            let kept_role = if self.database.is_import() { Some(&ownership.owner) } else { stray };
+            let kept_role = kept_role.map(|role| role.name.clone());
             let dropped = Observation::Dropped { kept_role, kept_database: state.catalog.database.is_some() };
             return duties.cause(Duty::Drop).map_or(Ok(dropped), blocked);
         }
@@ -51,7 +55,7 @@ impl Worker<'_> {
             answered: credential.rotation.database.clone(),
             tenant_revocation: credential.rotation.tenant.revoke.clone(),
             is_password_inherited: self.is_password_inherited(credential),
-            twin_role: state.catalog.own_twin().map(|_| twin_name(&self.database.login_role)),
+            twin_role: self.ownership(&state).twin.ours().map(|_| twin_name(&self.database.login_role)),
             credential_url: stored.url(),
             recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),
             rotation_waits,

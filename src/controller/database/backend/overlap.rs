@@ -10,9 +10,10 @@ use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::credentials::{Credential, Password, Stored};
+use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{Login, LoginChange, PgError, PgErrorKind};
 use crate::controller::database::rotation::{Logins, switch_blockers};
-use crate::controller::database::server::{Catalog, marker, other_login, twin_name};
+use crate::controller::database::server::{marker, other_login, twin_name};
 use crate::process::clock;
 
 impl Worker<'_> {
@@ -25,11 +26,11 @@ impl Worker<'_> {
         &self,
         connection: &mut Connection<'_>,
         credential: &Credential,
-        found: &Catalog,
+        ownership: &Ownership,
     ) -> Result<Vec<String>, Stop> {
         let (owner, database) = (&self.database.login_role, &self.database.database);
         let (twin, session) = (twin_name(owner), connection.administrator().await?);
-        if found.twin.is_none() {
+        if ownership.twin.found.is_none() {
             session.create_twin(owner, &marker(self.uid())).await?;
             self.changed(ChangeKind::RoleCreated, format!("Created role {twin:?}"));
             if let Some(limit) = self.database.connection_limit {
@@ -37,7 +38,7 @@ impl Worker<'_> {
             }
         }
         let pods = self.consumers().await?;
-        if found.twin.is_some() && found.own_twin().is_none() {
+        if ownership.twin.found.is_some() && !ownership.twin.is_ours() {
             return Ok(switch_blockers(owner, None, &pods));
         }
         let current = &session.role_settings(&credential.username, database).await?;
@@ -149,11 +150,11 @@ impl Worker<'_> {
         &self,
         connection: &mut Connection<'_>,
         stored: &Stored,
-        found: &Catalog,
+        ownership: &Ownership,
     ) -> Result<(), Stop> {
         let owner = &self.database.login_role;
         self.change_logins(connection, stored, &[LoginChange::OpenWithoutPassword(owner)]).await?;
-        if found.role.as_ref().is_some_and(|role| !role.can_login) {
+        if ownership.owner.found.as_ref().is_some_and(|role| !role.can_login) {
             self.changed(ChangeKind::LoginOpened, format!("Gave role {owner:?} LOGIN without a password"));
         }
         Ok(())

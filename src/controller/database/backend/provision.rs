@@ -9,8 +9,9 @@ use crate::api::{Kind, raw};
 use crate::cluster::objects;
 use crate::controller::database::credentials::{Credential, Password, Stored};
 use crate::controller::database::objects::Database;
+use crate::controller::database::ownership::Ownership;
 use crate::controller::database::provision::Creation;
-use crate::controller::database::server::{Catalog, marker};
+use crate::controller::database::server::marker;
 use crate::process::clock;
 use crate::rules::facts::Lookup;
 
@@ -21,20 +22,17 @@ impl Worker<'_> {
         step: Creation,
         mut connection: Connection<'_>,
         stored: Option<&Stored>,
-        found: &Catalog,
-        former_uid: Option<&str>,
+        ownership: &Ownership,
     ) -> Result<Option<Stored>, Stop> {
         let Database { database: name, login_role: role, locale, .. } = self.database;
-        self.check_locale(&mut connection, found).await?;
+        self.check_locale(&mut connection, ownership).await?;
         self.check_leadership()?;
         match step {
             Creation::StoreCredential => {
                 drop(connection);
                 return self.store_first(&self.new_credential(None)?).await.map(Some);
             }
-            Creation::TakeOver => {
-                return self.take_over(&mut connection, found, former_uid.unwrap_or_default(), stored).await;
-            }
+            Creation::TakeOver => return self.take_over(&mut connection, ownership).await,
             Creation::CreateRole => {
                 let password = stored.ok_or(Stop::Outdated)?.credential.password.expose();
                 connection.administrator().await?.create_role(role, password, &marker(self.uid())).await?;

@@ -8,10 +8,10 @@ use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::credentials::{Credential, Password, Stored};
+use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind};
-use crate::controller::database::provision::marked_roles;
 use crate::controller::database::rotation::Rotation;
-use crate::controller::database::server::{Catalog, twin_name};
+use crate::controller::database::server::twin_name;
 use crate::process::clock;
 
 impl Worker<'_> {
@@ -38,14 +38,14 @@ impl Worker<'_> {
         &self,
         connection: &mut Connection<'_>,
         stored: Option<&Stored>,
-        found: &Catalog,
+        ownership: &Ownership,
         roles: &[String],
         was_open: bool,
     ) -> Result<(), Stop> {
         let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
         self.close(connection, &roles, stored, was_open).await?;
         // This is repeated until the new password can be set. Report the change only once.
-        if marked_roles(self.uid(), &self.database.login_role, found).iter().any(|(_, role)| role.can_login) {
+        if ownership.has_open_login() {
             let database = &self.database.database;
             let advice = format!(
                 " Clients that are connected to a pooler stay logged in there, and must be disconnected. In PgBouncer: KILL \
@@ -61,11 +61,11 @@ impl Worker<'_> {
         &self,
         connection: &mut Connection<'_>,
         stored: &Stored,
-        found: &Catalog,
+        ownership: &Ownership,
         opens_owner: bool,
     ) -> Result<Stored, Stop> {
         let (owner, before) = (self.database.login_role.as_str(), stored.credential.clone());
-        let twin = found.own_twin().map(|_| twin_name(owner));
+        let twin = ownership.twin.ours().map(|_| twin_name(owner));
         let password = before.next.clone().ok_or(Stop::Outdated)?;
         let mut changes = vec![LoginChange::SetPassword { role: owner, password: password.expose() }];
         changes.extend(opens_owner.then_some(LoginChange::Open(owner)));
@@ -73,7 +73,7 @@ impl Worker<'_> {
         let session = connection.administrator().await?;
         if let Err(error) = commit_if(session, &changes, Box::pin(self.check_current(Some(stored)))).await? {
             let roles: Vec<&str> = [owner].into_iter().chain(twin.as_deref()).collect();
-            let is_open = found.role.iter().chain(found.own_twin()).any(|role| role.can_login);
+            let is_open = ownership.has_open_login();
             return Err(self.with_lock_advice(with_permission_advice(error, &roles), is_open).into());
         }
         self.record_test(owner, &password);

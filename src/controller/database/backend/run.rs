@@ -82,7 +82,8 @@ impl<'a> Run<'a> {
     }
 
     fn duties(&self, state: &RunState) -> Duties {
-        duties::list(&self.worker().cluster(), Server::Seen(&state.server()))
+        let worker = self.worker();
+        duties::list(&worker.cluster(), Server::Seen(&state.server(&worker.ownership(state))))
     }
 
     async fn fulfil(&mut self) -> Check {
@@ -115,6 +116,7 @@ impl<'a> Run<'a> {
         let mut state = RunState {
             stored: self.read_credential().await,
             catalog: Catalog::default(),
+            predecessors: Vec::new(),
             former_uid: self.job.database.former_uid.clone(),
             results: ActionResults { is_owner_cleared, ..ActionResults::default() },
             verification: None,
@@ -129,7 +131,7 @@ impl<'a> Run<'a> {
             }
             let Some((duty, action)) = duties.next().map(|(duty, action)| (duty, action.clone())) else {
                 if duties.cause(Duty::Provision) == Some(&Cause::NoAttempt) {
-                    self.worker().check_locale(&mut connection, &state.catalog).await?;
+                    self.worker().check_locale(&mut connection, &self.worker().ownership(&state)).await?;
                 }
                 return Ok((duties, state));
             };
@@ -172,9 +174,9 @@ impl<'a> Run<'a> {
         connection: Connection<'_>,
         state: &mut RunState,
     ) -> Result<(), Stop> {
-        let former_uid = state.former_uid.as_deref();
-        let created =
-            self.worker().create(step, connection, state.stored(), &state.catalog, former_uid).await?;
+        let ownership = self.worker().ownership(state);
+        let created = self.worker().create(step, connection, state.stored(), &ownership).await?;
+        state.former_uid = ownership.inherits_from.or(state.former_uid.take());
         if created.is_some() {
             state.replace(Ok(created));
         }
@@ -196,7 +198,6 @@ impl<'a> Run<'a> {
         let is_twin = state.credential().is_some_and(|stored| stored.username != worker.database.login_role);
         let current = if is_twin { &state.catalog.twin } else { &state.catalog.role };
         state.results.has_logged_in &= current.as_ref().is_some_and(|role| role.can_login);
-        state.former_uid = worker.marked_former_uid(&state.catalog).or(state.former_uid.take());
         Ok(())
     }
 

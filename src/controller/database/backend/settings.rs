@@ -5,8 +5,10 @@ use super::job::Worker;
 use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
+use crate::controller::database::ownership::{Ownership, Role};
 use crate::controller::database::postgres::PgErrorKind;
-use crate::controller::database::server::{Catalog, needs_connection_limit, twin_name};
+use crate::controller::database::server::{needs_connection_limit, twin_name};
+use crate::format::sql::identifier;
 
 impl Worker<'_> {
     /// Checks that the server supports the requested locale. This runs before the role is created, so that a bad locale
@@ -14,10 +16,10 @@ impl Worker<'_> {
     pub(super) async fn check_locale(
         &self,
         connection: &mut Connection<'_>,
-        found: &Catalog,
+        ownership: &Ownership,
     ) -> Result<(), Stop> {
         let locale = &self.database.locale;
-        if found.role.is_some() || locale.is_default() {
+        if ownership.owner.found.is_some() || locale.is_default() {
             return Ok(());
         }
         connection.administrator().await?.check_locale(locale).await.map_err(|error| match error.kind {
@@ -39,13 +41,12 @@ impl Worker<'_> {
     pub(super) async fn apply_connection_limit(
         &self,
         connection: &mut Connection<'_>,
-        found: &Catalog,
+        ownership: &Ownership,
     ) -> Result<(), Stop> {
         let (wanted, applied) = (self.database.connection_limit, self.database.status.connection_limit);
-        let owner = &self.database.login_role;
-        for (role, found) in [(owner.clone(), found.role.as_ref()), (twin_name(owner), found.own_twin())] {
-            if found.is_some_and(|found| needs_connection_limit(wanted, applied, found)) {
-                connection.administrator().await?.set_connection_limit(&role, wanted).await?;
+        for Role { name: role, found, .. } in ownership.our_roles() {
+            if found.as_ref().is_some_and(|found| needs_connection_limit(wanted, applied, found)) {
+                connection.administrator().await?.set_connection_limit(role, wanted).await?;
                 let limit = wanted.map_or("none".to_owned(), |limit| limit.to_string());
                 self.changed(
                     ChangeKind::ConnectionLimitSet,
@@ -61,9 +62,9 @@ impl Worker<'_> {
     pub(super) async fn restore_twin_membership(
         &self,
         connection: &mut Connection<'_>,
-        found: &Catalog,
+        ownership: &Ownership,
     ) -> Result<(), Stop> {
-        if found.own_twin().is_some_and(|twin| !twin.is_member_of_owner) {
+        if ownership.twin.ours().is_some_and(|twin| !twin.is_member_of_owner) {
             let owner = &self.database.login_role;
             connection.administrator().await?.grant_owner_to_twin(owner).await?;
             self.changed(
@@ -94,10 +95,10 @@ impl Worker<'_> {
     }
 
     pub(super) fn cannot_create_tables(&self) -> String {
-        let (role, database) = (&self.database.login_role, &self.database.database);
+        let (role, database) = (identifier(&self.database.login_role), identifier(&self.database.database));
         format!(
-            "The role {role:?} cannot create tables in the schema public. To allow it, the schema's owner or a superuser runs \
-             in the database {database:?}: GRANT USAGE, CREATE ON SCHEMA public TO {role:?}"
+            "The role {role} cannot create tables in the schema public. To allow it, the schema's owner or a superuser runs \
+             in the database {database}: GRANT USAGE, CREATE ON SCHEMA public TO {role}"
         )
     }
 }

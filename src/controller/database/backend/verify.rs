@@ -6,8 +6,10 @@ use super::pool::Connection;
 use super::stop::Stop;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::{Credential, Stored};
+use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
-use crate::controller::database::server::{Catalog, twin_tables_note};
+use crate::controller::database::server::twin_tables_note;
+use crate::format::sql::identifier;
 use crate::rules::suggestion;
 
 /// What logging in as the database's role has shown.
@@ -26,19 +28,19 @@ impl Worker<'_> {
         &self,
         connection: &mut Connection<'_>,
         stored: &mut Stored,
-        found: &Catalog,
+        ownership: &Ownership,
         former_uid: Option<&str>,
     ) -> Result<Verification, Stop> {
-        self.apply_connection_limit(connection, found).await?;
-        self.restore_twin_membership(connection, found).await?;
-        let mut check = self.log_in(connection, &stored.credential, found).await?;
-        let twin_note = self.twin_tables_note(connection, found).await;
+        self.apply_connection_limit(connection, ownership).await?;
+        self.restore_twin_membership(connection, ownership).await?;
+        let mut check = self.log_in(connection, &stored.credential, ownership).await?;
+        let twin_note = self.twin_tables_note(connection, ownership).await;
         let is_new = stored.credential.evidence.is_none() && self.database.status.identity.is_none();
         if is_new && check.cannot_create_tables {
             self.grant_public_schema(connection).await?;
-            check = self.log_in(connection, &stored.credential, found).await?;
+            check = self.log_in(connection, &stored.credential, ownership).await?;
         }
-        let identity = Some(found.identity());
+        let identity = Some(ownership.identity.clone());
         if stored.credential.evidence != identity {
             let credential = Credential { evidence: identity.clone(), ..stored.credential.clone() };
             *stored = self.store(stored, credential).await?;
@@ -57,8 +59,8 @@ impl Worker<'_> {
 
     /// Returns a warning if the twin owns tables. Reuses the session that verified the login. Errors are ignored, because
     /// the next verification checks again.
-    async fn twin_tables_note(&self, connection: &Connection<'_>, found: &Catalog) -> Option<String> {
-        found.own_twin()?;
+    async fn twin_tables_note(&self, connection: &Connection<'_>, ownership: &Ownership) -> Option<String> {
+        ownership.twin.ours()?;
         let owner = &self.database.login_role;
         twin_tables_note(owner, &connection.login_session()?.foreign_owners(owner).await.ok()?)
     }
@@ -77,11 +79,11 @@ impl Worker<'_> {
         &self,
         connection: &mut Connection<'_>,
         credential: &Credential,
-        found: &Catalog,
+        ownership: &Ownership,
     ) -> Result<LoginCheck, Stop> {
         let database = &self.database.database;
         let login = Login { user: &credential.username, password: credential.password.expose(), database };
-        let has_limit = found.has_connection_limit() || self.database.connection_limit.is_some();
+        let has_limit = ownership.has_connection_limit() || self.database.connection_limit.is_some();
         let session = match connection.log_in(&login).await {
             // Reaching the connection limit of the role or database is not a failure: the application may be using all its
             // connections. Without such a limit, the same error means that the whole server is full, so report it.
@@ -185,8 +187,9 @@ impl Worker<'_> {
                 "the server does not have it: an administrator of the server installs it, or it is taken out of spec.extensions".to_owned()
             }
             _ => format!(
-                "an administrator of the server runs CREATE EXTENSION {name:?} CASCADE in the database {:?}",
-                self.database.database
+                "an administrator of the server runs CREATE EXTENSION {} CASCADE in the database {}",
+                identifier(name),
+                identifier(&self.database.database)
             ),
         };
         format!("Extension {name:?} is not installed ({}): {remedy}", error.message)

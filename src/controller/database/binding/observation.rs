@@ -21,7 +21,7 @@ pub enum Observation {
     NotYet,
     /// The database must be inspected now, and its server is usable.
     Due,
-    /// Neither the database nor the role exists on the server. Provisioning starts once `status.attempt` is written.
+    /// The names are free on the server, or may be taken over. Provisioning starts once `status.attempt` is written.
     Clear,
     /// Covenant no longer reports this. The backend writes `status.loginWasOpen` itself.
     #[doc(hidden)]
@@ -49,7 +49,7 @@ pub enum Observation {
     },
     /// Dropping the database has finished.
     Dropped {
-        /// The name of the login role, if it was not dropped because Covenant did not create it.
+        /// The name of a login role that was not dropped, because it was imported or lacks the Database's marker.
         kept_role: Option<String>,
         /// Whether the database was left on the server because it had been recreated or has another owner.
         kept_database: bool,

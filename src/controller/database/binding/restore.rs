@@ -8,11 +8,6 @@ use crate::api::conditions::DatabaseReason;
 use crate::controller::database::objects::{Database, Metadata, Resource, Tenant};
 
 impl Database {
-    /// Whether the status shows that provisioning has begun, or that the database was verified.
-    const fn has_provisioning_record(&self) -> bool {
-        self.status.attempt.is_some() || self.status.identity.is_some()
-    }
-
     /// Whether this Database is known to have no data: it was created for a Tenant, and that Tenant was deleted before
     /// provisioning began.
     ///

@@ -5,6 +5,7 @@
 
 pub(super) mod binding;
 mod overlap;
+mod ownership;
 #[cfg(feature = "controller")]
 mod postgres;
 pub(super) mod provision;

@@ -1,9 +1,12 @@
 //! The former items of `provision`.
 
 pub use super::overlap::OverlapStep;
+use super::ownership::ownership;
+pub use super::ownership::{is_still_imported, lost_marker, next_drop_action};
 pub use super::reset::Reset;
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::provision::{Blocker, Creation, DropAction, Progress, Wanted};
+use crate::controller::database::ownership::Claimant;
+use crate::controller::database::provision::{Blocker, Creation, DropAction, next_creation};
 use crate::controller::database::rotation::username_blocker;
 pub use crate::controller::database::rotation::{
     Consumer, Method, Overlap, Retirement, Rotation, RotationPlanner, Waiting, name_blocker,
@@ -62,13 +65,29 @@ impl Action {
     pub const Rotate: Self = Self::FinishReset;
 }
 
+/// The database and role that a PostgreSQLDatabase should have on the server.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Wanted<'a> {
+    /// The PostgreSQLDatabase's UID.
+    pub uid: &'a str,
+    /// The UID that the PostgreSQLDatabase had before the cluster was restored, if any.
+    pub former_uid: Option<&'a str>,
+    /// The name of the database.
+    pub database: &'a str,
+    /// The name of the login role.
+    pub role: &'a str,
+}
+
 impl Wanted<'_> {
     /// Decides the next provisioning step.
     #[doc(hidden)]
     #[deprecated(note = "the controller lists a Database's duties instead")]
     pub fn next(&self, stored: &StoredState<'_>, found: &Found) -> Result<Action, Blocker> {
-        let progress = Progress { has_credential: stored.has_credential, evidence: stored.evidence };
-        Ok(match (self.next_creation(&progress, found), stored.reset) {
+        let Self { uid, former_uid, database, role: owner } = *self;
+        let StoredState { has_credential, evidence: recorded, .. } = *stored;
+        let claimant =
+            Claimant { uid, database, owner, has_credential, recorded, former_uid, ..Claimant::default() };
+        Ok(match (next_creation(&claimant, &ownership(claimant, found)), stored.reset) {
             (Ok(Some(Creation::StoreCredential)), _) => Action::StoreCredential,
             (Ok(Some(Creation::CreateRole)), _) => Action::CreateRole,
             (Ok(Some(Creation::TakeOver)), _) => Action::TakeOver,

@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 
+use crate::controller::database::ownership::Inquiry;
 use crate::controller::database::provision::{Creation, DropAction};
 use crate::controller::database::rotation::Rotation;
 
@@ -12,8 +13,10 @@ pub(crate) enum Action {
     Inspect,
     /// Replace the rotation state that is stored with the credential. No password changes.
     StoreState(Rotation),
-    /// Store the credential that was backed up with the Database, if it was restored and logs in.
-    FindRestored,
+    /// Gather evidence that the decision on ownership needs.
+    Inquire(Inquiry),
+    /// Store a copy of the credential that was backed up with the Database.
+    InheritCredential,
     /// Create a missing part of the database.
     Create(Creation),
     /// Log in with the stored credential.
@@ -66,7 +69,8 @@ impl Action {
     pub(crate) const fn needs_live_objects(&self) -> bool {
         match self {
             Self::Inspect
-            | Self::FindRestored
+            | Self::Inquire(_)
+            | Self::InheritCredential
             | Self::Create(_)
             | Self::Verify
             | Self::ReadSecret { .. }

@@ -6,7 +6,8 @@
 use super::{Action, Cause, ClusterView, ServerView, State};
 use crate::api::conditions::{DatabaseCondition, DatabaseReason};
 use crate::controller::database::objects::Database;
-use crate::controller::database::provision::{DropAction, DropCause, Remains, lost_marker, next_drop_action};
+use crate::controller::database::ownership::{Doubt, Verdict};
+use crate::controller::database::provision::{DropAction, DropCause, Remains, drop_conflict, next_drop};
 
 /// The type of the Database's condition that records the start of its drop.
 pub(crate) const DROP_STARTED: &str = DatabaseCondition::DropStarted.as_str();
@@ -30,12 +31,16 @@ impl Database {
 pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: DropCause) -> State {
     let database = cluster.database;
     let is_requested = cause != DropCause::Deletion || database.is_to_be_dropped() || database.is_abandoned;
-    if !is_requested || !cause.covers(server.catalog) {
+    let is_replaced = cause != DropCause::Deletion
+        && [&server.ownership.database, &server.ownership.renamed_database]
+            .iter()
+            .any(|entry| entry.verdict == Verdict::Undecided(Doubt::Recreated));
+    if !is_requested || is_replaced {
         return conflict(
             "No deletion with reclaimPolicy Delete asks for this drop, so nothing is dropped.".to_owned(),
         );
     }
-    let next = if database.is_import() { imported(database, server) } else { provisioned(database, server) };
+    let next = if database.is_import() { imported(server) } else { provisioned(cluster, server) };
     match next {
         State::Done => State::Done,
         // The Database that this new, empty database was made for is gone, so there is nothing to write the start to.
@@ -51,12 +56,12 @@ const fn conflict(message: String) -> State {
 }
 
 /// The logins are closed first, so that access ends even if a later step is blocked.
-fn provisioned(database: &Database, server: &ServerView<'_>) -> State {
-    let (uid, owner) = (&database.metadata.uid, &database.login_role);
-    if let Some(message) = lost_marker(uid, owner, database.status.identity.as_ref(), server.catalog) {
+fn provisioned(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+    let database = cluster.database;
+    if let Some(message) = drop_conflict(&cluster.claimant(server.login()), server.ownership) {
         return conflict(message);
     }
-    match next_drop_action(uid, owner, server.catalog) {
+    match next_drop(server.ownership) {
         DropAction::Done if server.results.is_credential_removed => State::Done,
         DropAction::Done if database.is_abandoned && matches!(server.stored, Ok(None)) => State::Done,
         step @ (DropAction::Done | DropAction::CloseLogins) => State::Runnable(Action::Drop(step)),
@@ -66,23 +71,14 @@ fn provisioned(database: &Database, server: &ServerView<'_>) -> State {
     }
 }
 
-/// An imported database is dropped only if it still has the recorded OID and owner.
-fn imported(database: &Database, server: &ServerView<'_>) -> State {
-    match (&server.catalog.database, &database.status.identity) {
-        (Some(found), Some(recorded))
-            if found.oid == recorded.database_oid && found.owner == database.login_role =>
-        {
-            State::Runnable(Action::DropImported)
-        }
-        _ => State::Done,
-    }
+fn imported(server: &ServerView<'_>) -> State {
+    if server.ownership.database.is_ours() { State::Runnable(Action::DropImported) } else { State::Done }
 }
 
 /// What the catalog shows as gone and as left.
 fn progress(database: &Database, server: &ServerView<'_>) -> String {
-    let Database { metadata, database: name, login_role, .. } = database;
-    match &server.catalog.database {
-        Some(found) if database.is_import() => Remains::of_import(name, found).progress(),
-        _ => Remains::of_provisioned(&metadata.uid, name, login_role, server.catalog).progress(),
+    match &server.ownership.database.found {
+        Some(found) if database.is_import() => Remains::of_import(&database.database, found).progress(),
+        _ => Remains::of(server.ownership).progress(),
     }
 }

@@ -6,9 +6,9 @@ use super::{Cause, Duties, Duty, State};
 use crate::api::postgresql_database::{Release, ServerIdentity};
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::database::objects::{Database, Tenant};
-use crate::controller::database::provision::{DropCause, marked_roles};
+use crate::controller::database::ownership::{Claimant, Ownership};
+use crate::controller::database::provision::DropCause;
 use crate::controller::database::rotation::{Consumer, Method, Rotation, RotationPlanner};
-use crate::controller::database::server::{Catalog, CatalogRole, marker, twin_name};
 
 /// What the Database's binding allows on the server. Every scope allows ending access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,11 +50,9 @@ impl Server<'_> {
 
 /// What the backend has read while it holds a connection.
 pub(crate) struct ServerView<'a> {
-    pub(crate) catalog: &'a Catalog,
+    pub(crate) ownership: &'a Ownership,
     /// The stored credential, `None` if there is none, or why the store cannot be read.
     pub(crate) stored: Result<Option<StoredLogin<'a>>, &'a str>,
-    /// The UID that the Database had before a restore, if its role may be taken over.
-    pub(crate) former_uid: Option<&'a str>,
     pub(crate) results: &'a ActionResults,
 }
 
@@ -75,8 +73,6 @@ pub(crate) struct StoredLogin<'a> {
 pub(crate) struct ActionResults {
     /// The duties whose action has failed. They are not tried again in this call.
     pub(crate) failures: Vec<(Duty, Cause)>,
-    /// Whether a restored credential was looked for.
-    pub(crate) has_looked_for_restored: bool,
     /// Whether the logins were closed, and their sessions ended.
     pub(crate) has_ended_access: bool,
     /// Whether a new password could be written to the Tenant's Secret.
@@ -139,6 +135,34 @@ impl<'a> ClusterView<'a> {
         Self { database, tenant, scope, now }
     }
 
+    /// What the Database and its stored `login` contribute to the decision on ownership.
+    pub(crate) fn claimant(&self, login: Option<StoredLogin<'a>>) -> Claimant<'a> {
+        let database = self.database;
+        let shows_twin = |login: StoredLogin<'_>| {
+            login.username != database.login_role || login.rotation.overlap.is_some()
+        };
+        Claimant {
+            name: &database.metadata.name,
+            uid: &database.metadata.uid,
+            database: &database.database,
+            owner: &database.login_role,
+            is_import: database.is_import(),
+            is_free: self.is_free(),
+            has_credential: login.is_some(),
+            has_twin: database.status.twin_role.is_some() || login.is_some_and(shows_twin),
+            // The status has a copy, in case the stored credential is lost.
+            recorded: login.and_then(|login| login.evidence).or(database.status.identity.as_ref()),
+            created_oid: match self.scope {
+                Scope::Drop(DropCause::Creation { database_oid }) => Some(database_oid),
+                _ => None,
+            },
+            backed_up_uid: database.credential_uid.as_deref(),
+            is_handed_back: database.is_being_handed_back(),
+            former_uid: database.former_uid.as_deref(),
+            confirmed_oid: database.confirmed_database.as_deref(),
+        }
+    }
+
     /// Whether the objects alone show that `duty` is owed. The other duties depend on the server or the stored credential.
     pub(crate) fn asks_for(&self, duty: Duty) -> bool {
         let database = self.database;
@@ -154,10 +178,10 @@ impl<'a> ClusterView<'a> {
     }
 
     /// Whether the database needs regular checks even if its binding allows only [`Scope::Access`]. A second login may have
-    /// to be closed, and a restored server may accept a former team's password again.
+    /// to be closed, a restored server may accept a former team's password again, and `former-uid` asks for a take-over.
     pub(crate) fn needs_checks(&self) -> bool {
         let status = &self.database.status;
-        let is_kept = self.is_released() && status.identity.is_some();
+        let is_kept = self.is_released() && (status.identity.is_some() || self.database.former_uid.is_some());
         !self.database.is_import() && (status.twin_role.is_some() || is_kept)
     }
 
@@ -237,20 +261,5 @@ impl<'a> ServerView<'a> {
     /// How the stored new password will be applied, if there is one.
     pub(super) fn pending(&self) -> Option<Method> {
         self.login().filter(|login| login.has_next).map(|login| login.rotation.method)
-    }
-
-    /// The roles that have the Database's marker, with their current names.
-    pub(super) fn roles(&self, database: &Database) -> Vec<(String, &'a CatalogRole)> {
-        marked_roles(&database.metadata.uid, &database.login_role, self.catalog)
-    }
-
-    /// The owner or the twin, if it has the Database's marker.
-    pub(super) fn role(&self, database: &Database, name: &str) -> Option<&'a CatalogRole> {
-        let role = if name == database.login_role {
-            self.catalog.role.as_ref()
-        } else {
-            self.catalog.twin.as_ref().filter(|_| name == twin_name(&database.login_role))
-        };
-        role.filter(|role| role.comment == Some(marker(&database.metadata.uid)))
     }
 }

@@ -6,10 +6,10 @@
 //!
 //! | Duty | Decided in | Needs |
 //! |---|---|---|
-//! | [`Duty::SetPassword`] | `password` | the owner role with this Database's marker, and the credential store |
-//! | [`Duty::Revoke`] | `password` | roles with the marker |
+//! | [`Duty::SetPassword`] | `password` | an owner role that is ours, and the credential store |
+//! | [`Duty::Revoke`] | `password` | roles that are ours; to be done, no other that may have a delivered password |
 //! | [`Duty::Provision`] | `provision` | the credential store; to create anything, [`Scope::Provision`] |
-//! | [`Duty::Retire`] | `overlap` | after `maxOverlap`, a role with the marker; before that, a login that works |
+//! | [`Duty::Retire`] | `overlap` | after `maxOverlap`, a role that is ours; before that, a login that works |
 //! | [`Duty::Switch`] | `overlap` | a login that works, and [`Scope::Provision`] |
 //! | [`Duty::Drop`] | `drop` | [`Scope::Drop`], and a recorded start |
 //!

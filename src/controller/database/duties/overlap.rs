@@ -40,12 +40,12 @@ fn overlap(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<(Overla
 
 /// Closes the old login.
 pub(super) fn retire(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
-    let (database, results) = (cluster.database, server.results);
+    let results = server.results;
     let Some((Overlap { previous, delivered_at }, limits)) = overlap(cluster, server) else {
         return server.login().map_or(State::Done, |login| unexpected_login(cluster, server, login));
     };
     if let (Some(Method::Reset { .. }), Some(login)) = (server.pending(), server.login())
-        && !server.role(database, login.username).is_some_and(|role| role.can_login)
+        && !server.ownership.our_role(login.username).is_some_and(|role| role.can_login)
     {
         // The reset may have made the old login the only open one.
         return State::Blocked(Cause::After(Duty::SetPassword));
@@ -54,7 +54,7 @@ pub(super) fn retire(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
         return record_delivery(cluster, server);
     };
     let retirement = Retirement { previous: &previous, delivered_at, limits, now: cluster.now };
-    let role = server.role(database, &previous);
+    let role = server.ownership.our_role(&previous);
     if !role.is_some_and(|role| role.can_login) {
         // An earlier attempt may have closed the role without ending its sessions, or without storing that.
         return match (server.login(), role) {
@@ -113,7 +113,7 @@ fn unexpected_login(cluster: &ClusterView<'_>, server: &ServerView<'_>, login: S
     let database = cluster.database;
     let name = other_login(&database.login_role, login.username);
     // While a new password is pending, the role may be about to get it.
-    let Some(role) = server.role(database, &name).filter(|_| !login.has_next) else { return State::Done };
+    let Some(role) = server.ownership.our_role(&name).filter(|_| !login.has_next) else { return State::Done };
     // The retired owner keeps LOGIN, for pg_cron and `pg_user`. The catalog does not show whether it has a password.
     let is_owner = name == database.login_role;
     let is_retired =

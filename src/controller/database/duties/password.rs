@@ -72,7 +72,7 @@ pub(super) fn is_owed(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> boo
 /// Whether a Database with a twin has become free, and the former team is not locked out yet.
 fn is_reopened(cluster: &ClusterView<'_>, server: &ServerView<'_>, rotation: &Rotation) -> bool {
     let has_access =
-        server.catalog.own_twin().is_some() && rotation.locked_out.as_deref() != cluster.former_tenant();
+        server.ownership.twin.is_ours() && rotation.locked_out.as_deref() != cluster.former_tenant();
     cluster.is_free() && (has_access || cluster.requests(rotation, server.login()).has_two_logins())
 }
 
@@ -80,8 +80,9 @@ fn is_reopened(cluster: &ClusterView<'_>, server: &ServerView<'_>, rotation: &Ro
 fn is_open(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
     let reported = || Some(cluster.tenant?.status.login.as_ref()?.username.as_str());
     let username = server.login().map(|login| login.username).or_else(reported);
-    server.catalog.is_open(username.is_some_and(|username| username != cluster.database.login_role))
-        || server.roles(cluster.database).iter().any(|(_, role)| role.can_login)
+    let uses_twin = username.is_some_and(|username| username != cluster.database.login_role);
+    // If the twin was in use and is gone, it was a rotation that closed the owner, and not an administrator.
+    server.ownership.has_open_login() || (uses_twin && !server.ownership.twin.is_ours())
 }
 
 /// Whether Covenant has recorded that it closed an open login for the reset in progress.
@@ -93,8 +94,8 @@ fn has_closed_open_login(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> 
 /// Whether the Database is going away, and has no role that a password could be used with.
 fn has_nothing_to_protect(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
     cluster.database.metadata.is_deleting
-        && server.catalog.role.is_none()
-        && server.roles(cluster.database).is_empty()
+        && server.ownership.owner.found.is_none()
+        && server.ownership.our_roles().chain(server.ownership.open_strays()).next().is_none()
 }
 
 /// Closes the logins for a revocation, a re-opening, or `rotate` on a Database without a Tenant.
@@ -107,7 +108,7 @@ pub(super) fn revoke(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
     if may_be_restored(cluster, server) {
         return State::Blocked(Cause::After(Duty::Provision));
     }
-    let roles: Vec<String> = server.roles(database).into_iter().map(|(name, _)| name).collect();
+    let roles: Vec<String> = server.ownership.our_roles().map(|role| role.name.clone()).collect();
     if !roles.is_empty() && !server.results.has_ended_access {
         // A `revoke` does not wait for a new password that cannot be stored. The other causes do.
         if !reset.has_begun && !reset.is_urgent(cluster, server) {
@@ -118,13 +119,19 @@ pub(super) fn revoke(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
             && !database.has_started_drop();
         return State::Runnable(Action::CloseLogins { roles, was_open });
     }
-    // An owner role without the marker may still accept the password, but it is not Covenant's to change.
-    let is_foreign = server.catalog.role.is_some() && server.role(database, &database.login_role).is_none();
-    match cluster.scope {
-        _ if !roles.is_empty() && !is_foreign => State::Done,
-        Scope::Drop(_) => State::Blocked(Cause::After(Duty::Drop)),
-        Scope::Access | Scope::Provision => State::Blocked(Cause::After(Duty::Provision)),
+    // A role that is not ours may still accept a delivered password, but it is not Covenant's to change.
+    let ownership = server.ownership;
+    let foreign_owner = Some(&ownership.owner).filter(|owner| owner.found.is_some() && !owner.is_ours());
+    let unclosed = foreign_owner.or_else(|| ownership.open_strays().next());
+    if !roles.is_empty() && unclosed.is_none() {
+        return State::Done;
     }
+    let conflict = unclosed.and_then(|role| ownership.conflict(role, &cluster.claimant(server.login())));
+    State::Blocked(match (cluster.scope, conflict) {
+        (Scope::Drop(_), _) => Cause::After(Duty::Drop),
+        (_, Some(conflict)) => Cause::Failed(DatabaseReason::Conflict, conflict),
+        (_, None) => Cause::After(Duty::Provision),
+    })
 }
 
 /// Replaces the owner's password.
@@ -138,9 +145,7 @@ pub(super) fn set_password(cluster: &ClusterView<'_>, server: &ServerView<'_>) -
     if has_nothing_to_protect(cluster, server) {
         return State::Done;
     }
-    let Some(owner) =
-        server.role(database, &database.login_role).filter(|_| !may_be_restored(cluster, server))
-    else {
+    let Some(owner) = server.ownership.owner.ours().filter(|_| !may_be_restored(cluster, server)) else {
         return State::Blocked(Cause::After(Duty::Provision));
     };
     if let Err(cause) = server.stored {
@@ -164,7 +169,8 @@ pub(super) fn set_password(cluster: &ClusterView<'_>, server: &ServerView<'_>) -
     if !reset.has_begun {
         return State::Runnable(Action::StoreNext(begun(cluster, server, reset)));
     }
-    if reset.ends_access && !results.has_ended_access {
+    // The new password is what reports a revocation as done, so it also waits for roles that Covenant may not close.
+    if reset.ends_access && revoke(cluster, server) != State::Done {
         return State::Blocked(Cause::After(Duty::Revoke));
     }
     // Decide this from the catalog and from what Covenant did, so that a login that an administrator closed stays closed.
@@ -182,7 +188,7 @@ fn begun(cluster: &ClusterView<'_>, server: &ServerView<'_>, reset: Reset) -> Ro
         opens_owner: has_closed_open_login(cluster, server),
     };
     // A Database with a twin needs one more reset when it becomes free. Recording the lock-out earlier would prevent that.
-    let is_final = cluster.is_free() || server.catalog.own_twin().is_none();
+    let is_final = cluster.is_free() || !server.ownership.twin.is_ours();
     let locked_out = cluster.former_tenant().filter(|_| is_final).map(str::to_owned);
     Rotation { method, locked_out: locked_out.or(answered.locked_out), ..answered }
 }
@@ -198,6 +204,6 @@ pub(super) fn answered(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Op
         let is_revoked = cluster.asks_for(Duty::Revoke) && revoke(cluster, server) == State::Done;
         return is_revoked.then(|| Requests { rotate: None, revoke: database.requests.revoke.clone() });
     }
-    server.role(database, &database.login_role)?;
+    server.ownership.owner.ours()?;
     server.login().filter(|_| !is_owed(cluster, server)).map(|login| login.rotation.database.clone())
 }

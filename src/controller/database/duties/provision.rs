@@ -2,10 +2,9 @@
 
 use super::{Action, Cause, ClusterView, Duty, Scope, ServerView, State, password};
 use crate::api::conditions::DatabaseReason;
-use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::objects::Database;
-use crate::controller::database::provision::{Blocker, Creation, Progress, Wanted};
+use crate::controller::database::provision::{Blocker, Creation, next_creation};
 use crate::controller::database::rotation::Rotation;
 use crate::controller::database::server::other_login;
 
@@ -13,14 +12,9 @@ const UNCREATED: Cause = Cause::Binding(
     "the role or the database must be created or taken over first, which waits until the Database is bound or free",
 );
 
-/// The server's identity from the first login. The status has a copy, in case the stored credential is lost.
-fn evidence<'a>(cluster: &ClusterView<'a>, server: &ServerView<'a>) -> Option<&'a ServerIdentity> {
-    server.login().and_then(|login| login.evidence).or(cluster.database.status.identity.as_ref())
-}
-
 /// Whether nothing records yet that this Database has something on the server or in the credential store.
 pub(super) fn lacks_attempt(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
-    evidence(cluster, server).is_none() && cluster.database.status.attempt.is_none()
+    cluster.claimant(server.login()).recorded.is_none() && cluster.database.status.attempt.is_none()
 }
 
 /// The next part to create, or `None` if the database is complete.
@@ -28,26 +22,18 @@ pub(super) fn creation(
     cluster: &ClusterView<'_>,
     server: &ServerView<'_>,
 ) -> Result<Option<Creation>, Blocker> {
-    let Database { metadata, database, login_role, .. } = cluster.database;
-    let wanted = Wanted { uid: &metadata.uid, former_uid: server.former_uid, database, role: login_role };
-    let (has_credential, evidence) = (server.login().is_some(), evidence(cluster, server));
-    let stored = Progress { has_credential, evidence };
-    if cluster.database.is_being_handed_back() {
-        wanted.next_for_hand_back(&stored, server.catalog)
-    } else {
-        wanted.next_creation(&stored, server.catalog)
-    }
+    next_creation(&cluster.claimant(server.login()), server.ownership)
 }
 
 /// Whether the credential may have been restored later than the Database. It must be looked for before any request is
 /// considered, because it records which annotations are answered already.
 pub(super) fn may_be_restored(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
-    let database = cluster.database;
+    let ownership = server.ownership;
     cluster.scope == Scope::Provision
-        && database.is_being_handed_back()
+        && cluster.database.is_being_handed_back()
         && matches!(server.stored, Ok(None))
-        && server.role(database, &database.login_role).is_some()
-        && !server.results.has_looked_for_restored
+        && ownership.owner.is_ours()
+        && (ownership.inquiry.is_some() || ownership.inherits_from.is_some())
 }
 
 pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
@@ -55,8 +41,11 @@ pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
     if let Err(cause) = server.stored {
         return State::Blocked(Cause::Failed(DatabaseReason::CredentialStoreFailed, cause.to_owned()));
     }
+    if let Some(inquiry) = &server.ownership.inquiry {
+        return State::Runnable(Action::Inquire(inquiry.clone()));
+    }
     if may_be_restored(cluster, server) {
-        return State::Runnable(Action::FindRestored);
+        return State::Runnable(Action::InheritCredential);
     }
     if let Some(rotation) = outdated_state(cluster, server) {
         return State::Runnable(Action::StoreState(rotation));
@@ -80,7 +69,12 @@ fn may_create(cluster: &ClusterView<'_>, step: Creation) -> bool {
     let is_named = database.former_uid.is_some() && !database.is_being_handed_back();
     // A kept database that was loaded from a dump is open to everyone, and nothing needs to be created to restrict it.
     let is_for_kept = step == Creation::Open || (step == Creation::TakeOver && is_named);
-    cluster.scope == Scope::Provision || (is_for_kept && cluster.is_released())
+    // A deletion waits for a revocation, which in turn may wait for the take-over.
+    let ends_a_wait = step == Creation::TakeOver
+        && is_named
+        && database.metadata.is_deleting
+        && cluster.asks_for(Duty::Revoke);
+    cluster.scope == Scope::Provision || (is_for_kept && cluster.is_released()) || ends_a_wait
 }
 
 /// The rotation state to store, if the stored one has a former Tenant's answers or outdated overlap limits. The stored
@@ -103,7 +97,7 @@ fn compared_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
         return State::Done;
     };
     let other = other_login(&database.login_role, login.username);
-    if cluster.tenant.is_none() || !server.role(database, &other).is_some_and(|role| role.can_login) {
+    if cluster.tenant.is_none() || !server.ownership.our_role(&other).is_some_and(|role| role.can_login) {
         return State::Done;
     }
     match &server.results.secret {

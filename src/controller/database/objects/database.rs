@@ -143,6 +143,12 @@ impl Database {
     }
 
     fn has_data(&self) -> bool {
-        if self.is_import() { self.status.identity.is_some() } else { self.status.attempt.is_some() }
+        if self.is_import() { self.status.identity.is_some() } else { self.has_provisioning_record() }
+    }
+
+    /// Whether the status shows that provisioning has begun, or that the database was verified. If not, the server may still
+    /// have its data, because a restore from backup can erase the status.
+    pub(crate) const fn has_provisioning_record(&self) -> bool {
+        self.status.attempt.is_some() || self.status.identity.is_some()
     }
 }

@@ -151,7 +151,11 @@ impl Session {
     }
 
     /// Fails if the server's system identifier differs from the one recorded in `identity`.
-    async fn check_server(&self, client: &Client, identity: &ServerIdentity) -> Result<(), PgError> {
+    pub(super) async fn check_server(
+        &self,
+        client: &Client,
+        identity: &ServerIdentity,
+    ) -> Result<(), PgError> {
         let is_recorded = identity.system_identifier.is_empty()
             || self.system_identifier(client).await? == identity.system_identifier;
         if is_recorded { Ok(()) } else { Err(taken()) }
@@ -240,7 +244,7 @@ impl Expected {
     }
 }
 
-fn taken() -> PgError {
+pub(super) fn taken() -> PgError {
     PgError::new(
         PgErrorKind::Exists,
         "the name now belongs to a database or role other than the recorded one",

@@ -2,9 +2,12 @@
 
 use postgres_protocol::password::scram_sha_256;
 
+use super::drop::taken;
+use super::inspect::find;
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, statements};
-use crate::controller::database::server::Locale;
+use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::server::{CatalogRole, Locale, marker};
 
 impl Session {
     /// Creates a login role with `marker` as its comment. Only a SCRAM verifier of the password is sent to the server.
@@ -40,6 +43,34 @@ impl Session {
             &statements::set_marker(role, marker),
         )
         .await
+    }
+
+    /// Marks all of `roles` for the PostgreSQLDatabase with this UID, in one transaction. Fails and changes nothing if the
+    /// server, or a role's OID or comment, is not the one that was inspected.
+    pub(crate) async fn take_over(
+        &self,
+        roles: &[(&str, &CatalogRole)],
+        uid: &str,
+        identity: &ServerIdentity,
+    ) -> Result<(), PgError> {
+        let mut client = self.client.lock().await;
+        let work = async {
+            self.check_server(&client, identity).await?;
+            let transaction = client.transaction().await?;
+            for (name, inspected) in roles {
+                let before = find(&transaction, "", name, uid).await?.role;
+                // This locks the role, so its OID cannot change after the second look.
+                transaction.batch_execute(&statements::set_marker(name, &marker(uid))).await?;
+                let after = find(&transaction, "", name, uid).await?.role;
+                if before.is_none_or(|role| role.comment != inspected.comment)
+                    || after.is_none_or(|role| role.oid != inspected.oid)
+                {
+                    return Err(taken());
+                }
+            }
+            Ok(transaction.commit().await?)
+        };
+        self.within(SHORT, "cannot take the roles over", work).await
     }
 
     /// Installs an extension in the connected database. The session's role becomes its owner, and only the owner can update

@@ -1,8 +1,8 @@
 //! Builds the status message for a blocked drop: what is done, what remains, and the SQL statements that unblock it.
 
-use super::drop::marked_roles;
 use crate::api::conditions::DatabaseReason;
-use crate::controller::database::server::{Catalog, CatalogDatabase, drop_name, marker};
+use crate::controller::database::ownership::Ownership;
+use crate::controller::database::server::CatalogDatabase;
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::{counted, first_of};
 
@@ -72,18 +72,16 @@ pub struct Remains {
 
 impl Remains {
     /// Determines what remains to be dropped of a database that Covenant created.
-    pub fn of_provisioned(uid: &str, name: &str, owner: &str, found: &Catalog) -> Self {
-        let is_ours = |database: &&CatalogDatabase| database.owner_comment == Some(marker(uid));
-        let renamed = found.renamed_database.as_ref().filter(is_ours).map(|found| (drop_name(uid), found));
-        let unrenamed = found.database.as_ref().filter(is_ours).filter(|found| found.owner == owner);
-        let database = renamed.or(unrenamed.map(|found| (name.to_owned(), found)));
-        let roles = marked_roles(uid, owner, found);
+    pub(crate) fn of(ownership: &Ownership) -> Self {
+        let name = &ownership.database.name;
+        let mut databases = [&ownership.renamed_database, &ownership.database].into_iter();
+        let database = databases.find_map(|entry| Some((entry.name.clone(), entry.ours()?)));
         let is_database_closed = database.as_ref().is_some_and(|(_, found)| !found.allows_connections);
         let mut done = Vec::new();
-        if roles.iter().all(|(_, role)| !role.can_login) {
+        if !ownership.has_open_login() && ownership.open_strays().next().is_none() {
             done.push("its logins are closed".to_owned());
         }
-        match (&database, &found.database) {
+        match (&database, &ownership.database.found) {
             (Some(_), _) if is_database_closed => done.push("the database is closed".to_owned()),
             (Some(_), _) => {}
             (None, None) => done.push(format!("the database {} is gone", identifier(name))),
@@ -96,7 +94,7 @@ impl Remains {
         Self {
             database: database.map(|(name, _)| name),
             is_database_closed,
-            roles: roles.into_iter().map(|(name, _)| name).collect(),
+            roles: ownership.our_roles().map(|role| role.name.clone()).collect(),
             done,
         }
     }
@@ -221,7 +219,7 @@ impl Remains {
 mod tests {
     use super::*;
     use crate::api::conditions::MAX_MESSAGE_BYTES;
-    use crate::controller::database::server::CatalogRole;
+    use crate::controller::database::server::{Catalog, CatalogRole, marker};
 
     fn role(can_login: bool) -> CatalogRole {
         CatalogRole { comment: Some(marker("7")), can_login, ..CatalogRole::default() }

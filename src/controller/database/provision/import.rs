@@ -1,7 +1,7 @@
 //! The requirements for importing a database. An import changes nothing on the server.
 
-use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::server::Catalog;
+use crate::format::sql::identifier;
 
 /// Returns an error message for each problem that prevents importing `database` with its owner `role`.
 pub fn import_faults(database: &str, role: &str, administrator: &str, found: &Catalog) -> Vec<String> {
@@ -52,18 +52,7 @@ pub fn import_note(database: &str, found: &Catalog) -> Option<String> {
     found.database.as_ref().filter(|found| found.is_public).map(|_| {
         format!(
             "Every role of the server may connect to the database. To keep other teams out, its owner runs: REVOKE CONNECT, \
-             TEMPORARY ON DATABASE {database:?} FROM PUBLIC"
+             TEMPORARY ON DATABASE {} FROM PUBLIC", identifier(database)
         )
     })
-}
-
-/// Whether the database in `found` is still the one that was imported, according to its OID.
-///
-/// If the server has been replaced, this returns true, because OIDs differ between servers. That is safe: an administrator
-/// must approve a new server before Covenant uses it.
-pub fn is_still_imported(recorded: &ServerIdentity, found: &Catalog) -> bool {
-    let is_other_server = !recorded.system_identifier.is_empty()
-        && !found.server.is_empty()
-        && recorded.system_identifier != found.server;
-    is_other_server || found.database.as_ref().is_some_and(|database| database.oid == recorded.database_oid)
 }

@@ -1,7 +1,4 @@
-//! Decides the next provisioning step from an inspection of the server. No I/O and no clock.
-//!
-//! Covenant changes only what it owns, even if the server would permit more. It owns a role whose comment is the [`marker`]
-//! with the PostgreSQLDatabase's UID, and a database that belongs to such a role.
+//! Decides the next step in creating or dropping a database, from the verdicts of `ownership`. No I/O and no clock.
 
 mod drop;
 mod drop_report;
@@ -10,11 +7,11 @@ mod import;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use drop::marked_roles;
-pub use drop::{DropAction, DropCause, lost_marker, next_drop_action};
+pub use drop::{DropAction, DropCause};
+pub(crate) use drop::{drop_conflict, next_drop};
 pub use drop_report::{DropBlocker, DropBlockers, Remains};
-pub use ensure::{Blocker, Wanted, reassigned};
-pub(crate) use ensure::{Creation, Progress};
-pub use import::{import_faults, import_note, is_still_imported};
+pub use ensure::{Blocker, reassigned};
+pub(crate) use ensure::{Creation, next_creation};
+pub use import::{import_faults, import_note};
 
 pub use super::compat::provision::*;

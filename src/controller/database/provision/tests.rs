@@ -4,12 +4,18 @@
 
 use super::*;
 use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::ownership::{Claimant, Evidence, Predecessor, decide};
 use crate::controller::database::server::{Catalog, CatalogDatabase, CatalogRole};
 
 const UID: &str = "7";
 
-fn wanted() -> Wanted<'static> {
-    Wanted { uid: UID, database: "shop", role: "shop", ..Wanted::default() }
+fn shop() -> Claimant<'static> {
+    Claimant { uid: UID, database: "shop", owner: "shop", ..Claimant::default() }
+}
+
+fn next(claimant: Claimant<'_>, catalog: &Catalog) -> Result<Option<Creation>, Blocker> {
+    let gone = ["6", "7"].map(|uid| Predecessor { uid: uid.to_owned(), ..Predecessor::default() });
+    next_creation(&claimant, &decide(&Evidence { claimant, catalog, predecessors: &gone }))
 }
 
 fn role(comment: &str) -> Option<CatalogRole> {
@@ -46,7 +52,7 @@ fn evidence() -> ServerIdentity {
 
 #[test]
 fn provisioning_resumes_after_each_step() {
-    let credential = Progress { has_credential: true, ..Progress::default() };
+    let credential = Claimant { has_credential: true, ..shop() };
     let role_only = Catalog { database: None, ..whole() };
     let closed = Catalog {
         database: database("covenant:7").map(|found| CatalogDatabase { allows_connections: false, ..found }),
@@ -57,14 +63,14 @@ fn provisioning_resumes_after_each_step() {
         ..whole()
     };
     for (stored, found, action) in [
-        (Progress::default(), Catalog::default(), Some(Creation::StoreCredential)),
+        (shop(), Catalog::default(), Some(Creation::StoreCredential)),
         (credential, Catalog::default(), Some(Creation::CreateRole)),
         (credential, role_only, Some(Creation::CreateDatabase)),
         (credential, closed, Some(Creation::Open)),
         (credential, open_to_all, Some(Creation::Open)),
         (credential, whole(), None),
     ] {
-        assert_eq!(wanted().next_creation(&stored, &found), Ok(action), "{found:?}");
+        assert_eq!(next(stored, &found), Ok(action), "{found:?}");
     }
 }
 
@@ -83,7 +89,7 @@ fn foreign_roles_and_databases_are_not_changed() {
         Catalog { role: None, database: foreign(database("")), ..whole() },
     ] {
         for has_credential in [false, true] {
-            let next = wanted().next_creation(&Progress { has_credential, ..Progress::default() }, &found);
+            let next = next(Claimant { has_credential, ..shop() }, &found);
             assert!(matches!(next, Err(Blocker::Foreign(_))), "{found:?}: {next:?}");
         }
     }
@@ -92,8 +98,8 @@ fn foreign_roles_and_databases_are_not_changed() {
 #[test]
 fn verified_database_is_never_recreated() {
     let evidence = evidence();
-    let stored = Progress { has_credential: true, evidence: Some(&evidence) };
-    assert_eq!(wanted().next_creation(&stored, &whole()), Ok(None));
+    let stored = Claimant { has_credential: true, recorded: Some(&evidence), ..shop() };
+    assert_eq!(next(stored, &whole()), Ok(None));
     let half = database("covenant:7").map(|found| CatalogDatabase { is_half_dropped: true, ..found });
     for found in [
         Catalog::default(),
@@ -102,29 +108,29 @@ fn verified_database_is_never_recreated() {
         Catalog { database: half, ..whole() },
         Catalog { database: database("covenant:9"), ..whole() },
     ] {
-        let next = wanted().next_creation(&stored, &found);
+        let next = next(stored, &found);
         assert!(matches!(next, Err(Blocker::Lost(_))), "{found:?}: {next:?}");
     }
     let elsewhere = Catalog { server: "s2".to_owned(), ..Catalog::default() };
-    assert!(matches!(wanted().next_creation(&stored, &elsewhere), Err(Blocker::Lost(_))));
+    assert!(matches!(next(stored, &elsewhere), Err(Blocker::Lost(_))));
 }
 
 #[test]
 fn restored_database_is_adopted_and_closed_to_others() {
     let evidence = evidence();
-    let stored = Progress { has_credential: true, evidence: Some(&evidence) };
+    let stored = Claimant { has_credential: true, recorded: Some(&evidence), ..shop() };
     let restored = |is_public| Catalog {
         role: role("covenant:7").map(|found| CatalogRole { oid: 12, ..found }),
         database: database("covenant:7").map(|found| CatalogDatabase { oid: 23, is_public, ..found }),
         ..whole()
     };
-    assert_eq!(wanted().next_creation(&stored, &restored(true)), Ok(Some(Creation::Open)));
-    assert_eq!(wanted().next_creation(&stored, &restored(false)), Ok(None));
+    assert_eq!(next(stored, &restored(true)), Ok(Some(Creation::Open)));
+    assert_eq!(next(stored, &restored(false)), Ok(None));
     let opened_by_its_owner = Catalog {
         database: database("covenant:7").map(|found| CatalogDatabase { is_public: true, ..found }),
         ..whole()
     };
-    assert_eq!(wanted().next_creation(&stored, &opened_by_its_owner), Ok(None));
+    assert_eq!(next(stored, &opened_by_its_owner), Ok(None));
 }
 
 #[test]
@@ -140,12 +146,12 @@ fn a_login_that_an_administrator_has_closed_is_not_open() {
 
 #[test]
 fn takeover_needs_a_matching_former_uid() {
-    let restored = Wanted { uid: "8", former_uid: Some("7"), ..wanted() };
-    assert_eq!(restored.next_creation(&Progress::default(), &whole()), Ok(Some(Creation::TakeOver)));
+    let restored = Claimant { uid: "8", former_uid: Some("7"), ..shop() };
+    assert_eq!(next(restored, &whole()), Ok(Some(Creation::TakeOver)));
     let other_owner = Catalog { database: database("covenant:9"), ..whole() };
-    assert!(matches!(restored.next_creation(&Progress::default(), &other_owner), Err(Blocker::Foreign(_))));
-    let wrong = Wanted { former_uid: Some("6"), ..restored };
-    assert!(matches!(wrong.next_creation(&Progress::default(), &whole()), Err(Blocker::Foreign(_))));
+    assert!(matches!(next(restored, &other_owner), Err(Blocker::Foreign(_))));
+    let wrong = Claimant { former_uid: Some("6"), ..restored };
+    assert!(matches!(next(wrong, &whole()), Err(Blocker::Foreign(_))));
 }
 
 fn closed(comment: &str) -> Option<CatalogRole> {
@@ -244,17 +250,19 @@ fn import_reports_all_errors_at_once() {
 
 #[test]
 fn a_hand_back_creates_nothing() {
-    let wanted = Wanted { former_uid: Some("6"), ..wanted() };
+    let wanted = Claimant { former_uid: Some("6"), is_handed_back: true, ..shop() };
     for has_credential in [false, true] {
-        let stored = Progress { has_credential, ..Progress::default() };
+        let stored = Claimant { has_credential, ..wanted };
         for found in
             [Catalog::default(), Catalog { database: None, ..whole() }, Catalog { role: None, ..whole() }]
         {
-            assert!(matches!(wanted.next_for_hand_back(&stored, &found), Err(Blocker::Lost(_))), "{found:?}");
+            assert!(matches!(next(stored, &found), Err(Blocker::Lost(_))), "{found:?}");
         }
         let former_role = Catalog { role: role("covenant:6"), ..Catalog::default() };
-        assert_eq!(wanted.next_for_hand_back(&stored, &former_role), Ok(Some(Creation::TakeOver)));
+        for recorded in [None, Some(&evidence())] {
+            assert_eq!(next(Claimant { recorded, ..stored }, &former_role), Ok(Some(Creation::TakeOver)));
+        }
     }
-    let stored = Progress { has_credential: true, ..Progress::default() };
-    assert_eq!(wanted.next_for_hand_back(&stored, &whole()), Ok(None));
+    let stored = Claimant { has_credential: true, ..wanted };
+    assert_eq!(next(stored, &whole()), Ok(None));
 }

@@ -31,9 +31,10 @@ pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer
         blockers.extend(logins.blocker(Waiting::room_after(&blockers)));
     } else {
         let twin = twin_name(owner);
+        let (twin, renamed) = (identifier(&twin), identifier(&format!("old{twin}")));
         blockers.push(format!(
-            "The second login needs the name {twin:?}, which another role has. An administrator of the server drops that role, \
-             or renames it: ALTER ROLE {twin:?} RENAME TO \"old{twin}\";"
+            "The second login needs the name {twin}, which another role has. An administrator of the server drops that role, \
+             or renames it: ALTER ROLE {twin} RENAME TO {renamed};"
         ));
     }
     blockers

@@ -55,7 +55,7 @@ pub struct Catalog {
     pub server: String,
     /// The role with the name in `spec.loginRole`.
     pub role: Option<CatalogRole>,
-    /// The role with the name of the twin, the second login role. It may belong to someone else; see [`Self::own_twin`].
+    /// The role with the name of the twin, the second login role. It may belong to someone else.
     pub twin: Option<CatalogRole>,
     /// The database with the name in `spec.database`.
     pub database: Option<CatalogDatabase>,
@@ -66,29 +66,6 @@ pub struct Catalog {
 }
 
 impl Catalog {
-    /// Returns the twin (second login role) if it belongs to this database. It must have the same comment as the owner role.
-    pub fn own_twin(&self) -> Option<&CatalogRole> {
-        let marker = self.role.as_ref()?.comment.as_ref()?;
-        self.twin.as_ref().filter(|twin| twin.comment.as_ref() == Some(marker))
-    }
-
-    /// Whether the team is allowed to log in: the owner role or the second login role has LOGIN.
-    ///
-    /// Checking only the role in the stored credential is not enough. After a restore from backup, the other role may be the
-    /// enabled one.
-    pub fn is_open(&self, uses_twin: bool) -> bool {
-        let is_owner_open = self.role.as_ref().is_some_and(|role| role.can_login);
-        // If the second login role was in use and has been dropped, return true although no role has LOGIN. The owner role
-        // was disabled by a rotation, and not by an administrator who wanted to lock the team out.
-        is_owner_open || self.own_twin().map_or(uses_twin, |twin| twin.can_login)
-    }
-
-    /// Whether the database or one of its logins has a connection limit.
-    pub fn has_connection_limit(&self) -> bool {
-        self.database.as_ref().is_some_and(|database| database.has_connection_limit)
-            || self.role.iter().chain(self.own_twin()).any(|role| role.connection_limit.is_some())
-    }
-
     /// Returns the server's system identifier and the OIDs of the database and its role. A missing object gets the OID 0.
     pub fn identity(&self) -> ServerIdentity {
         ServerIdentity {

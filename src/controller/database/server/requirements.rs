@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{ServerInfo, marked_uid};
 use crate::api::conditions::InstanceReason;
+use crate::format::sql::identifier;
 
 /// `OLDEST` and `NEWEST` are the range of PostgreSQL major versions that Covenant is tested with.
 const OLDEST: i32 = 14;
@@ -36,8 +37,8 @@ pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
         .map(|(_, attribute)| *attribute)
         .collect();
     if !missing.is_empty() {
-        let (user, missing) = (&server.user, missing.join(" "));
-        let text = format!("the role {user:?} lacks permissions: ALTER ROLE {user:?} {missing}");
+        let (user, missing) = (identifier(&server.user), missing.join(" "));
+        let text = format!("the role {user} lacks permissions: ALTER ROLE {user} {missing}");
         errors.push((InstanceReason::RightsMissing, text));
     }
     errors
@@ -65,11 +66,11 @@ pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTre
     }
     if !unmanaged.is_empty() {
         notes.push(format!(
-            "the role {:?} may not manage {}: a superuser or the former administrator runs GRANT {} TO {:?} WITH ADMIN OPTION",
+            "the role {:?} may not manage {}: a superuser or the former administrator runs GRANT {} TO {} WITH ADMIN OPTION",
             server.user,
             listed(&mut unmanaged),
-            unmanaged.iter().take(NAMES).map(|name| format!("{name:?}")).collect::<Vec<_>>().join(", "),
-            server.user
+            unmanaged.iter().take(NAMES).map(|name| identifier(name)).collect::<Vec<_>>().join(", "),
+identifier(&server.user)
         ));
     }
     if !left.is_empty() {
@@ -80,7 +81,7 @@ pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTre
 
 fn listed(names: &mut [&str]) -> String {
     names.sort_unstable();
-    let shown: Vec<String> = names.iter().take(NAMES).map(|name| format!("{name:?}")).collect();
+    let shown: Vec<String> = names.iter().take(NAMES).map(|name| identifier(name)).collect();
     match names.len().saturating_sub(NAMES) {
         0 => shown.join(", "),
         more => format!("{} and {more} more", shown.join(", ")),

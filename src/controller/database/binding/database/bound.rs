@@ -161,7 +161,12 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     }
     let claimed = planner.claimed()?;
     let is_awaited = hand_back::waiting_tenant(planner).is_some();
-    let fields = planner.with_verification(on_record(database, tenant));
+    let mut fields = planner.with_verification(on_record(database, tenant));
+    // A take-over waits for this record, which a restore from backup may have erased.
+    if planner.context.observation == Observation::Clear && database.former_uid.is_some() && claimed.is_none()
+    {
+        fields.attempt.get_or_insert_with(|| planner.attempt());
+    }
     let ready = match claimed {
         Some(ready) if ready.reason == DatabaseReason::Conflict => ready,
         _ => {

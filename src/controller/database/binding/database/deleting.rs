@@ -28,7 +28,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         return if planner.has_referrers() { blocked(planner) } else { finalize(planner) };
     };
     let (tenant_state, release) = (planner.tenant_state(&tenant.uid), database.release_of(&tenant.uid));
-    let was_begun = database.status.attempt.is_some();
+    let was_begun = database.has_provisioning_record() && !database.is_import();
     match (tenant_state, release) {
         (TenantState::Deleting(_), Some(_)) => {
             let (phase, ready) = releasing(tenant, database);
@@ -99,11 +99,25 @@ fn finalize(planner: &Planner<'_>) -> Step {
     if database.has_started_drop() {
         return stopped(planner, step);
     }
-    if database.status.attempt.is_none() && !database.is_import() {
-        return step;
+    if !database.has_provisioning_record() && !database.is_import() {
+        if is_known_to_be_empty(planner) {
+            return step;
+        }
+        return step.with_event(EventReason::DatabaseRetained, texts::possibly_retained(database));
     }
     // The write that starts a drop and this one have the same precondition, so no drop can have changed anything.
     step.with_event(EventReason::DatabaseRetained, texts::retained(database))
+}
+
+/// Whether a Database without a record of provisioning cannot have lost that record in a restore from backup. A restore
+/// would have changed the UID of the Tenant that it was created for.
+fn is_known_to_be_empty(planner: &Planner<'_>) -> bool {
+    let database = planner.database;
+    let has_first_tenant =
+        planner.graph.tenant_of(database).is_some_and(|tenant| database.is_made_for(&tenant.metadata.uid));
+    let has_released_it = database.was_never_provisioned()
+        && database.tenant_ref.as_ref().is_some_and(|tenant| database.is_made_for(&tenant.uid));
+    database.credential_uid.is_none() && (has_first_tenant || has_released_it)
 }
 
 /// Returns `end` with the Event for a finished drop, if it has finished.

@@ -150,7 +150,7 @@ fn after_revocation(planner: &Planner<'_>, cluster: &ClusterView<'_>, duties: &D
     let Some(write) = step.as_write().filter(|write| write.name == StepName::RemoveDatabaseFinalizer) else {
         return step;
     };
-    let has_password = database.status.attempt.is_some() || database.status.identity.is_some();
+    let has_password = database.has_provisioning_record();
     let is_open = cluster.asks_for(Duty::Revoke)
         && !(duties.is_done(Duty::Revoke) && duties.is_done(Duty::SetPassword));
     if !is_open

@@ -237,13 +237,17 @@ impl<'a> Planner<'a> {
         }
     }
 
+    fn attempt(&self) -> Attempt {
+        Attempt { started_at: Some(time(self.now)) }
+    }
+
     /// Starts provisioning. First writes `status.attempt`, so that the status shows that objects may exist on the server.
     /// Once that is set, calls the backend.
     fn begin(&self, step: StepName, phase: DatabasePhase, fields: PostgreSQLDatabaseStatus) -> Step {
         if fields.attempt.is_some() {
             return Step::Act(Act::Provision);
         }
-        let attempt = Some(Attempt { started_at: Some(time(self.now)) });
+        let attempt = Some(self.attempt());
         let ready = Ready::no(DatabaseReason::Provisioning, texts::PROVISIONING);
         self.database.report(step, phase, PostgreSQLDatabaseStatus { attempt, ..fields }, ready, self.now)
     }

@@ -119,8 +119,12 @@ fn server_messages_are_sanitized() {
 fn deleted_import_is_reported_as_retained() {
     let step = plan_database(&alone(available().deleting()), now());
     assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "DatabaseRetained");
+}
+
+#[test]
+fn a_deleted_database_without_a_record_of_provisioning_says_that_data_may_stay() {
     let step = plan_database(&alone(unbound(made()).deleting()), now());
-    assert_eq!(write(&step).event, None, "nothing outside exists");
+    assert!(write(&step).event.as_ref().unwrap().message.ends_with("their data and passwords stay."));
 }
 
 #[test]

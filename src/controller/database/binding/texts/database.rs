@@ -127,13 +127,19 @@ pub(crate) fn not_dropped(database: &Database, kept_role: Option<&str>, kept_dat
     let Database { database: name, instance, .. } = database;
     let text = if kept_database {
         format!(
-            "The database \"{name}\" on PostgreSQLInstance \"{instance}\" was not dropped: it was created again, or has another owner."
+            "The database \"{name}\" on PostgreSQLInstance \"{instance}\" was not dropped: it was created again, has another \
+             owner, or was not taken over."
         )
     } else {
         format!("The database \"{name}\" is gone from PostgreSQLInstance \"{instance}\".")
     };
     match kept_role {
-        Some(role) => format!("{text} The role \"{role}\" was imported and stays there."),
+        Some(role) if database.is_import() => {
+            format!("{text} The role \"{role}\" was imported and stays there.")
+        }
+        Some(role) => format!(
+            "{text} The role \"{role}\" stays there with its password, because its comment does not name this PostgreSQLDatabase."
+        ),
         None => text,
     }
 }
@@ -339,5 +345,15 @@ pub(crate) fn retained(retained: &Database) -> String {
     format!(
         "The object is gone. Database \"{database}\" and role \"{login_role}\" on PostgreSQLInstance \"{instance}\" were \
          left as they are, with their credential."
+    )
+}
+
+/// The Event for a Database that is gone without a record of what it had on the server.
+pub(crate) fn possibly_retained(gone: &Database) -> String {
+    let Database { database, login_role, instance, .. } = gone;
+    format!(
+        "The object is gone, and nothing was dropped or revoked: its status shows no database that it has created or taken over. \
+         If PostgreSQLInstance \"{instance}\" has database \"{database}\" and role \"{login_role}\", as after a restore, their \
+         data and passwords stay."
     )
 }

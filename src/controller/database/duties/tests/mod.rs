@@ -13,6 +13,7 @@ use super::*;
 use crate::api::names;
 use crate::controller::database::binding::Object;
 use crate::controller::database::objects::{Database, Resource, Tenant};
+use crate::controller::database::ownership::{self, Evidence};
 use crate::controller::database::rotation::{Overlap, Rotation};
 use crate::controller::database::server::{Catalog, CatalogDatabase, CatalogRole};
 use crate::rules::Installation;
@@ -140,8 +141,10 @@ impl Case {
             Store::Lost => Ok(None),
             Store::Down => Err("sealed"),
         };
-        let server = ServerView { catalog: &self.catalog, stored, former_uid: None, results: &self.results };
-        list(&ClusterView::new(&self.database, self.tenant.as_ref(), self.scope, now), Server::Seen(&server))
+        let cluster = ClusterView::new(&self.database, self.tenant.as_ref(), self.scope, now);
+        let claimant = cluster.claimant(stored.ok().flatten());
+        let ownership = &ownership::decide(&Evidence { claimant, catalog: &self.catalog, predecessors: &[] });
+        list(&cluster, Server::Seen(&ServerView { ownership, stored, results: &self.results }))
     }
 
     fn next(&self) -> Option<Action> {

@@ -1,0 +1,107 @@
+//! Explains a verdict: what was compared, what differs, and what to check before overriding it.
+
+use super::{Claimant, Comparison, Doubt, Ownership, Role, Verdict};
+use crate::api::names::FORMER_UID_ANNOTATION;
+use crate::controller::database::server::{CatalogDatabase, marker};
+use crate::format::shell;
+use crate::format::sql::{identifier, literal};
+
+/// Both names become immutable once the controller starts to bind a Tenant.
+const OTHER_NAMES: &str = "choose other names (a PostgreSQLTenant must be recreated for that)";
+
+impl Ownership {
+    /// Why `role` is not changed, and what an administrator can do. `None` if it does not wait for an administrator.
+    pub(crate) fn conflict(&self, role: &Role, claimant: &Claimant<'_>) -> Option<String> {
+        let name = identifier(&role.name);
+        let (uid, finding) = match &role.verdict {
+            Verdict::Ours
+            | Verdict::AfterTakeOver
+            | Verdict::Absent
+            | Verdict::Undecided(Doubt::Unread(_)) => return None,
+            Verdict::Foreign(None) => {
+                return Some(format!(
+                    "a role {name} exists on the server and was not made for this PostgreSQLDatabase: {OTHER_NAMES}, or import \
+                     the database"
+                ));
+            }
+            Verdict::Foreign(Some(other)) => {
+                return Some(format!(
+                    "the role {name} belongs to the PostgreSQLDatabase {other}, which still exists, so it is not taken over"
+                ));
+            }
+            Verdict::Undecided(doubt @ (Doubt::MarkerLost | Doubt::Recreated)) => {
+                let finding = match doubt {
+                    Doubt::MarkerLost => "has lost the comment that says whose it is",
+                    _ => "was created again, without the comment that says whose it is",
+                };
+                return Some(format!(
+                    "the role {name} {finding}. Check who uses it. If it is meant for this PostgreSQLDatabase, an administrator \
+                     of the server runs: {}",
+                    self.marking(claimant)
+                ));
+            }
+            Verdict::Undecided(Doubt::NotRequested { uid, oids }) => {
+                (uid, format!("not this one; {}", oids.text()))
+            }
+            Verdict::Undecided(Doubt::StoredForAnother { uid, name }) => {
+                (uid, format!("which was named {name}"))
+            }
+            Verdict::Undecided(Doubt::Unproven { uid, oids }) => {
+                let refusal =
+                    if *oids == Comparison::Same { ", but the backed-up login is refused" } else { "" };
+                (uid, format!("which the backup does not know; {}{refusal}", oids.text()))
+            }
+        };
+        // The command comes before the alternative, which is cut off if the message has to fit into another.
+        let otherwise =
+            if claimant.has_existed() { String::new() } else { format!(" Otherwise {OTHER_NAMES}") };
+        Some(format!(
+            "the comment on the role {name} names the PostgreSQLDatabase with the UID {uid}, {finding}. Another team or cluster \
+             may use these names: check whose data the database has.{} If the data is for this one, take over its roles: \
+             kubectl annotate --overwrite pgdb {} {FORMER_UID_ANNOTATION}={} (needs the verb reopen).{otherwise}",
+            self.reopening_warning(claimant),
+            claimant.name,
+            shell::quote(uid),
+        ))
+    }
+
+    /// Any team may bind a free Database next, so taking over one with a twin counts as a re-opening.
+    const fn reopening_warning(&self, claimant: &Claimant<'_>) -> &'static str {
+        if claimant.is_free && self.twin.is_stray() {
+            " A take-over closes both logins and sets a new password, because any team may bind it next."
+        } else {
+            ""
+        }
+    }
+
+    /// The statements that give the Database's marker to all roles that may be its own.
+    pub(crate) fn marking(&self, claimant: &Claimant<'_>) -> String {
+        let marker = literal(&marker(claimant.uid));
+        let roles = self
+            .roles()
+            .filter(|role| matches!(role.verdict, Verdict::Undecided(_) | Verdict::AfterTakeOver));
+        let statements = roles.map(|role| format!("COMMENT ON ROLE {} IS {marker};", identifier(&role.name)));
+        statements.collect::<Vec<_>>().join(" ")
+    }
+
+    /// The message for a database that has the wanted name and another owner.
+    pub(crate) fn foreign_database(&self, found: &CatalogDatabase) -> String {
+        format!(
+            "a database {} exists on the server, belongs to the role {}, and was not made for this PostgreSQLDatabase: \
+             {OTHER_NAMES}, or import it",
+            identifier(&self.database.name),
+            identifier(&found.owner)
+        )
+    }
+}
+
+impl Comparison {
+    const fn text(self) -> &'static str {
+        match self {
+            Self::Same => "the server and the OIDs are the recorded ones",
+            Self::Different => "the server or the OIDs differ from the recorded ones",
+            Self::NotRecorded => "no stored OIDs can be compared",
+            Self::UnknownServer => "the OIDs prove nothing without the server's system identifier",
+        }
+    }
+}

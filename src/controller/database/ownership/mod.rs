@@ -1,0 +1,29 @@
+//! Decides whose a database and each of its roles are. No I/O and no clock.
+//!
+//! [`decide`] is the only code that reads ownership from markers and OIDs. The duties and the backend act on its answer,
+//! and `postgres` checks again inside the transaction that takes over or drops. Missing evidence is never a yes.
+//!
+//! A role is *ours* if its marker has the Database's UID, and a database is ours if that role owns it. A restore changes
+//! the UID, so the marker then names a *predecessor*. Its roles are taken over only if it is gone, and an administrator
+//! asks for it: `former-uid` names the predecessor, and a hand-back needs one of these proofs.
+//!
+//! - The marker has the UID that the Database had when it was backed up.
+//! - The predecessor's credential was stored for a Database of this name.
+//! - The backed-up credential has the server's system identifier and OIDs, and logs in.
+//!
+//! None counts if the predecessor's credential was stored for another name.
+#![cfg_attr(
+    not(feature = "controller"),
+    allow(dead_code, unused_imports, reason = "the backend uses the rest")
+)]
+
+mod decide;
+mod evidence;
+mod messages;
+#[cfg(test)]
+mod tests;
+mod verdict;
+
+pub(crate) use decide::decide;
+pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor};
+pub(crate) use verdict::{Comparison, Doubt, Entry, Ownership, Role, Verdict};

@@ -1,0 +1,139 @@
+//! The answer to whose a database and its roles are.
+
+use super::Inquiry;
+use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::server::{CatalogDatabase, CatalogRole};
+
+/// Whose a role or a database is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    /// It belongs to this Database. Only this verdict allows closing, changing or dropping it.
+    Ours,
+    /// It is ours once the take-over that an administrator has asked for is done.
+    AfterTakeOver,
+    /// It belongs to someone else: to the existing PostgreSQLDatabase of this name, if there is one.
+    Foreign(Option<String>),
+    /// Nothing on the server has its name.
+    Absent,
+    /// The evidence is missing, or contradicts itself.
+    Undecided(Doubt),
+}
+
+/// Why the evidence does not decide.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Doubt {
+    /// More evidence must be gathered first.
+    Unread(Inquiry),
+    /// The role is recorded as ours, but has no marker.
+    MarkerLost,
+    /// It has our name, but is not the one that was recorded.
+    Recreated,
+    /// The marker has another UID, and nobody has asked to take that one over.
+    NotRequested { uid: String, oids: Comparison },
+    /// The credential of the marked UID was stored for the Database `name`.
+    StoredForAnother { uid: String, name: String },
+    /// A hand-back has no proof for the marked UID. If the OIDs are the same, the password was refused.
+    Unproven { uid: String, oids: Comparison },
+}
+
+/// How the recorded system identifier and OIDs compare with the server's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Comparison {
+    Same,
+    Different,
+    NotRecorded,
+    /// A system identifier is empty. OIDs alone prove nothing, because all servers count from the same number.
+    UnknownServer,
+}
+
+/// One name on the server, what the catalog has under it, and whose that is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Entry<T> {
+    pub(crate) name: String,
+    pub(crate) found: Option<T>,
+    pub(crate) verdict: Verdict,
+}
+
+pub(crate) type Role = Entry<CatalogRole>;
+
+impl<T> Entry<T> {
+    /// The role or database, if it is ours.
+    pub(crate) fn ours(&self) -> Option<&T> {
+        self.found.as_ref().filter(|_| self.is_ours())
+    }
+
+    pub(crate) fn is_ours(&self) -> bool {
+        self.verdict == Verdict::Ours
+    }
+}
+
+impl Role {
+    /// Whether Covenant may have delivered a password of this role, but may not change the role.
+    pub(crate) const fn is_stray(&self) -> bool {
+        matches!(self.verdict, Verdict::AfterTakeOver | Verdict::Undecided(_) | Verdict::Foreign(Some(_)))
+    }
+
+    pub(crate) fn can_login(&self) -> bool {
+        self.found.as_ref().is_some_and(|role| role.can_login)
+    }
+
+    pub(crate) fn is_member_of_owner(&self) -> bool {
+        self.found.as_ref().is_some_and(|role| role.is_member_of_owner)
+    }
+}
+
+/// The verdicts on everything that has one of a Database's names.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Ownership {
+    pub(crate) database: Entry<CatalogDatabase>,
+    pub(crate) owner: Role,
+    pub(crate) twin: Role,
+    /// The database under the name that it gets during a drop.
+    pub(crate) renamed_database: Entry<CatalogDatabase>,
+    /// The owner under the name that it gets during a drop.
+    pub(crate) renamed_owner: Role,
+    /// The system identifier and the OIDs that the server has now.
+    pub(crate) identity: ServerIdentity,
+    /// Whether Covenant has logged in to this very database before. Not so for one that was just created or loaded.
+    pub(crate) is_recorded_database: bool,
+    /// The UID of the predecessor whose credential the Database gets, because it has none of its own.
+    pub(crate) inherits_from: Option<String>,
+    /// The evidence to gather before deciding again.
+    pub(crate) inquiry: Option<Inquiry>,
+}
+
+impl Ownership {
+    /// All roles, the owner first.
+    pub(crate) fn roles(&self) -> impl Iterator<Item = &Role> {
+        [&self.owner, &self.renamed_owner, &self.twin].into_iter()
+    }
+
+    pub(crate) fn our_roles(&self) -> impl Iterator<Item = &Role> {
+        self.roles().filter(|role| role.is_ours())
+    }
+
+    /// The role of this name, if it is ours.
+    pub(crate) fn our_role(&self, name: &str) -> Option<&CatalogRole> {
+        self.roles().find(|role| role.name == name)?.ours()
+    }
+
+    /// Whether one of our roles has LOGIN.
+    pub(crate) fn has_open_login(&self) -> bool {
+        self.our_roles().any(Role::can_login)
+    }
+
+    /// The [stray](Role::is_stray) roles that have LOGIN.
+    pub(crate) fn open_strays(&self) -> impl Iterator<Item = &Role> {
+        self.roles().filter(|role| role.is_stray() && role.can_login())
+    }
+
+    pub(crate) fn roles_to_take_over(&self) -> impl Iterator<Item = &Role> {
+        self.roles().filter(|role| role.verdict == Verdict::AfterTakeOver)
+    }
+
+    /// Whether the database or one of its logins has a connection limit.
+    pub(crate) fn has_connection_limit(&self) -> bool {
+        self.database.found.as_ref().is_some_and(|database| database.has_connection_limit)
+            || self.owner.found.iter().chain(self.twin.ours()).any(|role| role.connection_limit.is_some())
+    }
+}
