@@ -1,4 +1,4 @@
-//! Upgrade tests for the rotation state stored by the releases 54e7fb5 and 75db775. A rotation switches a Tenant's Secret
+//! Upgrade tests for the rotation state stored by the releases since 54e7fb5. A rotation switches a Tenant's Secret
 //! between the database's owner and a second login role, the *twin*. The Tenants in the namespace `shop` cover each stage:
 //!
 //! - `plain` has no `spec.rotation`.
@@ -57,10 +57,11 @@ fn assert_loads_unchanged(cluster: &Cluster, main: &PostgreSql) {
     let (secrets, passwords) = (cluster.secrets(), main.psql("postgres", verifiers).success());
     let controller =
         Controller::start_as(cluster.plane(), "covenant-controller", "opened", &["--leader-elect=false"]);
+    let delivered = secrets.values().filter(|data| data["port"].is_string()).count();
+    assert!(delivered >= TENANTS.len());
     let port = json!(STANDARD.encode(main.port.to_string()));
     eventually("every delivered Secret has the new port", || {
-        (cluster.secrets().values().filter(|data| data["port"] == port).count() == TENANTS.len())
-            .then_some(())
+        (cluster.secrets().values().filter(|data| data["port"] == port).count() == delivered).then_some(())
     });
     let is_done = |(stored, now): &(Value, Value)| {
         let is_bound = stored["kind"] == DATABASE && stored["status"]["phase"] == "Bound";
@@ -167,10 +168,23 @@ fn state_stored_by_54e7fb5_replays_no_request_and_still_rotates() {
 #[ignore = "slow"]
 fn state_stored_by_75db775_has_its_pending_request_carried_out() {
     let (cluster, main) = upgraded(include_str!("75db775.jsonl"), include_str!("75db775.sql"));
+    assert_pending_request_is_carried_out(&cluster, &main);
+}
+
+/// This release's state is that of 75db775, and a Tenant `reader` whose Secret names the database `plain`.
+#[test]
+#[ignore = "slow"]
+fn state_stored_by_703a365_keeps_its_reader_and_its_pending_request() {
+    let (cluster, main) = upgraded(include_str!("703a365.jsonl"), include_str!("703a365.sql"));
+    assert_pending_request_is_carried_out(&cluster, &main);
+    assert!(reads(&main, &cluster.delivered("reader"), "plain"));
+}
+
+fn assert_pending_request_is_carried_out(cluster: &Cluster, main: &PostgreSql) {
     let before = TENANTS.map(|tenant| cluster.delivered(tenant));
     let _controller =
         Controller::start_as(cluster.plane(), "covenant-controller", "pending", &["--leader-elect=false"]);
-    assert_reopening_ends_the_access(&cluster, &main);
+    assert_reopening_ends_the_access(cluster, main);
     cluster.kubectl(&["delete", "pod", "midway", "-n", "shop"]);
     cluster.until_tenant("midway", "rotated a second time", |found| {
         let status = &found["status"];
@@ -180,10 +194,10 @@ fn state_stored_by_75db775_has_its_pending_request_carried_out() {
     });
     for (tenant, old) in TENANTS.into_iter().zip(&before) {
         let new = cluster.delivered(tenant);
-        assert!(reads(&main, &new, tenant), "{tenant}");
+        assert!(reads(main, &new, tenant), "{tenant}");
         if tenant == "midway" {
             assert_eq!(new[0], "midway");
-            assert!(!reads(&main, old, tenant));
+            assert!(!reads(main, old, tenant));
         } else {
             assert!(new == *old, "{tenant} has another login");
         }
