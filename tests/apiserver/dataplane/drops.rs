@@ -19,7 +19,7 @@ fn world(id: &str) -> World {
 
 /// Waits until an Event about `database` contains `part` in its note. Ignores other Events, which may be left over from
 /// earlier tests.
-fn until_event(world: &World, database: &str, part: &str) {
+pub(super) fn until_event(world: &World, database: &str, part: &str) {
     eventually(part, || {
         let events = world.lab.events_in("default");
         events

@@ -17,6 +17,7 @@ mod observability;
 mod overlap;
 mod overlap_blocked;
 mod overlap_crashes;
+mod ownership;
 mod readiness;
 mod recipes;
 mod requests;

@@ -21,7 +21,7 @@ fn run_from_manual(world: &World, start: &str) {
 }
 
 /// Waits until these Tenants and all Databases ask for a hand-back, and requests it as the manual does.
-fn hand_back(world: &World, tenants: &[&str]) {
+pub(super) fn hand_back(world: &World, tenants: &[&str]) {
     let asks = |object: &Value| message(object).contains(&format!("{HAND_BACK_ANNOTATION}=now"));
     for tenant in tenants {
         world.lab.until(TENANT, tenant, "it asks for a hand-back", asks);
@@ -37,7 +37,7 @@ fn name(object: &Value) -> &str {
 }
 
 /// Stops the controller, and deletes every object that a backup would hold.
-fn lose_cluster(world: &World) {
+pub(super) fn lose_cluster(world: &World) {
     world.kill();
     lose(world, &back_up(world));
 }
@@ -53,7 +53,7 @@ fn verifiers(world: &World) -> String {
 }
 
 /// Deletes a Tenant, and waits until its Secret has been garbage collected.
-fn delete_with_secret(world: &World, tenant: &str) {
+pub(super) fn delete_with_secret(world: &World, tenant: &str) {
     let lab = &world.lab;
     lab.delete(TENANT, tenant);
     lab.until_gone(TENANT, tenant);
@@ -102,6 +102,33 @@ fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
     }
 }
 
+/// Earlier releases did not set `credential-uid`. The OIDs have changed too, as after loading a dump.
+#[test]
+#[ignore = "slow"]
+fn a_backup_of_an_earlier_release_needs_only_a_hand_back() {
+    let world = world("earlier");
+    tenant_with_row(&world, "shop", &new_database(), "Retain");
+    let (secret, mut backup) = (world.secret("shop"), back_up(&world));
+    for database in backup.iter_mut().filter(|object| object["kind"] == DATABASE) {
+        database["metadata"]["annotations"]
+            .as_object_mut()
+            .unwrap()
+            .remove(CREDENTIAL_UID_ANNOTATION)
+            .unwrap();
+    }
+    lose_cluster(&world);
+    world.sql(
+        "postgres",
+        "ALTER DATABASE shop RENAME TO dumped; CREATE DATABASE shop TEMPLATE dumped OWNER shop",
+    );
+    restore(&world, &backup);
+    world.start();
+    hand_back(&world, &["shop"]);
+    world.lab.until_reason(TENANT, "shop", "Ready");
+    assert!(world.secret("shop") == secret, "the Secret has changed");
+    assert_eq!(as_tenant(&world, "shop", "TABLE rows"), "shop");
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_second_restore_takes_no_foreign_or_outdated_credential() {
@@ -128,9 +155,11 @@ fn a_second_restore_takes_no_foreign_or_outdated_credential() {
     restore(&world, &backup);
     hand_back(&world, &tenants);
     lab.until_reason(TENANT, "shop", "Ready");
-    for (tenant, database) in [("changed", changed), ("edited", edited)] {
-        lab.until_reason(DATABASE, &database, "CredentialLost");
-        world.ask(DATABASE, &database, "rotate", "repair");
+    for (tenant, database, finding) in
+        [("changed", changed, "the backed-up login is refused"), ("edited", edited, "no stored OIDs")]
+    {
+        lab.follow(&world.until_says(DATABASE, &database, finding), "former-uid");
+        lab.follow(&message(&lab.until_reason(DATABASE, &database, "CredentialLost")), "annotate");
         lab.until_reason(TENANT, tenant, "Ready");
         assert_eq!(as_tenant(&world, tenant, "TABLE rows"), tenant);
     }

@@ -1,0 +1,232 @@
+//! After a restore, the names on the server may be another team's, and the markers may have a former UID. Covenant must
+//! change only what is proven to be the Database's own, and following its advice must be safe.
+
+use covenant::api::names::CONFIRMED_INSTANCE_ANNOTATION;
+use serde_json::{Value, json};
+
+use super::accidents::{back_up, restore, restore_status, tenant_with_row, world};
+use super::drops::until_event;
+use super::restores::{delete_with_secret, hand_back, lose_cluster};
+use super::team::rotating_database;
+use super::world::{World, majors, new_database};
+use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
+
+/// Everything about the server's roles and databases that Covenant could change.
+fn catalog(world: &World) -> String {
+    let roles = "SELECT a, shobj_description(oid, 'pg_authid') FROM pg_authid a ORDER BY oid";
+    world.sql(
+        "postgres",
+        &format!("{roles}; SELECT oid, datname, datdba, datallowconn, datacl FROM pg_database ORDER BY 1"),
+    )
+}
+
+fn replace_cluster(world: &World, backup: &[Value], with_status: bool) {
+    lose_cluster(world);
+    restore(world, backup);
+    if with_status {
+        restore_status(world, backup);
+    }
+    world.start();
+}
+
+/// Creates a Tenant that uses its twin, and returns its Secret.
+fn on_twin(world: &World, tenant: &str, spec: &Value) -> Value {
+    tenant_with_row(world, tenant, spec, "Retain");
+    world.ask(TENANT, tenant, "rotate", "1");
+    world.until_rotated(tenant, "1")
+}
+
+/// Returns the name of a Released Database whose twin is in use, and the Secret that its team had.
+fn released(world: &World, tenant: &str) -> (String, Value) {
+    let (secret, database) = (on_twin(world, tenant, &rotating_database()), world.database_of(tenant));
+    delete_with_secret(world, tenant);
+    world.lab.until_reason(DATABASE, &database, "Released");
+    (database, secret)
+}
+
+fn names_were_reused(with_status: bool) {
+    let world = world("reused");
+    let lab = &world.lab;
+    tenant_with_row(&world, "shop", &new_database(), "Delete");
+    let (database, backup) = (world.database_of("shop"), back_up(&world));
+    delete_with_secret(&world, "shop");
+    lab.until_gone(DATABASE, &database);
+    let names =
+        json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"}});
+    tenant_with_row(&world, "other", &names, "Retain");
+    let (others, before) = (world.secret("other"), catalog(&world));
+
+    replace_cluster(&world, &backup, with_status);
+    hand_back(&world, &["shop"]);
+    world.until_says(DATABASE, &database, "the OIDs differ from the recorded ones");
+    assert_eq!(ready(&lab.get(DATABASE, &database)).unwrap().1, "Conflict");
+    world.ask(DATABASE, &database, "rotate", "1");
+    world.until_says(DATABASE, &database, "the new password is not verified yet");
+    lab.until_gone(DATABASE, &world.drop_tenant("shop"));
+    until_event(
+        &world,
+        &database,
+        if with_status { "was not dropped" } else { "nothing was dropped or revoked" },
+    );
+    assert!(catalog(&world) == before, "the server was changed");
+    assert_eq!(world.sql_as(&others, "TABLE rows"), "other");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_without_status_leaves_another_teams_database_alone() {
+    names_were_reused(false);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_with_status_leaves_another_teams_database_alone() {
+    names_were_reused(true);
+}
+
+fn restored_database_is_revoked(with_status: bool) {
+    let world = world("revoked");
+    let lab = &world.lab;
+    let (database, leaked) = released(&world, "shop");
+    let (_session, before) = (world.session(&leaked, "shop", "SELECT 1"), catalog(&world));
+    replace_cluster(&world, &back_up(&world), with_status);
+    world.ask(DATABASE, &database, "revoke", "1");
+    if with_status {
+        lab.follow(
+            &world.until_says(DATABASE, &database, CONFIRMED_INSTANCE_ANNOTATION),
+            CONFIRMED_INSTANCE_ANNOTATION,
+        );
+    }
+    let advice = world.until_says(DATABASE, &database, "former-uid");
+    assert!(catalog(&world) == before, "the server was changed");
+
+    lab.follow(&advice, "former-uid");
+    lab.until(DATABASE, &database, "revoked", |found| found["status"]["revocation"] == "1");
+    assert!(!world.logs_in(&leaked));
+    assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_released_database_is_revoked_after_a_restore_without_status() {
+    restored_database_is_revoked(false);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_released_database_is_revoked_after_a_restore_with_status() {
+    restored_database_is_revoked(true);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
+    let world = World::new("stray", majors()[0]);
+    let lab = &world.lab;
+    world.tenant("shop", &rotating_database());
+    let database = world.database_of("shop");
+    for (request, accident, remedy) in [
+        ("1", "COMMENT ON ROLE _shop IS 'covenant:earlier'", "former-uid=earlier"),
+        ("2", "COMMENT ON ROLE _shop IS 'covenant:apart'; REVOKE shop FROM _shop", "former-uid=apart"),
+        ("3", "COMMENT ON ROLE _shop IS NULL", "COMMENT ON ROLE"),
+        ("4", "COMMENT ON ROLE _shop IS NULL; COMMENT ON ROLE shop IS NULL", "COMMENT ON ROLE"),
+    ] {
+        world.ask(TENANT, "shop", "rotate", request);
+        let leaked = world.until_rotated("shop", request);
+        let _session = world.session(&leaked, "shop", "SELECT 1");
+        world.sql("postgres", accident);
+        world.ask(TENANT, "shop", "revoke", request);
+        world.until_says(DATABASE, &database, "the revocation is not done");
+        let advice = world.until_says(DATABASE, &database, remedy);
+        world.until_says(TENANT, "shop", "the revocation is not done");
+        assert_ne!(lab.get(TENANT, "shop")["status"]["login"]["revoked"], request);
+        assert_eq!([world.open_logins(), world.sessions()], ["_shop", "1"], "{accident}");
+        let is_owner_open =
+            world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'") == "t";
+        assert_eq!(is_owner_open, request == "4", "only what is ours is closed, and at once");
+
+        if remedy.starts_with("COMMENT") {
+            world.follow_sql("postgres", &advice, remedy);
+        } else {
+            lab.follow(&advice, remedy);
+        }
+        lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == request);
+        assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"], "{accident}");
+        assert!(world.logs_in(&world.secret("shop")));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
+    let world = world("reopened");
+    let lab = &world.lab;
+    let [(taken, _), (left, secret)] = ["taken", "left"].map(|tenant| released(&world, tenant));
+    let former = uid(&lab.get(DATABASE, &taken));
+    replace_cluster(&world, &back_up(&world), false);
+    world.ask(DATABASE, &taken, "former-uid", &former);
+    lab.until(DATABASE, &taken, "taken over", |found| !found["status"]["identity"].is_null());
+    for (database, reason) in [(&taken, "Available"), (&left, "Conflict")] {
+        lab.follow(&world.until_says(DATABASE, database, "To re-open it"), "kubectl patch");
+        lab.until_reason(DATABASE, database, reason);
+        lab.patch(DATABASE, database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+        lab.delete(DATABASE, database);
+        lab.until_gone(DATABASE, database);
+    }
+    assert_eq!([world.count("taken"), world.count("_taken")], [(0, 0); 2]);
+    until_event(&world, &left, "their data and passwords stay");
+    assert_eq!(world.sql_as(&secret, "TABLE rows"), "left");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed() {
+    let world = world("git");
+    let lab = &world.lab;
+    let spec = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
+    let claim = json!({"databaseRef": {"name": "orders"}, "rotation": {"minOverlap": "0s"}});
+    lab.create(DATABASE, "orders", &spec);
+    let before = on_twin(&world, "shop", &claim);
+    let mut backup = back_up(&world);
+    backup.retain(|object| object["kind"] == "Secret" || object["kind"] == INSTANCE);
+    replace_cluster(&world, &backup, false);
+    lab.create(DATABASE, "orders", &spec);
+    let advice = world.until_says(DATABASE, "orders", "closes both logins and sets a new password");
+    assert!(world.logs_in(&before));
+
+    lab.follow(&advice, "former-uid");
+    lab.until_reason(DATABASE, "orders", "Available");
+    assert!(!world.logs_in(&before));
+    assert_eq!(world.sql_as(&world.tenant("shop", &claim), "TABLE rows"), "shop");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_lost_database_starts_empty_after_a_restore_with_status() {
+    let world = world("start-empty");
+    let lab = &world.lab;
+    on_twin(&world, "shop", &rotating_database());
+    let (database, backup) = (world.database_of("shop"), back_up(&world));
+    world.sql("postgres", "DROP DATABASE shop WITH (FORCE)");
+    replace_cluster(&world, &backup, true);
+    hand_back(&world, &["shop"]);
+    assert!(message(&lab.until_reason(DATABASE, &database, "DatabaseLost")).contains("To start empty"));
+    world.until_says(TENANT, "shop", "To start empty");
+
+    lab.until_gone(DATABASE, &world.drop_tenant("shop"));
+    assert_eq!([world.count("shop"), world.count("_shop")], [(0, 0); 2]);
+    assert!(world.logs_in(&world.tenant("shop", &new_database())));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_role_name_with_a_quote_and_a_backslash_stays_a_name_in_the_advice() {
+    let world = world("quoted");
+    world.tenant("shop", &new_database());
+    let own = uid(&world.lab.get(DATABASE, &world.database_of("shop")));
+    world.sql("postgres", &format!(r#"CREATE ROLE "a""b\c"; COMMENT ON ROLE "a""b\c" IS 'covenant:{own}'"#));
+    world.restart_with(Vec::new());
+    world.follow_sql("postgres", &world.until_says(INSTANCE, "main", "GRANT"), "GRANT");
+    let is_member = format!(r#"SELECT pg_has_role('{}', 'a"b\c', 'MEMBER')"#, world.server.administrator);
+    assert_eq!(world.sql("postgres", &is_member), "t");
+}
