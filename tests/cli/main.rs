@@ -25,6 +25,7 @@ mod recipes;
 mod reference;
 mod roots;
 mod scan;
+mod scan_checks;
 mod scan_references;
 mod scan_values;
 mod startup;

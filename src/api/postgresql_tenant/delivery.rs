@@ -100,3 +100,22 @@ pub fn segments(mut value: &str) -> Vec<Segment<'_>> {
 pub fn placeholders() -> impl Iterator<Item = &'static str> {
     STANDARD_KEYS.into_iter().chain([ENCODED_USERNAME, ENCODED_PASSWORD, OWNER])
 }
+
+impl DeliverySpec {
+    /// Whether these keys of the Secret hold the password, but not the user name. `None` stands for the whole Secret, as with
+    /// `envFrom`. The application is then assumed to read `delivery.keys`.
+    pub(crate) fn gives_only_password<'a>(
+        &self,
+        keys: impl Iterator<Item = Option<&'a str>> + Clone,
+    ) -> bool {
+        let has = |placeholders: [&str; 3]| {
+            let is_wanted = |segment: Segment<'_>| matches!(segment, Segment::Placeholder(name) if placeholders.contains(&name));
+            let uses = |template: &String| segments(template).into_iter().any(is_wanted);
+            keys.clone().any(|key| match key {
+                Some(key) => self.keys.get(key).map_or_else(|| placeholders.contains(&key), uses),
+                None => self.keys.values().any(uses),
+            })
+        };
+        has(["password", ENCODED_PASSWORD, "uri"]) && !has(["username", ENCODED_USERNAME, "uri"])
+    }
+}

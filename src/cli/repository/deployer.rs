@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::deployment::{Deployment, Origin, Origins, Reader, describe};
+use super::deployment::{Deployment, Origin, Origins, Reader, describe, sibling};
 use super::kustomize::Build;
 use super::loader::Loader;
-use super::problem::Problem;
+use super::problem::{Problem, ProblemKind};
 use super::resource::Resource;
 use super::{argo, flux};
 
@@ -41,6 +41,21 @@ pub fn deployers(
 }
 
 impl Deployer {
+    /// Whether skipped `replacements` in `holder` may change the object, or the ConfigMaps and Secrets with its settings.
+    pub fn is_replaceable(&self, holder: &Build) -> bool {
+        if !holder.problems.iter().any(|problem| problem.kind == ProblemKind::Replacements) {
+            return false;
+        }
+        let node = &self.object.node;
+        let references = node
+            .items_at(&["spec", "postBuild", "substituteFrom"])
+            .iter()
+            .chain(node.items_at(&["spec", "valuesFrom"]));
+        let mut sources =
+            references.filter_map(|reference| sibling(reference, &self.object, &holder.resources));
+        self.position.is_none() || self.object.is_replaceable || sources.any(|source| source.is_replaceable)
+    }
+
     pub fn among(objects: &[Resource]) -> impl Iterator<Item = Self> {
         let deployers =
             objects.iter().zip(0..).filter(|(it, _)| argo::is_application(it) || flux::is_deployer(it));

@@ -3,13 +3,26 @@
 use std::collections::{BTreeSet, HashMap};
 
 use super::graph::sources_first;
-use super::root::Root;
+use super::problem::ProblemKind::{self, Replacements};
+use super::root::{Lineage, Root};
 use crate::rules::scan::unknown::Unknowns;
 
 /// Fills in `unknowns` and `entries` of each root.
 pub fn inherit(roots: &mut [Root]) {
-    let children = children(roots);
-    let mut unknowns: Vec<_> = roots.iter().map(own_unknowns).collect();
+    let mut unknowns: Vec<_> =
+        roots.iter().map(|root| own_unknowns(root, |kind| kind != Replacements)).collect();
+    // `replacements` change only the objects of their own kustomization, so they pass only to what those objects deploy.
+    let replacements: Vec<_> =
+        roots.iter().map(|root| own_unknowns(root, |kind| kind == Replacements)).collect();
+    for (children, replacements) in children(roots, |lineage| &lineage.replaceable).iter().zip(&replacements)
+    {
+        for child in children {
+            if let Some(unknowns) = unknowns.get_mut(*child) {
+                unknowns.extend(replacements);
+            }
+        }
+    }
+    let children = children(roots, |lineage| &lineage.deploys);
     let mut entries = vec![BTreeSet::new(); roots.len()];
     let order = sources_first(&children);
     let mut is_settled = false;
@@ -36,27 +49,28 @@ pub fn inherit(roots: &mut [Root]) {
         }
     }
     for (root, (unknowns, entries)) in roots.iter_mut().zip(unknowns.into_iter().zip(entries)) {
-        root.unknowns = unknowns;
+        root.unknowns = own_unknowns(root, |kind| kind == Replacements);
+        root.unknowns.extend(&unknowns);
         root.entries = entries.into_iter().collect();
     }
 }
 
-/// For each root, the indices of the other roots that it deploys.
-fn children(roots: &[Root]) -> Vec<Vec<usize>> {
+/// For each root, the indices of the other roots that consist of its deployed `units`.
+fn children(roots: &[Root], units: fn(&Lineage) -> &[usize]) -> Vec<Vec<usize>> {
     let mut by_unit = HashMap::new();
     for (index, root) in roots.iter().enumerate() {
         by_unit.extend(root.lineage.units.iter().map(|unit| (*unit, index)));
     }
     let of_root = |(index, root): (usize, &Root)| {
-        let deployed = root.lineage.deploys.iter().filter_map(|unit| by_unit.get(unit).copied());
+        let deployed = units(&root.lineage).iter().filter_map(|unit| by_unit.get(unit).copied());
         deployed.filter(|child| *child != index).collect()
     };
     roots.iter().enumerate().map(of_root).collect()
 }
 
-fn own_unknowns(root: &Root) -> Unknowns {
+fn own_unknowns(root: &Root, is_wanted: fn(ProblemKind) -> bool) -> Unknowns {
     let mut unknowns = Unknowns::default();
-    for problem in &root.problems {
+    for problem in root.problems.iter().filter(|problem| is_wanted(problem.kind)) {
         for unknown in problem.kind.unknown(root.is_kustomized, root.is_broken) {
             unknowns.insert(*unknown, &problem.cause());
         }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use crate::cli::input::object::Object;
 use crate::cli::input::yaml::{Node, RepeatedKey, Tree};
-use crate::rules::scan::handling::Handling;
+use crate::rules::scan::handling::{Handling, Substitution};
 
 /// The built-in kinds that are cluster-scoped. Like kustomize, we assume that every custom kind is namespaced.
 const CLUSTER_SCOPED: [&str; 23] = [
@@ -60,11 +60,22 @@ pub struct Resource {
     pub history: Rc<History>,
     pub repeated: Vec<RepeatedKey>,
     pub handling: Handling,
+    pub substitution: Option<Rc<Substitution>>,
+    /// Whether the object has passed through a kustomization with `replacements`, which are not applied.
+    pub is_replaceable: bool,
 }
 
 impl Resource {
     pub fn new(Tree { node, repeated }: Tree) -> Self {
-        Self { node, needs_hash: false, history: Rc::default(), repeated, handling: Handling::default() }
+        Self {
+            node,
+            needs_hash: false,
+            history: Rc::default(),
+            repeated,
+            handling: Handling::default(),
+            substitution: None,
+            is_replaceable: false,
+        }
     }
 
     /// Wraps an object that was produced by a generator instead of parsed from a file.

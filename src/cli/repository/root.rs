@@ -10,7 +10,7 @@ use super::problem::Problem;
 use super::resource::Resource;
 use crate::cli::exit::Failure;
 use crate::cli::input::object::Object;
-use crate::rules::scan::handling::Handling;
+use crate::rules::scan::handling::{Handling, Substitution};
 use crate::rules::scan::roots::Deployer;
 use crate::rules::scan::unknown::Unknowns;
 
@@ -92,6 +92,8 @@ pub struct Lineage {
     pub units: Vec<usize>,
     /// The builds that the root's Flux and Argo CD objects deploy.
     pub deploys: Vec<usize>,
+    /// Those of `deploys` whose deployer the skipped `replacements` of the root may change.
+    pub replaceable: Vec<usize>,
 }
 
 impl Root {
@@ -101,9 +103,11 @@ impl Root {
     }
 
     /// Returns how Flux treats each of [`Self::objects`]. Nothing is known if a skipped step may change its Kustomization.
-    pub(crate) fn handling(&self) -> impl Iterator<Item = Handling> + '_ {
+    pub(crate) fn handling(&self) -> impl Iterator<Item = (Handling, Option<&Substitution>)> + '_ {
         let is_known = !self.unknowns.may_change_objects();
-        self.resources.iter().map(move |it| if is_known { it.handling } else { Handling::default() })
+        self.resources.iter().map(move |it| {
+            if is_known { (it.handling, it.substitution.as_deref()) } else { (Handling::default(), None) }
+        })
     }
 
     /// Returns the objects that may have been left out of this build by mistake. Their files share a folder with this

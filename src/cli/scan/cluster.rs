@@ -187,6 +187,7 @@ impl<'a> ClusterReader<'a> {
                 let estate = &mut self.indexer.estate;
                 if metadata.labels.get(names::MANAGED_BY_LABEL).is_some_and(|it| it == names::MANAGED_BY) {
                     estate.facts.cluster.reserved.insert(name.clone());
+                    estate.facts.tenants.delivered.insert(name.clone());
                 }
                 estate.add_managed_fields(&name, &metadata.managed_fields);
                 estate.add_listed(name);

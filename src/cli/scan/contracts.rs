@@ -53,6 +53,12 @@ pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
                 first_of(contract.implausible_keys.iter().map(|key| quote_bounded(key)), 6),
             ));
         }
+        for (workload, why) in &contract.omitted_workloads {
+            tell(format!(
+                "contract {} does not list {workload}, because {why}",
+                quote_bounded(&contract.name.name)
+            ));
+        }
         text += "---\n";
         text += &serde_saphyr::to_string(&manifest).map_err(Failure::internal)?;
     }

@@ -13,9 +13,10 @@ use crate::cli::report::{Entry, Finding};
 use crate::cli::secret;
 use crate::rules::facts::SecretFacts;
 use crate::rules::scan::collect::Facts;
-use crate::rules::scan::handling::{Deployment, Handling};
+use crate::rules::scan::handling::Deployment;
 use crate::rules::scan::makers::Maker;
-use crate::rules::scan::{Estate, ObjectRef, SecretName, Settings, Use};
+use crate::rules::scan::roots::Unlisted;
+use crate::rules::scan::{self, Estate, ObjectRef, SecretName, Settings, Use};
 
 /// Indexes which objects use and create Secrets, and where they are in the input.
 #[derive(Default)]
@@ -51,6 +52,8 @@ pub struct Source {
     /// Where the object mentions each Secret and key. `(name, key)` is its first reference to that key, and `(name, "")` is
     /// its first reference to that Secret. `("", key)` is where the object itself defines that key.
     places: HashMap<(String, String), Place>,
+    /// The positions of other fields that a finding may point to, by JSON pointer.
+    fields: BTreeMap<String, Place>,
 }
 
 impl Indexer {
@@ -62,7 +65,7 @@ impl Indexer {
     /// Adds one YAML document, or one item of a `List`.
     pub fn add(&mut self, item: Item) {
         match item {
-            Item::Object(object) => self.add_object(object, Handling::default(), ""),
+            Item::Object(object) => self.add_object(object, Deployment::default()),
             Item::Broken(place, problem) => self.entries.push(Entry::unreadable(&place, &problem)),
             Item::UnreadableFile(place, problem) => {
                 self.diagnostics.push(format!("{}: {problem}", place.file_and_line()));
@@ -80,17 +83,17 @@ impl Indexer {
 
     /// Returns the Secrets that `object` would create if it were applied. `object` is in a file that no kustomization
     /// includes.
-    pub fn unlisted_makers(&mut self, object: &Object) -> Vec<Maker> {
-        // Ignore an unencrypted Secret here. It is usually an example that someone fills in and applies by hand.
-        if object.kind() == "Secret" && secret::encrypted_keys(object).is_none() {
-            return Vec::new();
-        }
+    pub fn unlisted_makers(&mut self, object: &Object) -> Vec<Unlisted> {
+        let is_plain = object.kind() == "Secret" && secret::encrypted_keys(object).is_none();
         let reference = self.reference(&object.value);
         let makers = Maker::of_object(&object.value, &reference);
         if !makers.is_empty() {
             self.sources.insert(reference.id, Source::new(object, &[]));
         }
         makers
+            .into_iter()
+            .map(|maker| Unlisted { maker, file: object.place.file.to_string(), is_plain })
+            .collect()
     }
 
     /// Collects the objects of a root that does not build. They show what the root may make and use, and are not checked.
@@ -106,8 +109,8 @@ impl Indexer {
         facts
     }
 
-    /// Adds an object that the deployer `by` applies in the way that `handling` describes.
-    pub fn add_object(&mut self, mut object: Object, handling: Handling, by: &str) {
+    /// Adds an object that is applied in the way that `deployment` describes.
+    pub fn add_object(&mut self, mut object: Object, deployment: Deployment<'_>) {
         parse_helm_values(&mut object);
         let reference = self.reference(&object.value);
         let is_secret = (object.api_version(), object.kind()) == ("v1", "Secret");
@@ -115,7 +118,7 @@ impl Indexer {
             self.add_secret(&object, &reference);
         }
         let is_encrypted = is_secret && secret::encrypted_keys(&object).is_some();
-        self.index(&object, &reference, Some(Deployment { by, handling, is_encrypted }));
+        self.index(&object, &reference, Some(Deployment { is_encrypted, ..deployment }));
     }
 
     /// Adds an object of a chart that nothing deploys. The values of its Secrets are meant to be replaced, so they may be
@@ -138,10 +141,11 @@ impl Indexer {
         let is_relevant = self.estate.add_deployed(&object.value, reference, deployment);
         // Record the position of every object, even one that seems unrelated to Secrets. The scan may later guess that the
         // object creates a Secret, and then needs its position for the report.
-        self.sources.insert(
-            reference.id,
-            Source::new(object, self.estate.facts.users.uses_of(&object.value, reference)),
-        );
+        let mut source = Source::new(object, self.estate.facts.users.uses_of(&object.value, reference));
+        for field in self.estate.fields_to_locate(&object.value, reference) {
+            source.fields.insert(field.to_owned(), object.place_of(scan::steps(field).into_iter().flatten()));
+        }
+        self.sources.insert(reference.id, source);
         if let Some(finding) =
             misspelled_fact(object).filter(|_| self.estate.pod_templates() == pod_templates)
         {
@@ -212,7 +216,18 @@ impl Source {
                 places.entry(id).or_insert_with(|| object.place_of(path));
             }
         }
-        Self { place: object.place.clone(), has_namespace: object.namespace().is_some(), places }
+        Self {
+            place: object.place.clone(),
+            has_namespace: object.namespace().is_some(),
+            places,
+            fields: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the file position to show for a finding at this object.
+    pub fn place_of_finding(&self, finding: &scan::Finding) -> &Place {
+        let of_field = finding.field.as_ref().and_then(|field| self.fields.get(field));
+        of_field.unwrap_or_else(|| self.place_of(finding.secret.as_ref(), finding.key.as_deref()))
     }
 
     /// Returns the file position to show for a finding about `secret` and `key`. The position may be in a kustomize patch.

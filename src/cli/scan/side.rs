@@ -18,6 +18,7 @@ use crate::cli::repository::{self, Problem, ProblemKind, Repository};
 use crate::cli::secret;
 use crate::go::quote::visible;
 use crate::rules::finding::Severity;
+use crate::rules::scan::handling::Deployment;
 use crate::rules::scan::roots::{Deployer, Inventory, Role, Root, Roots};
 use crate::rules::scan::unknown::Unknowns;
 use crate::rules::scan::{Estate, Settings};
@@ -209,7 +210,7 @@ impl<'a> SideReader<'a> {
         let mut unbuilt = None;
         if !root.is_broken {
             let by = root.deployers.first().map(|deployer| visible(&deployer.object)).unwrap_or_default();
-            for (mut object, handling) in root.objects().zip(root.handling()) {
+            for (mut object, (handling, substitution)) in root.objects().zip(root.handling()) {
                 if !self.settings.is_complete {
                     secret::encode_placeholders(&mut object);
                 }
@@ -217,7 +218,10 @@ impl<'a> SideReader<'a> {
                 if root.variant_of.is_some() {
                     self.indexer.add_sample(object);
                 } else {
-                    self.indexer.add_object(object, handling, &by);
+                    self.indexer.add_object(
+                        object,
+                        Deployment { by: &by, handling, substitution, ..Deployment::default() },
+                    );
                 }
             }
         } else if self.joined_for.is_none() {
@@ -226,11 +230,8 @@ impl<'a> SideReader<'a> {
             unbuilt = Some(Box::new(self.indexer.unbuilt(root.objects())));
         }
         // Find the files that would create a Secret, but that no kustomization lists.
-        let mut unlisted = Vec::new();
-        for object in root.unlisted_objects() {
-            let makers = self.indexer.unlisted_makers(&object);
-            unlisted.extend(makers.into_iter().map(|maker| (maker, object.place.file.to_string())));
-        }
+        let unlisted =
+            root.unlisted_objects().flat_map(|object| self.indexer.unlisted_makers(&object)).collect();
         self.close(Root {
             id,
             assumes_namespace: root.may_get_namespace(),

@@ -86,7 +86,7 @@ fn list_makers(server: &Server, namespace: &str) -> Vec<Value> {
 fn failure_of(maker: &Value, namespace: &str) -> Option<String> {
     let reference = ObjectRef::new(maker, namespace, 0);
     let mut failures = Failures::default();
-    failures.add(maker, &reference);
+    failures.add(maker, &reference, None);
     Some(format!("{reference} reports a failure: {}", failures.cause(&reference)?))
 }
 

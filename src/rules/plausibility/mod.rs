@@ -55,6 +55,12 @@ pub(crate) enum Implausible {
     Unparsable,
     /// The value was base64-encoded twice. Only `covenant scan` reports this.
     EncodedTwice,
+    /// The value is binary, and is used as a variable. Contracts report this with the workload instead.
+    NotText,
+    /// A pull Secret names a registry without credentials. Only `covenant scan` reports this.
+    NoLogin,
+    /// An OpenSSH private key does not end in a line break. Only `covenant scan` reports this.
+    TruncatedSshKey,
 }
 
 impl Implausible {
@@ -67,6 +73,11 @@ impl Implausible {
             Self::BrokenUrl => "is a URL whose password is not percent-encoded",
             Self::Unparsable => "has no certificate in PEM, or one that cannot be parsed",
             Self::EncodedTwice => "is encoded with base64 twice",
+            Self::NotText => "is not UTF-8 text",
+            Self::NoLogin => "names a registry, but has no login",
+            Self::TruncatedSshKey => {
+                "is an OpenSSH private key without its last line break, which ssh refuses"
+            }
             Self::Expired => "has expired",
             Self::Mismatched => "does not belong to the first certificate in \"tls.crt\"",
         }
@@ -84,6 +95,13 @@ impl Implausible {
             }
             Self::Unparsable => "store the whole certificate, with its line breaks",
             Self::EncodedTwice => ENCODE_ONCE,
+            Self::NotText => {
+                "some kubelets then cannot start the container. Put plain text under stringData, or mount binary data"
+            }
+            Self::NoLogin => {
+                "Docker may have kept the login in its credsStore; use kubectl create secret docker-registry"
+            }
+            Self::TruncatedSshKey => "in YAML, write | instead of |-; with kubectl, use --from-file",
             Self::Expired => "renew the certificate",
             Self::Mismatched => "store the matching key, and put the server's own certificate first",
         }

@@ -17,7 +17,7 @@ use crate::api::secret_contract::{
     limits,
 };
 use crate::format::secret_key;
-use crate::rules::facts::{ContractFacts, Lookup};
+use crate::rules::facts::{ContractFacts, Lookup, WorkloadFacts};
 use crate::rules::secret_contract::state::{Report, Settings};
 use crate::rules::{self, Installation};
 
@@ -33,6 +33,8 @@ pub struct Contract {
     /// The keys whose values would fail `policy.requirePlausibleValues`. If there are any, the spec does not set that
     /// policy.
     pub implausible_keys: Vec<String>,
+    /// The workloads that use these keys but are not in `workloadRefs`, each with the reason.
+    pub omitted_workloads: Vec<(ObjectRef, String)>,
 }
 
 /// Maps each Secret key that a container uses to whether the key is required.
@@ -50,34 +52,48 @@ pub(super) fn generate(existing: &BTreeSet<SecretName>, rows: &[Row<'_>]) -> Vec
     for row in rows.iter().filter(|row| row.is_required() && !is_denied(row)) {
         let specs = specs(row);
         let is_alone = specs.len() == 1;
-        for (user, spec) in specs {
+        for (user, spec, omitted_workloads) in specs {
             let secret = &row.secret.name;
             let wanted = if is_alone { secret.clone() } else { format!("{secret}-{}", user.object.name) };
             let name = free_name(&row.secret.namespace, &wanted, &taken);
             if is_admitted(&name, &spec) {
                 taken.insert(name.clone());
                 let implausible_keys = implausible_keys(row, &spec.required_keys);
-                contracts.push(Contract { name, user: user.object.clone(), spec, implausible_keys });
+                contracts.push(Contract {
+                    name,
+                    user: user.object.clone(),
+                    spec,
+                    implausible_keys,
+                    omitted_workloads,
+                });
             }
         }
     }
     contracts
 }
 
-fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec)> {
+/// The workloads that a contract does not list, each with the reason.
+type Omitted = Vec<(ObjectRef, String)>;
+
+fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
     let mut specs = Vec::new();
     for ((keys, pulls), consumers) in consumers(row) {
         let base = spec(row, &keys);
-        let named =
-            consumers.iter().filter_map(|consumer| Some((consumer.0, reference(&base, consumer, pulls)?)));
-        let named: Vec<_> = named.collect();
+        let (mut named, mut omitted) = (Vec::new(), Vec::new());
+        for consumer @ (user, _) in &consumers {
+            let Some(workload) = &user.workload else { continue };
+            match reference(&base, consumer, workload, pulls) {
+                Ok(reference) => named.push((*user, reference)),
+                Err(why) => omitted.push((user.object.clone(), why)),
+            }
+        }
         for part in named.chunks(limits::WORKLOADS) {
             let mut spec = base.clone();
             spec.workload_refs = part.iter().map(|(_, reference)| reference.clone()).collect();
             spec.policy.get_or_insert_default().require_workload_reference = Some(true);
-            specs.extend(part.first().map(|(user, _)| (*user, spec)));
+            specs.extend(part.first().map(|(user, _)| (*user, spec, std::mem::take(&mut omitted))));
         }
-        specs.extend(consumers.first().filter(|_| named.is_empty()).map(|(user, _)| (*user, base)));
+        specs.extend(consumers.first().filter(|_| named.is_empty()).map(|(user, _)| (*user, base, omitted)));
     }
     specs
 }
@@ -160,17 +176,18 @@ fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
     }
 }
 
-/// Builds the `workloadRefs` entry for a workload. Returns `None` if contracts do not support its kind, or if the entry
+/// Builds the `workloadRefs` entry for a workload. Fails with the reason if contracts do not support its kind, or if the entry
 /// would make the contract invalid or unsatisfied.
 fn reference(
     base: &SecretContractSpec,
     (user, containers): &Consumer<'_>,
+    workload: &WorkloadFacts,
     pulls: bool,
-) -> Option<WorkloadRef> {
-    let (object, workload) = (&user.object, user.workload.as_ref()?);
+) -> Result<WorkloadRef, String> {
+    let object = &user.object;
     let kind = WorkloadKind::from_word(&object.kind);
     if !kind.is_known() || kind.api_version() != object.api_version {
-        return None;
+        return Err("contracts do not support its kind".to_owned());
     }
     let has_init = workload.pod.init_containers.iter().any(|it| containers.contains(&it.name.as_str()));
     let reference = WorkloadRef {
@@ -192,7 +209,11 @@ fn reference(
         &Settings::default(),
         Timestamp::UNIX_EPOCH,
     );
-    (report.workload_findings.is_empty() && is_admitted(&name, &spec)).then_some(reference)
+    match report.workload_findings.first() {
+        Some(finding) => Err(format!("it would fail the contract now ({})", finding.reason.as_str())),
+        None if is_admitted(&name, &spec) => Ok(reference),
+        None => Err("its name or its containers are not valid in a contract".to_owned()),
+    }
 }
 
 fn manifest(name: &SecretName, spec: &SecretContractSpec) -> Value {

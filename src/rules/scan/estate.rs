@@ -138,6 +138,14 @@ impl Estate {
         contracts::generate(&self.facts.injection.defined, rows)
     }
 
+    /// The fields of an object that a finding may point to. The caller looks up their lines while it still has the object.
+    pub(crate) fn fields_to_locate(&self, object: &Value, reference: &ObjectRef) -> Vec<&str> {
+        let identity = user_identity(object, reference);
+        let findings = self.object_findings.get(&identity).into_iter().flatten();
+        let config_maps = self.facts.users.pods.get(&identity).into_iter().flat_map(|pod| &pod.config_maps);
+        findings.filter_map(|it| it.field.as_deref()).chain(config_maps.map(|it| it.field.as_str())).collect()
+    }
+
     pub(super) fn object_findings(&self) -> impl Iterator<Item = &Finding> {
         self.object_findings.values().flatten()
     }

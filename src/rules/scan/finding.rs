@@ -23,11 +23,12 @@ closed_words! {
         /// With --base: the change removes the object that creates a Secret, but the Secret is still used.
         MakerRemoved,
         /// An ExternalSecret's template uses a field that spec.data does not fetch. The template then fails or renders an
-        /// incomplete value.
+        /// incomplete value. This is also reported for a field with a hyphen, which Go cannot parse.
         TemplateFieldMissing,
         /// An object that creates a Secret is defined twice with different content. Only one definition reaches the cluster.
         MakerDefinedTwice,
-        /// Two ExternalSecrets or SealedSecrets own the same Secret. Their keys are not merged: the second one fails.
+        /// Two ExternalSecrets or SealedSecrets write the same Secret, and their keys are not merged. This is also reported if
+        /// something else makes a Tenant's Secret.
         MakerConflict,
         /// A SealedSecret's template names a different namespace or name than its metadata, so it probably cannot be decrypted.
         SealedForOtherNamespace,
@@ -37,7 +38,8 @@ closed_words! {
         ContainerCannotStart,
         /// A value is almost certainly a mistake. This covers placeholders, variables that end in a line break, URL
         /// passwords that are not percent-encoded, and base64 applied twice. It also covers certificates that are malformed,
-        /// have expired or do not match their private key, and values in the cluster that SOPS has not decrypted.
+        /// have expired or do not match their private key, and values in the cluster that SOPS has not decrypted. Further
+        /// cases are null values, variables that are not UTF-8, pull Secrets without a login, and truncated OpenSSH keys.
         ImplausibleValue,
         /// An environment variable or an argument names a file in a mounted Secret, but the mount has no such file.
         /// This is also reported if the path has the name of a Secret's volume that no container mounts.
@@ -85,6 +87,20 @@ closed_words! {
         PlaceholderSubstituted,
         /// Flux or Argo CD applies a Tenant or a contract with force, so an invalid edit deletes it.
         AppliedWithForce,
+        /// A reference has a name or a key that no Secret can have, or is in a field that a Pod does not have.
+        InvalidReference,
+        /// A part of an ExternalSecret has no effect: a field is at the wrong level, or two entries have the same secretKey.
+        MakerFieldIgnored,
+        /// A Pod refers to a ConfigMap that is not in the input, and an unused Secret has that name.
+        SecretAsConfigMap,
+        /// An empty value in env or in a ConfigMap replaces a variable that a container gets from a Secret.
+        VariableOverridden,
+        /// Only root may read the mounted files of a Secret, and the container runs as another user.
+        FileNotReadable,
+        /// A container takes the password of a Tenant with spec.rotation, but not the user name, which changes with it.
+        UsernameNotTaken,
+        /// No source of a Flux Kustomization defines a variable that has no default, and one of its Secrets has a similar key.
+        VariableNotDefined,
     }
 }
 
@@ -105,6 +121,8 @@ pub struct Finding {
     pub text: Message,
     /// Another object that the message mentions.
     pub related: Option<ObjectRef>,
+    /// A JSON pointer to the field of `object` that is at fault, if `secret` and `key` do not lead to it.
+    pub field: Option<String>,
 }
 
 impl Finding {
@@ -117,6 +135,7 @@ impl Finding {
             key: None,
             text: Message { summary: summary.into(), remedy: remedy.to_owned().into() },
             related: None,
+            field: None,
         }
     }
 
@@ -136,6 +155,10 @@ impl Finding {
 
     pub(super) fn about(self, secret: &SecretName, key: Option<&str>) -> Self {
         Self { secret: Some(secret.clone()), key: key.map(str::to_owned), ..self }
+    }
+
+    pub(super) fn at(self, field: &str) -> Self {
+        Self { field: Some(field.to_owned()), ..self }
     }
 
     pub(super) fn with_severity(self, severity: Severity) -> Self {

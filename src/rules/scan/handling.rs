@@ -1,5 +1,9 @@
 //! Describes how Flux treats an object when it applies it.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use super::SecretName;
 use crate::api::postgresql_tenant::delivery::placeholders;
 
 /// How the Flux Kustomization that deploys an object treats it. All is false if no Kustomization is known to deploy it.
@@ -14,13 +18,23 @@ pub(crate) struct Handling {
 }
 
 /// How one manifest reaches the cluster.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Deployment<'a> {
     /// The kind and name of the object that applies the manifest. Empty if none is known.
     pub(crate) by: &'a str,
     pub(crate) handling: Handling,
     /// Whether the manifest is a Secret that SOPS encrypted.
     pub(crate) is_encrypted: bool,
+    pub(crate) substitution: Option<&'a Substitution>,
+}
+
+/// The variables that Flux misses in one manifest. Only recorded if all keys of all sources are known.
+#[derive(Debug)]
+pub(crate) struct Substitution {
+    /// The variables that the manifest names, with or without a default, and that no source defines.
+    pub(crate) undefined: BTreeSet<String>,
+    /// The variables that Secrets define, each with its Secret.
+    pub(crate) secret_keys: Rc<BTreeMap<String, SecretName>>,
 }
 
 /// Whether Flux would substitute one of Covenant's placeholders in `template`. It does not if the `$` is doubled.

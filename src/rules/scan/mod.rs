@@ -24,6 +24,7 @@ mod finding;
 pub(crate) mod grade;
 pub(crate) mod handling;
 pub mod makers;
+mod pointer;
 pub(crate) mod references;
 pub(crate) mod roots;
 mod similar;
@@ -42,8 +43,10 @@ pub use self::declaration::Declaration;
 pub use self::estate::Estate;
 pub(crate) use self::evaluate::Evaluated;
 pub use self::finding::{Finding, ScanReason};
+use self::pointer::step;
+pub(crate) use self::pointer::steps;
 pub(crate) use self::similar::without_hash;
-use crate::api::raw;
+use crate::api::{Kind, raw};
 use crate::go::quote::{quote_bounded, visible};
 
 /// Namespace and name of a Secret.
@@ -110,6 +113,10 @@ impl ObjectRef {
     /// The object's API group; empty for the core group.
     pub fn group(&self) -> &str {
         self.api_version.split_once('/').map_or("", |(group, _)| group)
+    }
+
+    fn is_tenant(&self) -> bool {
+        Kind::of(&self.api_version, &self.kind) == Some(Kind::PostgreSQLTenant)
     }
 
     /// Whether this is an ExternalSecret of the External Secrets Operator.

@@ -38,6 +38,21 @@ pub(super) fn unknown_fields(external_secret: &Value) -> Vec<(&str, &str)> {
     unknown
 }
 
+/// Finds the fields with a hyphen, as in `{{ .api-key }}`, which Go cannot parse. Returns (template key, field) pairs.
+pub(super) fn hyphenated_fields(external_secret: &Value) -> Vec<(&str, &str)> {
+    let mut found = Vec::new();
+    for (key, text) in external_secret.pointer(TEMPLATE).and_then(Value::as_object).into_iter().flatten() {
+        let (mut fields, mut rest) = (BTreeSet::new(), text.as_str().unwrap_or_default());
+        while let Some((_, action)) = rest.split_once("{{") {
+            rest = read_action(action, &mut fields);
+        }
+        found.extend(
+            fields.into_iter().filter(|field| field.contains('-')).map(|field| (key.as_str(), field)),
+        );
+    }
+    found
+}
+
 /// Collects the top-level fields that a Go template reads, such as `user` in `{{ .user }}`. Stops at the first action that
 /// rebinds `.`. A field that a condition looks up by name is left out, because the template expects that it may be missing.
 fn fields(template: &str) -> BTreeSet<&str> {
@@ -97,7 +112,8 @@ fn read_action<'a>(text: &'a str, fields: &mut BTreeSet<&'a str>) -> &'a str {
             }
             // A dot after a name or `)` selects a nested field, as in `.a.b`. Only top-level fields are collected.
             '.' if !is_name(previous) && previous != ')' => {
-                let name = rest.split(|letter| !is_name(letter)).next().unwrap_or_default();
+                let name = rest.split(|letter| !is_name(letter) && letter != '-').next().unwrap_or_default();
+                let name = name.trim_end_matches('-');
                 if name.starts_with(|first: char| !first.is_ascii_digit()) {
                     fields.insert(name);
                 }

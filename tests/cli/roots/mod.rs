@@ -4,6 +4,7 @@
 //! a Secret, such as an ExternalSecret.
 
 mod base;
+mod caution;
 mod check;
 mod config;
 mod deployers;

@@ -21,6 +21,8 @@ pub struct Deployment {
     pub skipped: BTreeSet<Problem>,
     /// The sources that the scan cannot read, such as a path in another repository.
     pub unfollowed: BTreeSet<Problem>,
+    /// Whether skipped `replacements` may change the deployer.
+    pub is_replaceable: bool,
 }
 
 pub struct Source {

@@ -1,6 +1,8 @@
 //! Substitutes the variables of a Flux Kustomization's `spec.postBuild` into the objects of a build.
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use super::envsubst::{self, Variable};
 use super::lookup::sibling;
@@ -8,7 +10,8 @@ use crate::api::Kind;
 use crate::cli::input::yaml::{self, Node};
 use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
 use crate::cli::repository::resource::Resource;
-use crate::rules::scan::handling::has_exposed_placeholder;
+use crate::rules::scan::SecretName;
+use crate::rules::scan::handling::{Substitution, has_exposed_placeholder};
 
 const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
 
@@ -18,6 +21,8 @@ pub struct Variables {
     values: BTreeMap<String, Option<String>>,
     /// Whether the names of all variables are known. If not, `${name:=default}` does not fall back to its default.
     is_complete: bool,
+    /// The variables that Secrets define, each with its Secret.
+    secret_keys: Rc<BTreeMap<String, SecretName>>,
 }
 
 impl Variables {
@@ -26,7 +31,7 @@ impl Variables {
     ///
     /// The values of Secrets are never read. One could become part of an object's name, and would then be printed in the report.
     pub fn new(post_build: &Node, owner: &Resource, siblings: &[Resource]) -> Option<Self> {
-        let mut variables = Self { values: BTreeMap::new(), is_complete: true };
+        let mut variables = Self { values: BTreeMap::new(), is_complete: true, secret_keys: Rc::default() };
         for reference in post_build.items_at(&["substituteFrom"]) {
             match sibling(reference, owner, siblings) {
                 Some(source) if source.kind() == "ConfigMap" && source.node.get("sops").is_none() => {
@@ -35,10 +40,20 @@ impl Variables {
                 Some(source) => {
                     let entries =
                         ["data", "stringData"].iter().flat_map(|map| source.node.entries_at(&[map]));
+                    if source.kind() == "Secret" {
+                        let secret = SecretName::new(source.namespace(), source.name());
+                        Rc::make_mut(&mut variables.secret_keys)
+                            .extend(entries.clone().map(|(name, _)| (name.to_string(), secret.clone())));
+                    }
+                    // A controller fills in an empty Secret, for example with a copy of another.
+                    variables.is_complete &= entries.clone().next().is_some();
                     variables.values.extend(entries.map(|(name, _)| (name.to_string(), None)));
                 }
                 // This source may override any variable of the sources before it.
-                None => variables = Self { values: BTreeMap::new(), is_complete: false },
+                None => {
+                    variables =
+                        Self { values: BTreeMap::new(), is_complete: false, secret_keys: Rc::default() }
+                }
             }
         }
         variables.set(post_build.entries_at(&["substitute"]));
@@ -74,11 +89,19 @@ impl Variables {
         let mut growth = 0;
         for object in build.resources.iter_mut().filter(is_enabled) {
             object.handling.loses_placeholders = has_placeholders_of_tenant(object);
+            let undefined = RefCell::new(BTreeSet::new());
+            let lookup = |name: &str| {
+                let variable = self.get(name);
+                if matches!(variable, Variable::Unset) {
+                    undefined.borrow_mut().insert(name.to_owned());
+                }
+                variable
+            };
             let mut substitute = |text: &str| {
                 if growth > MAX_OBJECT_WEIGHT || !text.contains("${") {
                     return None;
                 }
-                let result = envsubst::substitute(text, &|name| self.get(name));
+                let result = envsubst::substitute(text, &lookup);
                 growth += result.len().saturating_sub(text.len());
                 Some(result)
             };
@@ -86,6 +109,9 @@ impl Variables {
             if growth > MAX_OBJECT_WEIGHT {
                 return Err(Stop::at(cause, OBJECT_TOO_LARGE));
             }
+            let undefined = undefined.into_inner();
+            object.substitution = (!undefined.is_empty())
+                .then(|| Rc::new(Substitution { undefined, secret_keys: Rc::clone(&self.secret_keys) }));
             if let Some(node) = changed {
                 check_size(&node, cause)?;
                 object.node = node;

@@ -158,6 +158,9 @@ impl<'a> Builder<'a> {
         self.apply_patches(build, kustomization, "patchesJson6902")?;
         if let Some(first) = kustomization.list("replacements").first() {
             build.report(ProblemKind::Replacements, first, REPLACEMENTS);
+            for resource in &mut build.resources {
+                resource.is_replaceable = true;
+            }
         }
         self.run_transformers(build, kustomization)?;
         build.record_input(fields);

@@ -70,7 +70,9 @@ impl Finder<'_> {
     /// Reads a deployer of the unit `parent`, and updates that unit with the results that belong to it.
     fn read(&mut self, parent: usize, deployer: Deployer) -> Option<Deployment> {
         let unit = self.units.get_mut(parent)?;
+        let is_replaceable = deployer.is_replaceable(&unit.output.build);
         let mut deployment = deployer.read(&mut self.builder.loader, &self.origins, &mut unit.output.build);
+        deployment.is_replaceable = is_replaceable;
         unit.unfollowed.append(&mut deployment.unfollowed);
         let is_excluded =
             |folder: &str| self.excludes.iter().any(|it| it.covers(folder, &self.location.folder));
@@ -108,6 +110,7 @@ impl Finder<'_> {
     fn link(&mut self, parent: usize, child: usize, deployment: &Deployment) {
         if let Some(parent) = self.units.get_mut(parent) {
             parent.deploys.push(child);
+            parent.replaceable.extend(deployment.is_replaceable.then_some(child));
         }
         if let Some(child) = self.units.get_mut(child) {
             child.deployed_by.push((deployment.by.clone(), parent));

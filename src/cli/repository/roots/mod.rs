@@ -59,6 +59,8 @@ struct Unit {
     variant: Option<usize>,
     /// The units that the Flux and Argo CD objects in `output` deploy.
     deploys: Vec<usize>,
+    /// Those of `deploys` whose deployer skipped `replacements` may change.
+    replaceable: Vec<usize>,
     /// The sources and generators of those objects that the scan cannot read.
     unfollowed: BTreeSet<Problem>,
     /// The kind and name of each object that deploys this unit, with the unit that has the object.
@@ -74,6 +76,7 @@ impl Unit {
             output,
             variant: None,
             deploys: Vec::new(),
+            replaceable: Vec::new(),
             unfollowed: BTreeSet::new(),
             deployed_by: Vec::new(),
         }

@@ -37,6 +37,20 @@ impl Finder<'_> {
         replaced
     }
 
+    /// Follows a unit that contains its own deployer to its last build. The first build can reveal more settings of that
+    /// deployer, such as the ConfigMap with its variables.
+    fn settled(&self, first: usize) -> usize {
+        let deployment = |index: usize| match self.units.get(index)? {
+            Unit { origin: Origin::Deployed { by, .. }, folder, .. } => Some((by, folder)),
+            _ => None,
+        };
+        let rebuilt = |&index: &usize| {
+            let mut deployed = self.units.get(index)?.deploys.iter().copied();
+            deployed.find(|next| *next > index && deployment(*next) == deployment(index))
+        };
+        std::iter::successors(Some(first), rebuilt).last().unwrap_or(first)
+    }
+
     /// Selects the units to report. Maps each to the candidate from which it is first reached. For example, if a Flux
     /// Kustomization in `clusters/production` deploys `apps`, then `apps` is reached from `clusters/production`.
     fn live_units(&self) -> BTreeMap<usize, usize> {
@@ -52,7 +66,8 @@ impl Finder<'_> {
             // A folder can deploy itself: `flux bootstrap` adds a Flux Kustomization that points to its own folder. The
             // folder then has two builds. Keep only the one that has Flux's settings and variables.
             let is_own = |index: &usize| covers.get(*index).is_some_and(|replaced| replaced.contains(&start));
-            let mut pending: Vec<usize> = unit.deploys.iter().copied().filter(is_own).collect();
+            let mut pending: Vec<usize> =
+                unit.deploys.iter().copied().filter(is_own).map(|own| self.settled(own)).collect();
             if pending.is_empty() {
                 pending.push(start);
             }
@@ -111,8 +126,9 @@ impl Finder<'_> {
         let (mut deployed_files, mut left_out) = (HashSet::new(), Vec::new());
         for (index, unit) in std::mem::take(&mut self.units).into_iter().enumerate() {
             let Some(reached_from) = live.get(&index).cloned() else { continue };
-            let Unit { origin, folder, mut output, variant, unfollowed, deploys, deployed_by } = unit;
-            let lineage = Lineage { units: vec![index], deploys };
+            let Unit { origin, folder, mut output, variant, unfollowed, deploys, replaceable, deployed_by } =
+                unit;
+            let lineage = Lineage { units: vec![index], deploys, replaceable };
             self.repository.problems.extend(unfollowed);
             match origin {
                 Origin::PlainFile => {

@@ -97,8 +97,7 @@ impl<'a> MergedFindings<'a> {
     ///
     /// Returns `None` for an object from the cluster, because both keys need a file position.
     fn keys(&self, finding: &scan::Finding) -> Option<[Key<'a>; 2]> {
-        let place =
-            self.sources.get(&finding.object.id)?.place_of(finding.secret.as_ref(), finding.key.as_deref());
+        let place = self.sources.get(&finding.object.id)?.place_of_finding(finding);
         let similarities =
             [Similarity::Text(finding.text.summary.to_string()), Similarity::Related(self.related(finding))];
         Some(similarities.map(|similarity| (finding.reason.as_str(), place, finding.key.clone(), similarity)))
@@ -154,7 +153,7 @@ impl<'a> MergedFindings<'a> {
         let finding =
             Finding::new(found.severity, found.reason.as_str(), &found.text.summary, &found.text.remedy);
         let finding = match source {
-            Some(source) => finding.in_place(source.place_of(found.secret.as_ref(), found.key.as_deref())),
+            Some(source) => finding.in_place(source.place_of_finding(found)),
             None => finding,
         };
         let secret = found.secret.as_ref().filter(|secret| !self.unprintable.contains(secret));

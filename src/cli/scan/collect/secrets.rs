@@ -15,11 +15,13 @@ pub struct MergedSecrets<'a> {
     in_use: BTreeSet<&'a SecretName>,
     /// The Secrets to list in the report. With `--base`, unchanged Secrets are left out.
     listed: BTreeMap<&'a SecretName, Secret>,
+    /// The result that each error and warning gives its Secret. Another root than the finding's may use that Secret.
+    faulty: Vec<(SecretName, Outcome)>,
 }
 
 impl<'a> MergedSecrets<'a> {
     pub fn new(sources: &'a Sources) -> Self {
-        Self { sources, in_use: BTreeSet::new(), listed: BTreeMap::new() }
+        Self { sources, in_use: BTreeSet::new(), listed: BTreeMap::new(), faulty: Vec::new() }
     }
 
     /// Adds the Secrets that one overlay uses. If another overlay has already added a Secret, the two entries are merged.
@@ -29,6 +31,10 @@ impl<'a> MergedSecrets<'a> {
         for finding in &evaluated.graded.findings {
             let severity = worst.entry(finding.secret.as_ref()).or_insert(finding.severity);
             *severity = finding.severity.min(*severity);
+        }
+        for (secret, severity) in worst.iter().filter(|(_, severity)| **severity != Severity::Note) {
+            let result = if *severity == Severity::Error { Outcome::Error } else { Outcome::Warning };
+            self.faulty.extend(secret.map(|secret| (secret.clone(), result)));
         }
         self.in_use.extend(evaluated.rows.iter().map(|row| row.secret));
         for row in evaluated.rows.iter().filter(|row| !evaluated.graded.unchanged.contains(row.secret)) {
@@ -67,6 +73,11 @@ impl<'a> MergedSecrets<'a> {
 
     /// Returns the number of Secrets in use, and the Secrets to list in the report.
     pub fn finish(mut self) -> (usize, Vec<Secret>) {
+        for (name, result) in self.faulty {
+            if let Some(secret) = self.listed.get_mut(&name) {
+                secret.result = secret.result.min(result);
+            }
+        }
         for secret in self.listed.values_mut().filter(|secret| !secret.roots.is_empty()) {
             secret.roots.sort();
             for objects in [&mut secret.made_by, &mut secret.used_by] {

@@ -4,14 +4,9 @@
 use jiff::Timestamp;
 use serde_json::Value;
 
-use crate::api::postgresql_tenant::delivery::{
-    DeliverySpec, ENCODED_PASSWORD, ENCODED_USERNAME, Segment, segments,
-};
+use crate::api::postgresql_tenant::delivery::DeliverySpec;
 use crate::api::{names, raw};
 use crate::rules::facts::{Part, Taken, WorkloadFacts};
-
-const USERNAME: [&str; 3] = ["username", ENCODED_USERNAME, "uri"];
-const PASSWORD: [&str; 3] = ["password", ENCODED_PASSWORD, "uri"];
 
 /// A Pod that uses a Tenant's Secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,23 +56,14 @@ impl Consumer {
 }
 
 /// Whether a container takes the password from the Secret without also taking the user name. `taken` lists its references to
-/// the Secret. A reference to the whole Secret, such as `envFrom`, counts as taking the keys in `delivery.keys`.
+/// the Secret.
 fn lacks_username(taken: &[Taken<'_>], delivery: &DeliverySpec) -> bool {
-    let has = |placeholders: [&str; 3]| {
-        let uses = |value: &String| {
-            let mut segments = segments(value).into_iter();
-            segments
-                .any(|segment| matches!(segment, Segment::Placeholder(name) if placeholders.contains(&name)))
-        };
-        let key_has = |key: &str| delivery.keys.get(key).map_or_else(|| placeholders.contains(&key), uses);
-        taken.iter().any(|taken| match &taken.part {
-            Part::Key(key) => key_has(key),
-            Part::File { key, .. } => key_has(key),
-            Part::All => delivery.keys.values().any(uses),
-            Part::Hidden(_) => false,
-        })
-    };
-    has(PASSWORD) && !has(USERNAME)
+    delivery.gives_only_password(taken.iter().filter_map(|taken| match &taken.part {
+        Part::Key(key) => Some(Some(*key)),
+        Part::File { key, .. } => Some(Some(key.as_str())),
+        Part::All => Some(None),
+        Part::Hidden(_) => None,
+    }))
 }
 
 #[cfg(test)]

@@ -19,6 +19,8 @@ pub struct Baseline {
     /// The Secrets that were already missing in the base revision: an object required them, but nothing created them.
     pub missing: HashSet<SecretName>,
     pub vocabulary: Vocabulary,
+    /// The names of the Secrets whose makers were in files that no kustomization listed.
+    pub unlisted: HashSet<String>,
 }
 
 /// The scan results for one root in the base revision.
@@ -97,6 +99,7 @@ impl Baseline {
     }
 
     pub fn add(&mut self, roots: &Roots, root: &Root, rows: &[Row<'_>], findings: &[Finding]) {
+        self.unlisted.extend(root.unlisted.iter().map(|it| it.maker.secret.clone()));
         let mut base = BaseRoot::new(root);
         for row in rows {
             base.add_row(root, row, roots.foreign_maker(root, row.secret).map_or(root, |(_, lender)| lender));

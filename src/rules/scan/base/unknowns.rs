@@ -5,17 +5,35 @@ use std::collections::HashMap;
 use super::BaseRoot;
 use crate::rules::scan::roots::possible::Index;
 use crate::rules::scan::roots::{Root, Roots};
-use crate::rules::scan::unknown::{Unknown, Unknowns};
+use crate::rules::scan::unknown::{Unknown, Unknowns, may_be};
 use crate::rules::scan::{Finding, ObjectRef, Row, ScanReason, SecretName};
 
 /// How the unknowns of the two revisions differ.
 pub(crate) struct UnknownsDiff<'a> {
     /// The roots with unknowns that the base revision did not have, with those unknowns.
     added: Vec<(&'a Root, Unknowns)>,
-    /// The roots that had unknowns or placeholders in the base revision which are gone, by id, with those unknowns.
-    resolved: HashMap<&'a str, (&'a Root, Unknowns)>,
+    /// The roots that had unknowns or placeholders in the base revision which are gone, by id.
+    resolved: HashMap<&'a str, Resolved<'a>>,
     /// The makers that the base revision did not have, or with another target.
     new_makers: Index<'a>,
+}
+
+/// What was unknown about a root in the base revision, and is no longer.
+struct Resolved<'a> {
+    root: &'a Root,
+    unknowns: Unknowns,
+    /// The texts with a placeholder, and the names of the Secrets whose namespace was unknown.
+    texts: Vec<String>,
+}
+
+impl Resolved<'_> {
+    /// Whether this can have hidden a Secret or its key. A placeholder hides only the texts that it may stand for.
+    fn may_have_hidden(&self, secret: Option<&SecretName>, key: Option<&str>) -> bool {
+        let Some(secret) = secret.filter(|_| self.unknowns.is_empty()) else { return true };
+        let secret = self.root.unhashed(secret);
+        let mut parts = [secret.namespace.as_str(), &secret.name].into_iter().chain(key);
+        parts.any(|part| self.texts.iter().any(|text| may_be(text, part)))
+    }
 }
 
 impl<'a> UnknownsDiff<'a> {
@@ -29,14 +47,17 @@ impl<'a> UnknownsDiff<'a> {
             if !new.is_empty() {
                 added.push((root, new));
             }
-            let gone = base.unknowns.without(&root.unknowns);
-            let mut names = root.placed_names().into_iter();
-            let is_newly_placed = names.any(|(name, is_placed)| is_placed && base.unplaced.contains(&name));
-            if !gone.is_empty()
-                || is_newly_placed
-                || !base.placeholders.is_subset(&root.facts().placeholders())
-            {
-                resolved.insert(root.id.as_str(), (root, gone));
+            let unknowns = base.unknowns.without(&root.unknowns);
+            let placed = root
+                .placed_names()
+                .into_iter()
+                .filter(|(name, is_placed)| *is_placed && base.unplaced.contains(name));
+            let texts: Vec<_> = placed
+                .map(|(name, _)| name)
+                .chain(&base.placeholders - &root.facts().placeholders())
+                .collect();
+            if !unknowns.is_empty() || !texts.is_empty() {
+                resolved.insert(root.id.as_str(), Resolved { root, unknowns, texts });
             }
             let makers = root.makers_with_targets();
             new_makers.extend(makers.filter(|it| !base.targets.contains(&root.unhashed(&it.target))));
@@ -61,9 +82,9 @@ impl<'a> UnknownsDiff<'a> {
             || target.any(|target| self.new_makers.makers_for(root, row.secret, &target).next().is_some())
     }
 
-    /// Whether the base revision may have had a name or a key that the scan sees only now. If so, none is known to be new.
-    pub fn has_resolved(&self) -> bool {
-        !self.resolved.is_empty()
+    /// Whether the base revision may have had a Secret or a key that the scan sees only now. If so, it is not known to be new.
+    pub fn may_have_hidden(&self, secret: Option<&SecretName>, key: Option<&str>) -> bool {
+        self.resolved.values().any(|resolved| resolved.may_have_hidden(secret, key))
     }
 
     /// Whether a finding that the base revision did not show may have been hidden there by something unknown.
@@ -74,22 +95,24 @@ impl<'a> UnknownsDiff<'a> {
         finding: &Finding,
         row: Option<&Row<'_>>,
     ) -> bool {
-        let own = self.resolved.get(root.id.as_str()).map(|(_, gone)| gone);
+        let own = self.resolved.get(root.id.as_str());
         if self.resolved.is_empty() || finding.reason == ScanReason::MakerRemoved {
             return false;
         }
-        if own.is_some_and(Unknowns::may_change_objects) {
+        if own.is_some_and(|own| own.unknowns.may_change_objects()) {
             return true;
         }
         let mut others = self.resolved.values();
         // `MakerLeftOut` rests on a maker in a root that this one does not borrow from.
         let rests_on_any_root = finding.reason == ScanReason::MakerLeftOut;
         let was_hidden_nearby =
-            own.is_some() || rests_on_any_root || others.any(|(other, _)| root.borrows_from(other));
+            own.is_some() || rests_on_any_root || others.any(|other| root.borrows_from(other.root));
         // The scan of the base revision missed a root altogether if it could not read the object that deploys it.
         let is_new_root = base.inventory.is_empty();
-        let was_unread = |(_, gone): &(&Root, Unknowns)| gone.has(&[Unknown::File, Unknown::Names]);
-        let was_unseen = own.is_some() || is_new_root && self.resolved.values().any(was_unread);
+        let was_unread = |it: &Resolved<'_>| it.unknowns.has(&[Unknown::File, Unknown::Names]);
+        let was_unseen = own
+            .is_some_and(|own| own.may_have_hidden(finding.secret.as_ref(), finding.key.as_deref()))
+            || is_new_root && self.resolved.values().any(was_unread);
         let secret = finding.secret.as_ref().map(|secret| root.unhashed(secret));
         let was_not_evaluated = |object: &ObjectRef| match (base.references_of(object), &secret) {
             (Some(references), Some(secret)) => {

@@ -9,7 +9,8 @@ pub(super) fn check(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Finding> {
     for row in rows.iter().filter(|row| row.presence == Presence::Stored) {
         // An object that writes to many namespaces may fail in another one.
         let makers = row.makers.iter().filter(|maker| maker.reach == Reach::Namespace);
-        for maker in makers.map(|maker| &maker.object) {
+        for maker in makers.map(|maker| &maker.object).filter(|it| !facts.cluster.failures.is_in_progress(it))
+        {
             // A manifest that changes the maker may be the repair.
             let is_unchanged = facts.settings.is_cluster || facts.cluster.failed_makers.contains(&maker.id);
             let Some(cause) = facts.cluster.failures.cause(maker).filter(|_| is_unchanged) else { continue };

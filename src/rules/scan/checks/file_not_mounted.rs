@@ -43,7 +43,7 @@ pub(super) fn missing_files(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Findi
         let finding = Finding::warning(ScanReason::FileNotMounted, user, summary, &remedy);
         Some(finding.about(secret, Some(file)))
     };
-    facts.users.mounted_paths.values().flatten().filter_map(missing).collect()
+    facts.users.pods.values().flat_map(|pod| &pod.mounted_paths).filter_map(missing).collect()
 }
 
 /// Warns if no container mounts a Secret's volume, although a path has the volume's name.

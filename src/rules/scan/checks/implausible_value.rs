@@ -32,6 +32,32 @@ pub(super) fn check(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Finding> {
     findings
 }
 
+/// Reports a null value for a key that an object requires. Whether the Secret gets that key depends on how it is applied.
+pub(super) fn null_values(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
+    // The values of a chart that nothing deploys are meant to be replaced.
+    if scope.root.chart.is_some() {
+        return Vec::new();
+    }
+    let mut findings = Vec::new();
+    for manifest in row.makers.iter().map(|maker| &maker.object) {
+        let keys = scope.facts.definitions.null_keys.get(&manifest.id).into_iter().flatten();
+        for key in keys.filter(|key| row.uses().any(|used| !used.optional && used.key.as_ref() == Some(key)))
+        {
+            let summary = format!(
+                "the key {} of {} is null, so kubectl apply leaves it out",
+                quote_bounded(key),
+                row.secret
+            );
+            let remedy = "set a value, or write \"\" for an empty one; in a Helm template, add | quote";
+            findings.push(
+                Finding::warning(ScanReason::ImplausibleValue, manifest, summary, remedy)
+                    .about(row.secret, Some(key)),
+            );
+        }
+    }
+    findings
+}
+
 /// Returns the object on which to report a suspicious value. Normally that is the Secret's manifest. A Secret read from
 /// the cluster has no manifest, so the first object that uses it is returned.
 fn object_to_edit<'a>(facts: &'a Facts, secret: &SecretName, row: Option<&Row<'a>>) -> Option<&'a ObjectRef> {
@@ -51,11 +77,17 @@ fn confirm(
     row: Option<&Row<'_>>,
 ) -> Option<(Implausible, String)> {
     let implausible = match suspicion {
-        // Report a trailing line break only for an environment variable. Programs that read a file usually trim the line
-        // break.
-        Suspicion::Implausible(Implausible::LineBreak) => {
-            let user = variable_user(row?, key)?;
-            return Some((Implausible::LineBreak, format!(", and {} takes it as a variable", user.object)));
+        // A value that cannot be a variable at all has an error already.
+        Suspicion::Implausible(Implausible::NotText) if row?.content?.unfit.contains_key(key) => return None,
+        // These matter only in a variable. A file may be binary, and programs that read one usually trim the line break.
+        Suspicion::Implausible(implausible @ (Implausible::LineBreak | Implausible::NotText)) => {
+            let user = user_of(row?, key, &[Way::Variable])?;
+            return Some((implausible, format!(", and {} takes it as a variable", user.object)));
+        }
+        // Controllers that read a key through the API parse it with libraries that need no line break.
+        Suspicion::Implausible(Implausible::TruncatedSshKey) => {
+            let user = user_of(row?, key, &[Way::Volume, Way::SubPath])?;
+            return Some((Implausible::TruncatedSshKey, format!(", and {} mounts it", user.object)));
         }
         // A manifest may be decrypted before it is applied. In the cluster, it is too late for that.
         Suspicion::Implausible(Implausible::Encrypted) if row?.presence != Presence::Stored => {
@@ -70,10 +102,10 @@ fn confirm(
     Some((implausible, String::new()))
 }
 
-/// The first object that uses `key` of the Secret as an environment variable.
-fn variable_user<'a>(row: &Row<'a>, key: &str) -> Option<&'a User> {
+/// The first object that uses `key` of the Secret in one of these ways.
+fn user_of<'a>(row: &Row<'a>, key: &str, ways: &[Way]) -> Option<&'a User> {
     let found = row.users.iter().find(|(_, uses)| {
-        uses.iter().any(|used| used.way == Way::Variable && used.key.as_ref().is_none_or(|it| it == key))
+        uses.iter().any(|used| ways.contains(&used.way) && used.key.as_ref().is_none_or(|it| it == key))
     });
     found.map(|(user, _)| *user)
 }

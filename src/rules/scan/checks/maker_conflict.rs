@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::Scope;
 use crate::rules::finding::Severity;
 use crate::rules::scan::collect::Facts;
+use crate::rules::scan::collect::links::Rival;
 use crate::rules::scan::makers::{Maker, Reach, Role};
 use crate::rules::scan::unknown::may_be;
 use crate::rules::scan::{Finding, Presence, Row, ScanReason};
@@ -13,13 +14,12 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
     Vec::from_iter(second_owner(scope.facts, row))
 }
 
-/// Reports two objects that both want to own the same Secret. The one that is applied second fails, and the scan cannot
-/// tell which that will be.
+/// Reports two objects that both write all keys of the same Secret. The scan cannot tell which of them wins.
 fn second_owner(facts: &Facts, row: &Row<'_>) -> Option<Finding> {
     if row.presence != Presence::Made || row.secret.is_anywhere() {
         return None;
     }
-    let is_owner = |maker: &&Maker| maker.role == Role::Owns && maker.reach == Reach::Namespace;
+    let is_owner = |maker: &&Maker| maker.is_exclusive() && !maker.object.is_tenant();
     let (mut owners, others): (Vec<_>, Vec<_>) = facts.own_makers(row.secret).into_iter().partition(is_owner);
     owners.sort_by_key(|maker| maker.object.id);
     let [first, second, ..] = owners.as_slice() else { return None };
@@ -38,11 +38,63 @@ fn second_owner(facts: &Facts, row: &Row<'_>) -> Option<Finding> {
     } else {
         (Severity::Error, ", and neither has all the keys that are taken")
     };
-    let summary = format!(
-        "{} and {} both own {}. Only one of them can write it{effect}",
-        second.object, first.object, row.secret
-    );
+    let conflict = if first.role == Role::Owns && second.role == Role::Owns {
+        format!("both own {}. Only one of them can write it", row.secret)
+    } else {
+        format!("both write {}. Each removes the keys of the other", row.secret)
+    };
+    let summary = format!("{} and {} {conflict}{effect}", second.object, first.object);
     let remedy = "combine them, give each its own Secret, or let one merge its keys into the other's";
     let finding = Finding::error(ScanReason::MakerConflict, &second.object, summary, remedy);
     Some(finding.with_severity(severity).about(row.secret, None).related_to(Some(&first.object)))
+}
+
+/// Reports the makers that compete with one in another root of the same cluster.
+pub(super) fn across_roots(scope: &Scope<'_>) -> Vec<Finding> {
+    let finding = |Rival { secret, own, other, other_root }: &Rival| {
+        let summary = format!(
+            "{own} writes {secret}, and so does {other} of {other_root}, which is deployed to the same cluster"
+        );
+        let remedy = "their keys are not merged: give each its own name and Secret, or remove one of them";
+        Finding::warning(ScanReason::MakerConflict, own, summary, remedy)
+            .about(secret, None)
+            .related_to(Some(other))
+    };
+    scope.facts.links.rivals.iter().map(finding).collect()
+}
+
+/// Reports the Tenants whose Secret something else makes. Covenant never overwrites such a Secret.
+pub(super) fn of_tenants(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
+    let finding = |tenant: &Maker| {
+        let secret = tenant.target();
+        if facts.tenants.delivered.contains(&secret) {
+            return None;
+        }
+        // Of two Tenants, report the later one.
+        let is_other = |it: &&Maker| !it.object.is_tenant() || it.object.id < tenant.object.id;
+        let mut others = facts.own_makers(&secret).into_iter().filter(is_other);
+        let other =
+            others.find(|it| it.reach == Reach::Namespace && it.role != Role::Merges).map(|it| &it.object);
+        let cause = match other {
+            Some(other) if other.kind == "Secret" => "a manifest defines it too".to_owned(),
+            Some(other) => format!("{other} makes it too"),
+            None if facts.cluster.listed.contains(&secret) => {
+                "the cluster has one that Covenant did not make".to_owned()
+            }
+            None => return None,
+        };
+        let summary = format!("{} cannot deliver {secret}, because {cause}", tenant.object);
+        let remedy = "give the Tenant another spec.secretName, or save what you need of the other Secret and remove it";
+        Some(
+            Finding::error(ScanReason::MakerConflict, &tenant.object, summary, remedy)
+                .about(&secret, None)
+                .related_to(other),
+        )
+    };
+    facts
+        .makers
+        .iter()
+        .filter(|it| it.reach == Reach::Namespace && it.object.is_tenant())
+        .filter_map(finding)
+        .collect()
 }

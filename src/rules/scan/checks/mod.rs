@@ -5,11 +5,15 @@
 
 mod container_start;
 mod defined_twice;
+mod external_secret;
 mod failing_maker;
 mod file_not_mounted;
+mod file_not_readable;
+mod flux_variable;
 mod gitops;
 mod host_not_covered;
 mod implausible_value;
+mod invalid_reference;
 mod key_not_made;
 mod maker_conflict;
 pub(super) mod missing;
@@ -18,9 +22,12 @@ mod not_injected;
 mod pull_secret;
 mod refused_secret;
 mod sealed_secret;
+mod secret_as_config_map;
 mod stale_pods;
 mod template_field;
+mod username_not_taken;
 mod value_changes;
+mod variable_overridden;
 pub(super) mod wording;
 
 use serde_json::Value;
@@ -45,6 +52,13 @@ const CHECKS: &[Check] = &[
     Check::Object(gitops::forced),
     Check::Object(gitops::substituted),
     Check::Object(gitops::not_decrypted),
+    Check::Object(flux_variable::check),
+    Check::Object(external_secret::misplaced_fields),
+    Check::Object(external_secret::repeated_keys),
+    Check::Object(refused_secret::invalid_keys),
+    Check::Object(file_not_readable::check),
+    Check::Object(invalid_reference::names_and_keys),
+    Check::Object(invalid_reference::fields),
     Check::Root(defined_twice::check, &[]),
     Check::Root(not_injected::opt_in, &[]),
     Check::Root(implausible_value::check, &[]),
@@ -55,13 +69,19 @@ const CHECKS: &[Check] = &[
     Check::Root(host_not_covered::check, &[]),
     Check::Root(pull_secret::failed_pulls, &[]),
     Check::Root(value_changes::check, &[]),
+    Check::Root(maker_conflict::across_roots, &[]),
+    Check::Root(maker_conflict::of_tenants, &[]),
+    Check::Root(secret_as_config_map::check, &[Premise::RootIsKnown, Premise::NamesAreKnown]),
+    Check::Root(variable_overridden::check, &[]),
     Check::Root(new_reference::mistyped_keys, &[Premise::BaseIsKnown]),
     Check::Root(new_reference::mistyped_texts, &[Premise::BaseIsKnown, Premise::NamesAreKnown]),
     Check::Root(new_reference::without_maker, &[]),
     Check::Secret(maker_conflict::check),
     Check::Secret(key_not_made::check),
+    Check::Secret(implausible_value::null_values),
     Check::Secret(pull_secret::ignored),
     Check::Secret(container_start::variables),
+    Check::Secret(username_not_taken::check),
 ];
 
 /// The entry point of a check, by what it looks at.
@@ -87,7 +107,7 @@ pub(super) enum Premise {
     FilesAreRead,
     /// Like `FilesAreRead`, and all templates were rendered. So every name of a Secret was seen.
     NamesAreKnown,
-    /// Whatever the scan sees now, it would have seen in the base revision too.
+    /// If the base revision had the Secret and the key, the scan saw them there.
     BaseIsKnown,
 }
 

@@ -3,8 +3,11 @@
 use super::Manifest;
 use crate::format::{dns_subdomain, secret_key};
 use crate::go::quote::quote_bounded;
+use crate::rules::facts::written_keys;
+use crate::rules::scan::collect::invalid::is_invalid_key;
 use crate::rules::scan::makers::{Maker, Reach};
-use crate::rules::scan::{Finding, ScanReason};
+use crate::rules::scan::pointer::step;
+use crate::rules::scan::{Finding, ScanReason, items_at, word};
 
 /// The types that require keys. A Secret of such a type needs one key of each inner list.
 const REQUIRED_KEYS: [(&str, &[&[&str]]); 5] = [
@@ -20,6 +23,32 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
         return Vec::new();
     }
     manifest.makers().iter().filter_map(refusal).collect()
+}
+
+/// Reports the invalid keys that an ExternalSecret would write, without quoting them.
+pub(super) fn invalid_keys(manifest: &Manifest<'_>) -> Vec<Finding> {
+    let &Manifest { object, reference, .. } = manifest;
+    if !reference.is_external_secret() {
+        return Vec::new();
+    }
+    let finding = |key: &String| {
+        let secret = manifest.secret()?;
+        let field = match items_at(object, "/spec/data")
+            .position(|entry| word(Some(entry), "secretKey") == Some(key))
+        {
+            Some(index) => format!("/spec/data/{index}/secretKey"),
+            None => format!("/spec/target/template/data{}", step(key)),
+        };
+        let summary = format!("the API server refuses {secret} of {reference}: a key is not valid");
+        let remedy = "use only letters, digits, -, _ and . in keys";
+        Some(
+            Finding::error(ScanReason::SecretNotMade, reference, summary, remedy)
+                .about(&secret, None)
+                .at(&field),
+        )
+    };
+    let (keys, _) = written_keys(object);
+    keys.iter().filter(|key| is_invalid_key(key)).filter_map(finding).collect()
 }
 
 /// Returns an error if the API server would refuse the Secret of `maker`.

@@ -1,4 +1,4 @@
-//! `TemplateFieldMissing`: the template of an ExternalSecret reads a field that is not fetched.
+//! `TemplateFieldMissing`: the template of an ExternalSecret reads a field that is not fetched, or that Go cannot parse.
 
 use super::Manifest;
 use crate::go::quote::quote_bounded;
@@ -13,8 +13,20 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
     }
     let Some(secret) = manifest.secret() else { return Vec::new() };
     let mut findings = Vec::new();
+    let hyphenated = template::hyphenated_fields(object);
+    for (key, field) in &hyphenated {
+        let (quoted, shown) = (quote_bounded(key), quote_bounded(&format!(".{field}")));
+        let summary = format!(
+            "the template of {reference} reads {shown} for the key {quoted}, but a field cannot have a hyphen"
+        );
+        let remedy = format!("write {{{{ index . {} }}}}", quote_bounded(field));
+        findings.push(
+            Finding::error(ScanReason::TemplateFieldMissing, reference, summary, &remedy)
+                .about(&secret, Some(key)),
+        );
+    }
     let fetched = template::fetched(object);
-    for (key, field) in template::unknown_fields(object) {
+    for (key, field) in template::unknown_fields(object).into_iter().filter(|it| !hyphenated.contains(it)) {
         if fetched.iter().any(|name| facts.is_unknown_text(name) && may_be(name, field)) {
             continue;
         }

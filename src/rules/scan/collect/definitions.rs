@@ -15,8 +15,10 @@ pub(crate) struct Definitions {
     /// For each maker, the [`fingerprints`] of its spec.
     specs: HashMap<Identity, HashSet<u64>>,
     /// For each maker, a hash of the fields that determine its Secret.
-    digests: HashMap<Identity, u64>,
+    pub digests: HashMap<Identity, u64>,
     pub redefinitions: Vec<Redefinition>,
+    /// The keys without a value, for the Secret manifests that have any. Indexed by `ObjectRef::id`.
+    pub null_keys: HashMap<usize, Vec<String>>,
     /// The keys that each ExternalSecret fetches but does not write to its Secret, because its template omits them. Indexed
     /// by `ObjectRef::id`.
     pub replaced_keys: HashMap<usize, BTreeSet<String>>,
@@ -45,6 +47,12 @@ impl Definitions {
         self.objects.insert(reference.identity());
         if !has_row(reference.group(), &reference.kind) || makers.of_object(reference).is_empty() {
             return;
+        }
+        let maps = || ["data", "stringData"].into_iter().filter_map(|map| object.get(map)?.as_object());
+        for (key, _) in
+            maps().flatten().filter(|(key, _)| maps().filter_map(|map| map.get(*key)).all(Value::is_null))
+        {
+            self.null_keys.entry(reference.id).or_default().push(key.clone());
         }
         self.specs.insert(reference.identity(), fingerprints(object));
         let mut hasher = DefaultHasher::new();

@@ -12,6 +12,17 @@ pub(crate) struct Links {
     pub possible: BTreeMap<SecretName, Possible>,
     /// Unused Secrets that other roots create. They are suggested when a Secret's name looks like a typo.
     pub unused: BTreeMap<SecretName, Maker>,
+    pub rivals: Vec<Rival>,
+}
+
+/// Two makers in different roots of one cluster, which both write all keys of the same Secret.
+#[derive(Debug)]
+pub(crate) struct Rival {
+    pub secret: SecretName,
+    pub own: ObjectRef,
+    pub other: ObjectRef,
+    /// The name of the root that defines `other`.
+    pub other_root: String,
 }
 
 /// The objects in other parts of the repository that create a Secret or merge keys into it.

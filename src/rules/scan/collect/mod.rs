@@ -5,12 +5,15 @@ pub(crate) mod cluster;
 pub(super) mod content;
 pub(super) mod context;
 pub(super) mod definitions;
+pub(super) mod environment;
 pub(super) mod injection;
+pub(super) mod invalid;
 pub(super) mod links;
 pub(super) mod paths;
 pub(super) mod registry;
 pub(super) mod row;
 mod supply;
+mod tenants;
 pub(super) mod user;
 pub(super) mod users;
 pub(super) mod values;
@@ -26,6 +29,7 @@ use self::context::Context;
 use self::definitions::Definitions;
 use self::injection::Injection;
 use self::links::Links;
+use self::tenants::Tenants;
 use self::user::has_condition;
 use self::users::{Collected, Source, Users};
 use super::makers::{Maker, Makers, Presumptions};
@@ -63,6 +67,7 @@ pub(crate) struct Facts {
     /// The Secrets in the scanned manifests whose values could be read.
     pub values: BTreeMap<SecretName, Content>,
     pub context: Context,
+    pub tenants: Tenants,
     pub injection: Injection,
     pub cluster: Cluster,
     pub links: Links,
@@ -79,10 +84,18 @@ impl Facts {
             self.injection.add_contract(object, reference);
         }
         let mut mentions = Mentions::of_object(object, reference);
-        let makers = Maker::with_outputs(object, reference, std::mem::take(&mut mentions.outputs));
+        let mut makers = Maker::with_outputs(object, reference, std::mem::take(&mut mentions.outputs));
+        for keys in makers
+            .iter_mut()
+            .filter_map(|maker| maker.keys.as_mut())
+            .filter(|_| reference.is_external_secret())
+        {
+            keys.retain(|key| !invalid::is_invalid_key(key));
+        }
         let is_maker = !makers.is_empty();
         let replaced = self.makers.insert(reference, makers);
         self.context.add(object, reference);
+        self.tenants.add(object, reference, &self.makers);
         self.context.mounted_classes.extend(mentions.mounted_classes.drain(..));
         self.definitions.add_template(object, reference, &self.makers);
         if !self.settings.is_cluster {
@@ -146,7 +159,8 @@ impl Facts {
     /// Records that an object such as an ExternalSecret is failing in the cluster. `object` is the cluster's copy. The
     /// failure is recorded only if the scanned manifest has the same spec, because a changed spec might fix it.
     pub fn add_stored_maker(&mut self, object: &Value, reference: &ObjectRef) {
-        let has_failed = has_condition(object, &["Ready", "Synced"], "False");
+        let has_failed = has_condition(object, &["Ready", "Synced"], "False")
+            || self.cluster.failures.is_unhandled(reference);
         let given = self.makers.of_object(reference);
         let Some(first) = given.first() else { return };
         let is_same = || {

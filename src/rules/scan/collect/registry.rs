@@ -1,9 +1,6 @@
 //! Matches the logins of a pull Secret with images, as the kubelet does.
 
-#![expect(
-    clippy::zero_sized_map_values,
-    reason = "JSON has the logins in a map, and their values must not be copied"
-)]
+#![expect(clippy::zero_sized_map_values, reason = "JSON has the credentials in a map")]
 
 use std::collections::BTreeMap;
 
@@ -27,21 +24,48 @@ pub(crate) struct Registry {
 #[derive(Deserialize)]
 struct DockerConfig {
     #[serde(default)]
-    auths: BTreeMap<String, IgnoredAny>,
+    auths: BTreeMap<String, Login>,
+}
+
+/// Which credentials a registry's entry has. Their values are not copied. The kubelet ignores the case of these fields.
+#[derive(Deserialize)]
+struct Login(Option<BTreeMap<String, IgnoredAny>>);
+
+impl Login {
+    fn has_credentials(&self) -> bool {
+        let mut fields = self.0.iter().flat_map(BTreeMap::keys);
+        fields.any(|field| {
+            ["auth", "password", "identitytoken", "registrytoken"].contains(&field.to_lowercase().as_str())
+        })
+    }
+}
+
+/// The key of a pull Secret that the kubelet reads, and its entries by registry. `None` if it cannot be read.
+fn logins(secret: &SecretFacts) -> Option<(&'static str, BTreeMap<String, Login>)> {
+    match secret.type_.as_str() {
+        "kubernetes.io/dockerconfigjson" => {
+            let config: DockerConfig = serde_json::from_slice(secret.value(".dockerconfigjson")?).ok()?;
+            Some((".dockerconfigjson", config.auths))
+        }
+        "kubernetes.io/dockercfg" => {
+            Some((".dockercfg", serde_json::from_slice(secret.value(".dockercfg")?).ok()?))
+        }
+        _ => None,
+    }
+}
+
+/// The key of a pull Secret that names registries, but has credentials for none. One without registries is often a stub that
+/// an operator fills in.
+pub(super) fn key_without_login(secret: &SecretFacts) -> Option<&'static str> {
+    let (key, logins) = logins(secret)?;
+    (!logins.is_empty() && !logins.values().any(Login::has_credentials)).then_some(key)
 }
 
 impl Registry {
     /// The registries for which a pull Secret has a login. Empty if the kubelet cannot read it.
     pub fn of_secret(secret: &SecretFacts) -> Vec<Self> {
-        let value = |key| secret.value(key).unwrap_or_default();
-        let logins = match secret.type_.as_str() {
-            "kubernetes.io/dockerconfigjson" => serde_json::from_slice(value(".dockerconfigjson"))
-                .ok()
-                .map(|config: DockerConfig| config.auths),
-            "kubernetes.io/dockercfg" => serde_json::from_slice(value(".dockercfg")).ok(),
-            _ => None,
-        };
-        logins.iter().flat_map(BTreeMap::keys).map(|url| Self::of_login(url)).collect()
+        let logins = logins(secret).into_iter().flat_map(|(_, logins)| logins);
+        logins.filter(|(_, login)| login.has_credentials()).map(|(url, _)| Self::of_login(&url)).collect()
     }
 
     /// Parses the key of a login. Like the kubelet, ignores the scheme and the version of the registry's API.

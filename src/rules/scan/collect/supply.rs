@@ -51,7 +51,12 @@ impl Facts {
     }
 
     pub fn presumed_maker(&self, secret: &SecretName) -> Option<&ObjectRef> {
-        self.presumptions.of_secret(secret).or_else(|| self.links.possible.get(secret)?.creator.as_ref())
+        self.presumptions.of_secret(secret).or_else(|| self.possible_creator(secret))
+    }
+
+    /// An object that creates `secret` if a name or a namespace that is unknown turns out to be the right one.
+    pub fn possible_creator(&self, secret: &SecretName) -> Option<&ObjectRef> {
+        self.links.possible.get(secret)?.creator.as_ref()
     }
 
     /// Whether every text is taken as it is written. That holds for a cluster, and for input that is declared complete.

@@ -10,7 +10,7 @@ use crate::rules::facts::{InjectionRequest, Part, PodTemplate, Taken, Via, Workl
 use crate::rules::finding::Severity;
 use crate::rules::scan::makers::tls_secrets;
 use crate::rules::scan::references::{Confidence, Reference};
-use crate::rules::scan::{ObjectRef, SecretName, items_at, word_at};
+use crate::rules::scan::{ObjectRef, SecretName, items_at, steps, word_at};
 
 /// A Kubernetes object that references Secrets, such as a Deployment or an Ingress.
 #[derive(Clone, Debug)]
@@ -52,7 +52,7 @@ pub(crate) struct Origin {
     pub(crate) assumes_namespace: bool,
     /// JSON pointers to the fields that hold the Secret's name (`name`) and key (`key`). Empty if the manifest has no such
     /// field, for example for an injected variable.
-    name: Box<str>,
+    pub(super) name: Box<str>,
     key: Box<str>,
 }
 
@@ -72,10 +72,6 @@ impl Use {
     pub fn key_path(&self) -> Option<impl Iterator<Item = String>> {
         steps(&self.origin.key)
     }
-}
-
-fn steps(pointer: &str) -> Option<impl Iterator<Item = String>> {
-    Some(pointer.strip_prefix('/')?.split('/').map(|step| step.replace("~1", "/").replace("~0", "~")))
 }
 
 /// How an object consumes a Secret.

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::Facts;
-use super::paths::{MountedPath, mounted_paths};
+use super::environment::{ConfigMapReference, Environment};
+use super::invalid::{self, InvalidText};
+use super::paths::{MountedPath, containers, mounted_paths};
 use super::user::{Owners, is_finished};
 use crate::rules::facts::PodTemplate;
 use crate::rules::injection;
@@ -23,10 +25,32 @@ pub(crate) struct Users {
     /// The references with a placeholder in the Secret's name. Outside a Pod template they are not listed, but they may
     /// still use a Secret.
     pub unnamed_references: BTreeSet<SecretName>,
-    /// For each workload, the files that its variables and arguments expect in mounted Secrets.
-    pub mounted_paths: BTreeMap<Identity, Vec<MountedPath>>,
+    /// The details of the pod templates that have any.
+    pub pods: BTreeMap<Identity, PodDetails>,
     pub pod_templates: usize,
     owners: Owners,
+}
+
+/// What the checks need of a pod template, besides its references to Secrets.
+#[derive(Debug)]
+pub(crate) struct PodDetails {
+    pub mounted_paths: Vec<MountedPath>,
+    pub environments: Vec<Environment>,
+    pub config_maps: Vec<ConfigMapReference>,
+}
+
+impl PodDetails {
+    fn of_user(object: &Value, user: &User) -> Option<Self> {
+        let (kind, pod) = (&user.object.kind, &user.workload.as_ref()?.pod);
+        let mut mounted_paths = mounted_paths(object, user);
+        mounted_paths.retain(|path| user.uses.iter().any(|used| used.secret == path.secret));
+        let containers = containers(object, kind, pod).filter(|_| !user.uses.is_empty());
+        let environments: Vec<_> =
+            containers.filter_map(|(manifest, it)| Environment::of_container(manifest, it)).collect();
+        let config_maps = ConfigMapReference::of_workload(object, kind);
+        let is_empty = mounted_paths.is_empty() && environments.is_empty() && config_maps.is_empty();
+        (!is_empty).then_some(Self { mounted_paths, environments, config_maps })
+    }
 }
 
 /// The facts about an object that are not kept. Only the checks of that object read them.
@@ -37,6 +61,7 @@ pub(crate) struct Collected {
     /// The pod template with its injected variables. `None` if it uses no Secret, repeats its owner's, or never starts again.
     pub pod: Option<PodTemplate>,
     pub injection_errors: Vec<injection::Error>,
+    pub invalid: BTreeSet<InvalidText>,
 }
 
 /// Why a user is added.
@@ -51,6 +76,10 @@ pub(super) enum Source {
 impl Users {
     pub fn iter(&self) -> impl Iterator<Item = &User> {
         self.by_identity.values()
+    }
+
+    pub fn with_pod_details(&self) -> impl Iterator<Item = (&User, &PodDetails)> {
+        self.pods.iter().filter_map(|(identity, details)| Some((self.by_identity.get(identity)?, details)))
     }
 
     /// All references to Secrets, including uncertain ones (`Confidence::Weak`).
@@ -121,15 +150,17 @@ impl Facts {
         if source == Source::Cluster {
             self.users.only_in_cluster.insert(identity.clone());
         }
-        let mut paths = mounted_paths(object, &user);
-        paths.retain(|path| user.uses.iter().any(|used| used.secret == path.secret));
-        self.users.mounted_paths.insert(identity.clone(), paths);
+        let invalid = invalid::extract(object, &mut user.uses);
+        match PodDetails::of_user(object, &user) {
+            Some(details) => self.users.pods.insert(identity.clone(), details),
+            None => self.users.pods.remove(&identity),
+        };
         // Pod templates are large, and only `--contracts` needs them later.
         let workload =
             if self.settings.contracts_at.is_some() { user.workload.clone() } else { user.workload.take() };
         let pod = workload.filter(|_| !user.uses.is_empty()).map(|workload| workload.pod);
         self.users.by_identity.insert(identity, user);
-        Collected { is_relevant: true, pod, injection_errors }
+        Collected { is_relevant: true, pod, injection_errors, invalid }
     }
 
     /// Removes the references of `user` that are checked elsewhere or do not concern the scan. Returns whether to keep it.

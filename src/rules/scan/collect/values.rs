@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 
+use super::registry;
 use crate::rules::facts::SecretFacts;
 use crate::rules::plausibility::{self, Implausible, tls};
 
@@ -30,6 +31,12 @@ pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
             Some(Suspicion::Implausible(Implausible::EncodedTwice))
         }
         Some(implausible) => Some(Suspicion::Implausible(implausible)),
+        None if value.ends_with(b"\n-----END OPENSSH PRIVATE KEY-----") => {
+            Some(Suspicion::Implausible(Implausible::TruncatedSshKey))
+        }
+        None if key != "tls.crt" && str::from_utf8(value).is_err() => {
+            Some(Suspicion::Implausible(Implausible::NotText))
+        }
         None if is_filled_in_later || !is_certificate(key, value) => None,
         None => Some(match tls::latest_expiry(value) {
             Some(expiry) => Suspicion::Expires(expiry),
@@ -38,7 +45,9 @@ pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
     };
     let values = secret.data.iter().filter_map(|(key, it)| Some((key.clone(), of_value(key, it.expose())?)));
     let mismatch = ("tls.key".to_owned(), Suspicion::Implausible(Implausible::Mismatched));
-    values.chain(tls::has_mismatched_key(secret).then_some(mismatch)).collect()
+    let no_login = registry::key_without_login(secret)
+        .map(|key| (key.to_owned(), Suspicion::Implausible(Implausible::NoLogin)));
+    values.chain(no_login).chain(tls::has_mismatched_key(secret).then_some(mismatch)).collect()
 }
 
 /// Whether the value is supposed to be a certificate chain. An empty `tls.crt` is not: an operator will fill it in later.

@@ -29,7 +29,7 @@ impl<'a> Explainer<'a> {
         let is_absent = row.presence == Presence::Absent && row.presumed.is_none();
         let is_certain = is_absent || self.scope.facts.settings.is_complete && row.presence != Presence::Made;
         let (reason, explanation) = explanations.into_iter().find_map(|(explanation, premises)| {
-            Some((self.reason(&explanation, premises, is_certain)?, explanation))
+            Some((self.reason(row, &explanation, premises, is_certain)?, explanation))
         })?;
         self.has_note |= reason == ScanReason::MakerUnknown;
 
@@ -48,6 +48,7 @@ impl<'a> Explainer<'a> {
     /// The reason with which to report an explanation. `None` to try the next one.
     fn reason(
         &self,
+        row: &Row<'_>,
         explanation: &Explanation,
         premises: &[Premise],
         is_certain: bool,
@@ -57,7 +58,7 @@ impl<'a> Explainer<'a> {
                 Some(ScanReason::SecretNotMade)
             }
             Some(ScanReason::MakerUnknown) if self.has_note => None,
-            reason => reason.filter(|_| unknowns::hold(self.scope, premises)),
+            reason => reason.filter(|_| unknowns::hold(self.scope, premises, Some(row.secret), None)),
         }
     }
 

@@ -42,7 +42,10 @@ pub(super) fn grade(scope: &Scope<'_>, drafts: Vec<Draft<'_>>, ignore: &[&Ignore
 pub(super) fn select(scope: &Scope<'_>, drafts: Vec<Draft<'_>>) -> Vec<Finding> {
     let mut explainer = missing::Explainer::new(scope);
     let to_finding = |draft| match draft {
-        Draft::Finding(finding, premises) => unknowns::hold(scope, premises).then_some(*finding),
+        Draft::Finding(finding, premises) => {
+            unknowns::hold(scope, premises, finding.secret.as_ref(), finding.key.as_deref())
+                .then_some(*finding)
+        }
         Draft::Missing(secret) => explainer.finding(secret),
     };
     let mut findings: Vec<_> = drafts.into_iter().filter_map(to_finding).collect();

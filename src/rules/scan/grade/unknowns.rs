@@ -3,16 +3,21 @@
 
 use crate::rules::finding::Severity;
 use crate::rules::scan::checks::{Premise, Scope};
-use crate::rules::scan::{Finding, ScanReason};
+use crate::rules::scan::{Finding, ScanReason, SecretName};
 
-/// Whether no unknown refutes any of the premises.
-pub(super) fn hold(&Scope { root, roots, change, .. }: &Scope<'_>, premises: &[Premise]) -> bool {
+/// Whether no unknown refutes any of the premises of a finding about this Secret and key.
+pub(super) fn hold(
+    &Scope { root, roots, change, .. }: &Scope<'_>,
+    premises: &[Premise],
+    secret: Option<&SecretName>,
+    key: Option<&str>,
+) -> bool {
     premises.iter().all(|premise| match premise {
         Premise::RootIsKnown => root.unknowns.is_empty(),
         Premise::MakersAreKnown => !root.unknowns.may_hide_makers(),
         Premise::FilesAreRead => !roots.has_unread_input(root),
         Premise::NamesAreKnown => !roots.may_hide_names(root),
-        Premise::BaseIsKnown => change.is_none_or(|change| !change.unknowns.has_resolved()),
+        Premise::BaseIsKnown => change.is_none_or(|change| !change.unknowns.may_have_hidden(secret, key)),
     })
 }
 

@@ -30,13 +30,15 @@ const COPIED: [&str; 4] = [
 ];
 
 /// Annotations that let an operator add keys to a Secret beyond those in its manifest.
-const FILLED_IN: [&str; 5] = [
+const FILLED_IN: [&str; 4] = [
     "reflector.v1.k8s.emberstack.com/reflects",
     "replicator.v1.mittwald.de/replicate-from",
     "secret-generator.v1.mittwald.de/autogenerate",
     "sealedsecrets.bitnami.com/patch",
-    "sealedsecrets.bitnami.com/managed",
 ];
+
+/// The annotation that lets a SealedSecret take over a Secret that exists. It still replaces all keys.
+const TAKES_OVER: &str = "sealedsecrets.bitnami.com/managed";
 
 pub(super) fn asks_cert_manager(annotations: &Value) -> bool {
     let is_false = |value: &Value| {
@@ -73,12 +75,16 @@ pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -
         let maps = maps.chain(template.as_ref().and_then(|template| template.get("annotations")));
         maps.flat_map(|map| names.iter().filter_map(|name| map.get(name))).any(|value| value != "false")
     };
-    if has_any(&FILLED_IN) {
+    // On a plain Secret, the annotation announces a SealedSecret with other keys.
+    let is_taken_over = has_any(&[TAKES_OVER]) && word(Some(object), "kind") == Some("Secret");
+    if has_any(&FILLED_IN) || is_taken_over {
         for maker in &mut makers {
             maker.listed_keys.extend(maker.keys.take().into_iter().flatten());
-            if maker.role == Role::Owns {
-                maker.role = Role::Creates;
-            }
+        }
+    }
+    if has_any(&FILLED_IN) || has_any(&[TAKES_OVER]) {
+        for maker in makers.iter_mut().filter(|maker| maker.role == Role::Owns) {
+            maker.role = Role::Creates;
         }
     }
     if has_any(&COPIED) {

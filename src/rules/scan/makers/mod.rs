@@ -116,6 +116,13 @@ impl Maker {
         SecretName::new(self.target_namespace(), &self.secret)
     }
 
+    /// Whether the object writes all keys of one Secret, so that it cannot share the Secret with another such object.
+    pub(super) fn is_exclusive(&self) -> bool {
+        // With `creationPolicy: Orphan`, an ExternalSecret creates the Secret without owning it, and determines its type.
+        let is_orphaning = self.object.is_external_secret() && self.type_.is_some();
+        self.reach == Reach::Namespace && (self.role == Role::Owns || is_orphaning || self.object.is_tenant())
+    }
+
     fn target_namespace(&self) -> &str {
         self.namespace.as_ref().unwrap_or(&self.object.namespace)
     }

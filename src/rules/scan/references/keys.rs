@@ -4,6 +4,7 @@ use serde_json::{Map, Value};
 
 use super::grammar::{Field, KEY_FIELDS, Shape, normalize};
 use crate::format::secret_key;
+use crate::rules::scan::step;
 
 /// A Secret key, and the JSON pointer to it, relative to the map that holds the reference.
 pub(super) type Key<'a> = (&'a str, String);
@@ -60,9 +61,4 @@ fn collect(map: &Map<String, Value>, is_key: impl Fn(&str) -> bool, with_lists: 
     }
     keys.retain(|(key, _)| secret_key(key).is_empty());
     keys
-}
-
-/// Escapes a field name as one segment of a JSON pointer, including the leading `/`.
-pub(super) fn step(name: &str) -> String {
-    format!("/{}", name.replace('~', "~0").replace('/', "~1"))
 }

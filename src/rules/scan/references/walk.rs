@@ -3,13 +3,13 @@
 use serde_json::{Map, Value};
 
 use super::grammar::{self, Field, HELM_VALUES, HelmValues, Meaning, OTHER_STORES, Shape, normalize};
-use super::keys::{self, Key, step};
+use super::keys::{self, Key};
 use super::{Confidence, Mentions, Reference, ingress};
 use crate::format::{dns_label, dns_subdomain};
 use crate::rules::scan::collect::user::controller;
 use crate::rules::scan::makers::{self, Maker};
 use crate::rules::scan::unknown::is_unknown;
-use crate::rules::scan::{ObjectRef, SecretName, word, word_at};
+use crate::rules::scan::{ObjectRef, SecretName, step, word, word_at};
 
 /// Fields nested deeper than this are ignored, so that no input can overflow the stack.
 const MAX_DEPTH: usize = 200;

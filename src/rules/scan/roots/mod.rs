@@ -11,6 +11,7 @@ mod inventory;
 mod issuers;
 mod lending;
 pub(super) mod possible;
+mod rivals;
 mod unused;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -62,11 +63,19 @@ pub struct Root {
     pub inventory: Inventory,
     /// Maps each name that kustomize generated to the same name without the hash suffix.
     pub hashed_names: BTreeMap<String, String>,
-    /// Objects that would create a Secret, but are in a neighbouring file that no kustomization includes. Each is paired
-    /// with the file's path.
-    pub unlisted: Vec<(Maker, String)>,
+    /// Objects that would create a Secret, but are in a neighbouring file that no kustomization includes.
+    pub unlisted: Vec<Unlisted>,
     /// For each Secret that the root uses but does not create, a maker in another root. [`Roots::new`] fills them in.
     pub(crate) foreign_makers: BTreeMap<SecretName, ForeignMaker>,
+}
+
+/// A maker in a file that no kustomization includes.
+#[derive(Debug)]
+pub struct Unlisted {
+    pub maker: Maker,
+    pub file: String,
+    /// Whether it is an unencrypted Secret. That is usually an example, which someone fills in and applies by hand.
+    pub is_plain: bool,
 }
 
 /// An object of Flux or Argo CD that deploys a root. It identifies the root across revisions even if the change gives the root
@@ -149,6 +158,7 @@ impl Roots {
         environment::assign(&mut roots);
         lend_contracts(&mut roots);
         issuers::lend(&mut roots);
+        rivals::assign(&mut roots);
         let lenders = Lenders::new(&roots);
         let (borrowed, foreign): (Vec<_>, Vec<_>) = roots.iter().map(|root| lenders.lend_to(root)).unzip();
         let makers = borrowed.iter().flat_map(BTreeMap::values).flat_map(|borrowed| &borrowed.makers);

@@ -20,6 +20,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use jiff::{SignedDuration, Timestamp};
 pub use keys::variable_error;
 pub use ready::counts;
+pub(crate) use workloads::unreadable_volume;
 pub use workloads::{
     apply_injection, doubt as workload_doubt, has_note, is_deleted_job, message_of_findings, mount_errors,
     selected_containers,

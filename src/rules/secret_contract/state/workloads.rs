@@ -21,6 +21,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 pub use self::injection::apply_injection;
 use self::injection::{Injected, Injector};
 pub use self::message::{has_note, of_findings as message_of_findings};
+pub(crate) use self::notes::unreadable_volume;
 pub use self::selection::selected_containers;
 use self::start::Variables;
 pub use self::start::mount_errors;

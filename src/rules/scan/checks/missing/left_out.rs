@@ -5,7 +5,7 @@ use super::{Case, Explanation};
 use crate::rules::scan::checks::Scope;
 use crate::rules::scan::collect::Facts;
 use crate::rules::scan::makers::{Reach, Role};
-use crate::rules::scan::roots::{self, ForeignMaker, Root};
+use crate::rules::scan::roots::{self, ForeignMaker, Root, Unlisted};
 use crate::rules::scan::{ObjectRef, Row, ScanReason, SecretName};
 
 const NOT_HERE: &str = "nothing in this environment makes";
@@ -24,14 +24,18 @@ pub(super) fn not_mounted(&Case { scope, row, .. }: &Case<'_>) -> Option<Explana
     )
 }
 
-/// The maker's manifest exists, but no kustomization lists it.
+/// The maker's manifest exists, but no kustomization lists it. That is better evidence than a presumed maker.
 pub(super) fn not_listed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
-    if may_be_made(scope.facts, row.secret) {
+    if scope.facts.is_unknown(row.secret) || scope.facts.possible_creator(row.secret).is_some() {
         return None;
     }
-    let (maker, file) = scope.root.unlisted.iter().find(|(maker, _)| {
-        maker.secret == row.secret.name
-            && maker.reach == Reach::Namespace
+    let mut unlisted = scope
+        .root
+        .unlisted
+        .iter()
+        .filter(|it| it.maker.secret == row.secret.name && !is_example(&scope, row, it));
+    let Unlisted { maker, file, .. } = unlisted.find(|Unlisted { maker, .. }| {
+        maker.reach == Reach::Namespace
             && maker.role != Role::Merges
             && maker
                 .namespace
@@ -62,7 +66,9 @@ pub(super) fn in_other_root(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
         foreign.object, holder.name
     );
     let is_applied_by_script = holder.role == roots::Role::Stray && is_only_for_flux(row);
-    let is_doubtful = is_applied_by_script || may_create_instead(root, holder, row.secret);
+    let is_doubtful = is_applied_by_script
+        || may_create_instead(root, holder, row.secret)
+        || may_be_neighbours(root, holder, row);
     let explanation = Explanation::new(ScanReason::MakerLeftOut, remedy).opening_with(NOT_HERE);
     Some(explanation.related_to(&foreign.object).only_advice_if(is_doubtful))
 }
@@ -81,6 +87,26 @@ pub(super) fn in_other_environment(&Case { scope, row, .. }: &Case<'_>) -> Optio
     );
     let explanation = Explanation::new(ScanReason::MakerLeftOut, remedy).related_to(object);
     Some(explanation.opening_with(format!("nothing that {environment} deploys makes")))
+}
+
+/// An unencrypted Secret counts as an example, unless one change adds both it and its user, and its file does not say so.
+fn is_example(scope: &Scope<'_>, row: &Row<'_>, Unlisted { maker, file, is_plain }: &Unlisted) -> bool {
+    let is_new = scope.change.is_some_and(|change| {
+        !change.baseline.unlisted.contains(&maker.secret) && change.is_newly_required(scope.root, row)
+    });
+    let name = file.rsplit('/').next().unwrap_or(file).to_lowercase();
+    *is_plain
+        && (!is_new
+            || ["example", "sample", "template", "tmpl", "dist"].iter().any(|word| name.contains(word)))
+}
+
+/// Whether two roots may be different applications in one cluster, although they count as alternatives: they share just one
+/// object, such as a ServiceAccount, and it does not use the Secret.
+fn may_be_neighbours(root: &Root, holder: &Root, row: &Row<'_>) -> bool {
+    root.shares_environment_with(holder)
+        && root.inventory.shared_with(&holder.inventory) == 1
+        && root.chart.is_none()
+        && row.users.iter().all(|(user, _)| !holder.inventory.contains(&user.object))
 }
 
 /// Whether an object in the root may create the Secret after all.

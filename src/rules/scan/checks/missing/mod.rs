@@ -8,6 +8,7 @@ mod left_out;
 mod namespace;
 mod no_maker;
 mod similar;
+mod swapped;
 
 use std::borrow::Cow;
 
@@ -25,6 +26,7 @@ const EXPLANATIONS: &[(Explain, &[Premise])] = &[
     (left_out::not_mounted, &[RootIsKnown]),
     (left_out::not_listed, &[FilesAreRead, MakersAreKnown]),
     (left_out::in_other_root, &[FilesAreRead, MakersAreKnown]),
+    (swapped::name_and_key, &[]),
     (similar::secret, &[NamesAreKnown]),
     (no_maker::advice, &[]),
     (changed::new_unused_maker, &[NamesAreKnown, BaseIsKnown]),

@@ -20,6 +20,11 @@ pub(super) fn advice(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation>
 /// Says why the Secret of `maker` does not exist.
 pub(super) fn why_not_made(facts: &Facts, maker: &Maker) -> String {
     let object = &maker.object;
+    if facts.cluster.failures.is_unhandled(object) {
+        return format!(
+            "{object} should make it, but has no status in the cluster: is cert-manager running?"
+        );
+    }
     if let Some(cause) = facts.cluster.failures.cause(object) {
         if facts.settings.is_cluster {
             return format!("{object} should make it, but reports a failure: {cause}");

@@ -2,8 +2,9 @@
 //!
 //! A condition's message may quote a Secret's value, so only its reason is kept.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
+use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
 use crate::rules::scan::{Identity, ObjectRef, items_at, word_at};
@@ -13,38 +14,72 @@ const MAX_REASON: usize = 64;
 /// The conditions that report a failure when they are False. A Certificate whose renewal fails stays Ready until it expires,
 /// and reports the failure in `Issuing`.
 const CONDITIONS: [&str; 3] = ["Ready", "Synced", "Issuing"];
+/// How long cert-manager may work on a certificate before it counts as stuck.
+const MAX_ISSUING: SignedDuration = SignedDuration::from_hours(24);
 
 /// The makers, stores and issuers that report a failure.
 #[derive(Debug, Default)]
-pub(crate) struct Failures(HashMap<Identity, Failure>);
+pub(crate) struct Failures {
+    reported: HashMap<Identity, Failure>,
+    /// The Certificates without a status. cert-manager writes one as soon as it sees them.
+    unhandled: HashSet<Identity>,
+}
 
 #[derive(Debug)]
 struct Failure {
     reason: Option<String>,
+    /// Whether the object is only not ready because a new certificate is on its way.
+    is_in_progress: bool,
     /// The store or issuer from which a maker gets its values.
     source: Option<ObjectRef>,
 }
 
 impl Failures {
-    pub(crate) fn add(&mut self, object: &Value, reference: &ObjectRef) {
+    pub(crate) fn add(&mut self, object: &Value, reference: &ObjectRef, now: Option<Timestamp>) {
         if !reports_on_its_secret(reference) && !is_source(reference) {
             return;
         }
+        let conditions = || items_at(object, "/status/conditions");
+        if conditions().next().is_none()
+            && (reference.group(), reference.kind.as_str()) == ("cert-manager.io", "Certificate")
+        {
+            self.unhandled.insert(reference.identity());
+        }
+        let issuing = conditions()
+            .find(|it| word_at(it, "/type") == Some("Issuing") && word_at(it, "/status") == Some("True"));
+        let stuck = issuing.filter(|condition| {
+            let since = word_at(condition, "/lastTransitionTime").and_then(|time| time.parse().ok());
+            now.zip(since).is_some_and(|(now, since)| now.duration_since(since) > MAX_ISSUING)
+        });
+        // With server-side apply, cert-manager reports success as `Issuing=False` with the reason `Issued`.
         let is_failure = |condition: &&Value| {
             word_at(condition, "/type").is_some_and(|type_| CONDITIONS.contains(&type_))
                 && word_at(condition, "/status") == Some("False")
+                && word_at(condition, "/reason") != Some("Issued")
         };
-        let Some(condition) = items_at(object, "/status/conditions").find(is_failure) else { return };
+        let Some(condition) = conditions().find(is_failure).or(stuck) else { return };
         let reason = word_at(condition, "/reason").filter(|reason| is_reason(reason));
-        let failure = Failure { reason: reason.map(str::to_owned), source: source_of(object, reference) };
-        self.0.insert(reference.identity(), failure);
+        let failure = Failure {
+            reason: reason.map(str::to_owned),
+            is_in_progress: issuing.is_some() && stuck.is_none(),
+            source: source_of(object, reference),
+        };
+        self.reported.insert(reference.identity(), failure);
+    }
+
+    pub(crate) fn is_unhandled(&self, maker: &ObjectRef) -> bool {
+        self.unhandled.contains(&maker.identity())
+    }
+
+    pub(crate) fn is_in_progress(&self, maker: &ObjectRef) -> bool {
+        self.reported.get(&maker.identity()).is_some_and(|failure| failure.is_in_progress)
     }
 
     /// Says why `maker` fails, as far as the statuses in the cluster show. `None` if it reports no failure.
     pub(crate) fn cause(&self, maker: &ObjectRef) -> Option<String> {
-        let failure = self.0.get(&maker.identity())?;
+        let failure = self.reported.get(&maker.identity())?;
         let failing_source =
-            failure.source.as_ref().and_then(|source| Some((source, self.0.get(&source.identity())?)));
+            failure.source.as_ref().and_then(|source| Some((source, self.reported.get(&source.identity())?)));
         let advice = match failing_source {
             Some((source, Failure { reason: Some(reason), .. })) => {
                 format!("{source} is not Ready ({reason}); repair that first")

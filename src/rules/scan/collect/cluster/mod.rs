@@ -63,7 +63,8 @@ impl Cluster {
 impl Facts {
     /// Records what an object from the cluster reports in its status, and how it depends on the values of its Secrets.
     pub fn add_live(&mut self, object: &Value, reference: &ObjectRef) {
-        self.cluster.failures.add(object, reference);
+        self.tenants.add_stored(object, reference);
+        self.cluster.failures.add(object, reference, self.settings.now);
         self.cluster.database_passwords.add(object, reference);
         // Manifests that are scanned with the cluster may change the hosts, the images and the Secrets.
         if self.settings.is_cluster {

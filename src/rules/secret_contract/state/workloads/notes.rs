@@ -8,7 +8,7 @@ use super::files::secrets;
 use super::message::NAMES;
 use super::start::Variables;
 use crate::go::quote::quote_bounded;
-use crate::rules::facts::{Container, EnvFromSource, EnvSource, EnvVar, PodTemplate, SecretFacts};
+use crate::rules::facts::{Container, EnvFromSource, EnvSource, EnvVar, PodTemplate, SecretFacts, Volume};
 use crate::rules::text::listed;
 
 /// The file mode bits for read access by group and others. Without them, only root can read a mounted file.
@@ -36,20 +36,28 @@ pub(super) fn unreadable_files(
     pod: &PodTemplate,
     declared: &Declared<'_>,
 ) -> Option<String> {
+    unreadable_volume(container, pod, declared.secret).map(|volume| {
+        let volume = quote_bounded(&volume.name);
+        format!("only root may read the files of volume {volume}, and it does not run as root: set fsGroup or another mode")
+    })
+}
+
+/// The first volume that a non-root container mounts, and in which only root may read files of `secret`.
+pub(crate) fn unreadable_volume<'a>(
+    container: &Container,
+    pod: &'a PodTemplate,
+    secret: &str,
+) -> Option<&'a Volume> {
     if !container.non_root || pod.fs_group {
         return None;
     }
     let is_root_only = |mode: Option<i64>| mode.is_some_and(|mode| mode & READABLE == 0);
     let volumes = container.volume_mounts.iter().filter_map(|mount| pod.volume(&mount.name));
-    let root_only = volumes.into_iter().find(|volume| {
-        secrets(&volume.source, declared.secret).any(|source| match source.items.as_slice() {
+    volumes.into_iter().find(|volume| {
+        secrets(&volume.source, secret).any(|source| match source.items.as_slice() {
             [] => is_root_only(source.mode),
             items => items.iter().any(|item| is_root_only(item.mode.or(source.mode))),
         })
-    });
-    root_only.map(|volume| {
-        let volume = quote_bounded(&volume.name);
-        format!("only root may read the files of volume {volume}, and it does not run as root: set fsGroup or another mode")
     })
 }
 

@@ -1,0 +1,47 @@
+//! Collects what the checks need to know about PostgreSQLTenants and their Secrets.
+
+use std::collections::{BTreeSet, HashMap};
+
+use serde::Deserialize as _;
+use serde_json::Value;
+
+use crate::api::conditions::TenantReason;
+use crate::api::postgresql_tenant::delivery::DeliverySpec;
+use crate::api::{names, raw};
+use crate::rules::scan::makers::{Maker, Makers};
+use crate::rules::scan::{ObjectRef, SecretName, items_at, word, word_at};
+
+#[derive(Debug, Default)]
+pub(crate) struct Tenants {
+    /// The `spec.delivery` of each Tenant with `spec.rotation`, by `ObjectRef::id`.
+    pub rotating: HashMap<usize, DeliverySpec>,
+    /// The Secrets that Covenant has delivered, in the cluster or in manifests exported from it.
+    pub delivered: BTreeSet<SecretName>,
+}
+
+impl Tenants {
+    /// Records an object of the input. `makers` already has its Secrets.
+    pub(super) fn add(&mut self, object: &Value, reference: &ObjectRef, makers: &Makers) {
+        let spec = object.get("spec");
+        if reference.is_tenant() {
+            if raw::object(spec, "rotation").is_some() {
+                let delivery =
+                    raw::object(spec, "delivery").and_then(|it| DeliverySpec::deserialize(it).ok());
+                self.rotating.insert(reference.id, delivery.unwrap_or_default());
+            }
+        } else if word(raw::object(object.get("metadata"), "labels"), names::MANAGED_BY_LABEL)
+            == Some(names::MANAGED_BY)
+        {
+            self.delivered.extend(makers.of_object(reference).iter().map(Maker::target));
+        }
+    }
+
+    /// Records an object of the cluster. A Tenant that is there reports a conflict over its Secret itself.
+    pub(super) fn add_stored(&mut self, object: &Value, reference: &ObjectRef) {
+        let is_name_taken =
+            |condition| word_at(condition, "/reason") == Some(TenantReason::SecretNameTaken.as_str());
+        if reference.is_tenant() && !items_at(object, "/status/conditions").any(is_name_taken) {
+            self.delivered.extend(Maker::of_object(object, reference).iter().map(Maker::target));
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! Finds fields in an object, and names them with JSON pointers.
+
+use serde_json::Value;
+
+use crate::api::raw;
+use crate::rules::facts::WorkloadFacts;
+
+/// The field names and list indices in a pointer. `None` if it is empty.
+pub(crate) fn steps(pointer: &str) -> Option<impl Iterator<Item = String>> {
+    Some(pointer.strip_prefix('/')?.split('/').map(|step| step.replace("~1", "/").replace("~0", "~")))
+}
+
+/// Escapes a field name as one segment of a JSON pointer, including the leading `/`.
+pub(super) fn step(name: &str) -> String {
+    format!("/{}", name.replace('~', "~0").replace('/', "~1"))
+}
+
+/// The items of a list in a pod spec, or in each of its containers, that are `wanted`. Each comes after its pointer.
+pub(super) fn find_in_pod<'a, T>(
+    object: &'a Value,
+    kind: &str,
+    list: &str,
+    wanted: impl Fn(&'a Value) -> Option<T>,
+) -> Vec<(String, T)> {
+    let path = WorkloadFacts::pod_spec_path(kind);
+    let spec = path.iter().try_fold(object, |parent, name| parent.get(name));
+    let items = |parent| raw::items(parent, list).filter_map(|item| Some((item.index, wanted(item.value)?)));
+    let pointer = |below: String| format!("/{}/{below}", path.join("/"));
+    let mut found: Vec<_> = items(spec).map(|(index, it)| (pointer(format!("{list}/{index}")), it)).collect();
+    for group in ["initContainers", "containers"] {
+        for container in raw::items(spec, group) {
+            for (index, it) in items(Some(container.value)) {
+                found.push((pointer(format!("{group}/{}/{list}/{index}", container.index)), it));
+            }
+        }
+    }
+    found
+}
+
+/// The strings below `value` that are `wanted`, each after its pointer.
+pub(super) fn find_strings<'a>(value: &'a Value, wanted: &impl Fn(&str) -> bool) -> Vec<(String, &'a str)> {
+    let mut found = Vec::new();
+    match value {
+        Value::String(text) if wanted(text) => found.push((String::new(), text.as_str())),
+        Value::Array(items) => {
+            for (index, item) in items.iter().enumerate() {
+                found.extend(
+                    find_strings(item, wanted)
+                        .into_iter()
+                        .map(|(below, text)| (format!("/{index}{below}"), text)),
+                );
+            }
+        }
+        Value::Object(fields) => {
+            for (name, field) in fields {
+                found.extend(
+                    find_strings(field, wanted).into_iter().map(|(below, text)| (step(name) + &below, text)),
+                );
+            }
+        }
+        _ => {}
+    }
+    found
+}

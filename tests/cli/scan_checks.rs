@@ -1,0 +1,220 @@
+//! Tests the checks of `covenant scan` for Secrets that exist and still do not reach the container. Each test also has the
+//! similar inputs that are right.
+
+use serde_json::{Value, json};
+
+use crate::scan::{external, found, scan, secret, taking, text, web};
+
+fn mail() -> Value {
+    secret("mail", json!({"TOKEN": "CANARY"}))
+}
+
+fn with_container(mut container: Value) -> Value {
+    container["name"] = json!("app");
+    web(json!({"containers": [container]}))
+}
+
+fn mounting(volume: Value, context: Value) -> Value {
+    let container = json!({"name": "app", "volumeMounts": [{"name": "v", "mountPath": "/v"}]});
+    web(json!({"containers": [container], "volumes": [volume], "securityContext": context}))
+}
+
+fn config_map(name: &str, data: Value) -> Value {
+    json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": data})
+}
+
+fn tenant(rotation: Value) -> Value {
+    json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant", "metadata": {"name": "shop"},
+        "spec": {"provision": {"instanceRef": {"name": "main"}}, "secretName": "db", "rotation": rotation}})
+}
+
+#[test]
+fn an_invalid_name_or_key_is_located_and_never_printed() {
+    const PASSWORD: &str = "pastedCANARY!";
+    let variable = |name: &str, key: &str| {
+        with_container(
+            json!({"env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": name, "key": key}}}]}),
+        )
+    };
+    for (objects, reason) in [
+        ([mail(), variable(PASSWORD, "TOKEN")], "InvalidReference"),
+        ([mail(), variable("mail", PASSWORD)], "InvalidReference"),
+        (
+            [mail(), mounting(json!({"name": "v", "secret": {"secretName": PASSWORD}}), json!({}))],
+            "InvalidReference",
+        ),
+        ([external("mail", PASSWORD, json!({})), variable("mail", "TOKEN")], "SecretNotMade"),
+    ] {
+        let line = text(&objects).lines().position(|line| line.contains(PASSWORD)).unwrap() + 1;
+        let report = scan(&["-o", "json"], &objects).json();
+        let finding = &report["findings"][0];
+        assert_eq!((&finding["reason"], &finding["line"]), (&json!(reason), &json!(line)), "{report}");
+        // `scan` fails if the output has the password.
+        for format in ["text", "markdown", "sarif", "junit", "github"] {
+            assert_eq!(scan(&["--all", "--complete", "-o", format], &objects).code, 1);
+        }
+        scan(&["--contracts"], &objects);
+    }
+    assert_eq!(found(&[], &[variable("db-ENV", "${KEY}")]), "note MakerUnknown");
+}
+
+#[test]
+fn a_reference_in_a_field_that_pods_do_not_have_is_an_error() {
+    let reference = json!({"name": "mail", "key": "TOKEN"});
+    for workload in [
+        with_container(json!({"envFrom": [{"secretKeyRef": {"name": "mail"}}]})),
+        with_container(json!({"envFrom": [{"secretRef": {"secretName": "mail"}}]})),
+        with_container(json!({"envFrom": [{"secretRef": null, "name": "mail"}]})),
+        with_container(json!({"env": [{"name": "A", "secretKeyRef": reference}]})),
+        with_container(json!({"env": [{"name": "A", "valueFrom": {"secretRef": reference}}]})),
+        mounting(json!({"name": "v", "secret": {"name": "mail"}}), json!({})),
+        mounting(json!({"name": "v", "secretRef": {"name": "mail"}}), json!({})),
+    ] {
+        assert_eq!(found(&[], &[mail(), workload.clone()]), "error InvalidReference", "{workload}");
+    }
+    let other_storage = json!({"name": "v", "cephfs": {"secretRef": {"name": "mail"}}});
+    assert_eq!(found(&[], &[mail(), mounting(other_storage, json!({}))]), "");
+}
+
+#[test]
+fn only_an_empty_value_that_comes_last_overrides_a_secret_by_mistake() {
+    let (from_secret, defaults) =
+        (json!({"secretRef": {"name": "mail"}}), json!({"configMapRef": {"name": "defaults"}}));
+    let setting = |name: &str, value: &str| json!([{"name": name, "value": value}]);
+    for (sources, env, is_reported) in [
+        (json!([from_secret]), setting("TOKEN", ""), true),
+        (json!([from_secret]), setting("TOKEN", "other"), false),
+        (json!([from_secret]), setting("LOGIN", ""), false),
+        (json!([{"prefix": "MAIL_", "secretRef": {"name": "mail"}}]), setting("TOKEN", ""), false),
+        (json!([from_secret, defaults]), json!([]), true),
+        (json!([from_secret, defaults]), setting("TOKEN", "other"), false),
+        (json!([defaults, from_secret]), json!([]), false),
+    ] {
+        let objects = [
+            mail(),
+            config_map("defaults", json!({"TOKEN": ""})),
+            with_container(json!({"envFrom": sources, "env": env})),
+        ];
+        let expected = if is_reported { "warning VariableOverridden" } else { "" };
+        assert_eq!(found(&[], &objects), expected, "{sources} {env}");
+    }
+    let workload = with_container(json!({"envFrom": [from_secret], "env": setting("TOKEN", "")}));
+    let remarks = scan(&["--contracts"], &[mail(), workload]).err;
+    assert!(remarks.contains("does not list Deployment \"web\""), "{remarks}");
+}
+
+#[test]
+fn a_config_map_is_mistaken_only_for_an_unused_secret() {
+    let reference = json!({"configMapRef": {"name": "mail"}});
+    let workload = || with_container(json!({"envFrom": [reference]}));
+    assert_eq!(found(&[], &[mail(), workload()]), "warning SecretAsConfigMap");
+    assert_eq!(found(&[], &[mail(), workload(), config_map("mail", json!({}))]), "");
+    assert_eq!(
+        found(
+            &[],
+            &[mail(), with_container(json!({"envFrom": [reference, {"secretRef": {"name": "mail"}}]}))]
+        ),
+        ""
+    );
+}
+
+#[test]
+fn files_for_root_are_reported_only_if_the_manifest_fixes_another_user() {
+    for (context, expected) in [
+        (json!({"runAsUser": 1000}), "warning FileNotReadable"),
+        (json!({"runAsUser": 0}), ""),
+        (json!({"runAsNonRoot": true}), ""),
+    ] {
+        let volume = json!({"name": "v", "secret": {"secretName": "mail", "defaultMode": 0o400}});
+        assert_eq!(found(&[], &[mail(), mounting(volume, context)]), expected);
+    }
+}
+
+#[test]
+fn whether_a_value_is_wrong_depends_on_how_it_is_taken() {
+    const WARNING: &str = "warning ImplausibleValue";
+    let mut binary = secret("mail", json!({}));
+    binary["data"] = json!({"TOKEN": "//79"});
+    let key = ["BEGIN", "END"].map(|word| format!("-----{word} OPENSSH PRIVATE KEY-----")).join("\nCANARY\n");
+    for (secret, as_variable, as_file) in [
+        (binary, WARNING, ""),
+        (secret("mail", json!({"TOKEN": null})), WARNING, ""),
+        (secret("mail", json!({"TOKEN": key})), "", WARNING),
+        (secret("mail", json!({"TOKEN": format!("{key}\n")})), "", ""),
+    ] {
+        assert_eq!(found(&[], &[secret.clone(), web(taking("mail", &["TOKEN"]))]), as_variable, "{secret}");
+        let mounted = mounting(json!({"name": "v", "secret": {"secretName": "mail"}}), json!({}));
+        assert_eq!(found(&[], &[secret.clone(), mounted]), as_file, "{secret}");
+    }
+}
+
+#[test]
+fn a_registry_without_credentials_is_no_login() {
+    for (login, expected) in [(json!({}), "warning ImplausibleValue"), (json!({"auth": "CANARY"}), "")] {
+        let config = json!({"auths": {"registry.example.com": login}, "credsStore": "desktop"});
+        let mut pull = secret("pull", json!({".dockerconfigjson": config.to_string()}));
+        pull["type"] = json!("kubernetes.io/dockerconfigjson");
+        assert_eq!(
+            found(&[], &[pull, web(json!({"containers": [], "imagePullSecrets": [{"name": "pull"}]}))]),
+            expected
+        );
+    }
+}
+
+#[test]
+fn an_external_secret_is_checked_whatever_it_fetches() {
+    let template = |text: &str| json!({"template": {"data": {"TOKEN": text}}});
+    let entry = json!({"secretKey": "a", "remoteRef": {"key": "a"}});
+    for (mut spec, expected) in [
+        (json!({"target": template("{{ .api-key }}")}), "error TemplateFieldMissing"),
+        (json!({"target": template("{{ index . \"api-key\" }}{{ .a -}} .b-c")}), ""),
+        (template("{{ .a }}"), "warning MakerFieldIgnored"),
+        (json!({"data": [entry, entry]}), ""),
+    ] {
+        spec["dataFrom"] = json!([{"extract": {"key": "mail"}}]);
+        let mut maker = external("mail", "", json!({}));
+        maker["spec"] = spec.clone();
+        assert_eq!(found(&[], &[maker, web(taking("mail", &["TOKEN"]))]), expected, "{spec}");
+    }
+}
+
+#[test]
+fn swapped_name_and_key_are_recognised() {
+    let maker = || external("portal", "token", json!({}));
+    assert_eq!(found(&[], &[maker(), web(taking("token", &["portal"]))]), "warning SimilarSecret");
+    assert_eq!(found(&[], &[maker(), web(taking("login", &["portal"]))]), "note MakerUnknown");
+}
+
+#[test]
+fn makers_that_replace_all_keys_conflict() {
+    let writer = |key, policy| external(key, key, json!({"name": "db", "creationPolicy": policy}));
+    let both = || web(taking("db", &["a", "b"]));
+    assert_eq!(found(&[], &[writer("a", "Orphan"), writer("b", "Orphan"), both()]), "error MakerConflict");
+    assert_eq!(found(&[], &[writer("a", "Orphan"), writer("b", "Merge"), both()]), "");
+
+    let mut objects =
+        [secret("db", json!({"uri": "CANARY"})), tenant(Value::Null), web(taking("db", &["uri"]))];
+    assert_eq!(found(&[], &objects), "error MakerConflict");
+    objects[0]["metadata"]["labels"] = json!({"app.kubernetes.io/managed-by": "covenant"});
+    assert_eq!(found(&[], &objects), "");
+}
+
+#[test]
+fn the_user_name_is_needed_only_with_rotation() {
+    assert_eq!(
+        found(&[], &[tenant(json!({})), web(taking("db", &["password"]))]),
+        "warning UsernameNotTaken"
+    );
+    assert_eq!(found(&[], &[tenant(json!({})), web(taking("db", &["uri"]))]), "");
+    assert_eq!(found(&[], &[tenant(Value::Null), web(taking("db", &["password"]))]), "");
+}
+
+#[test]
+fn only_a_sealed_secret_that_patches_keeps_other_keys() {
+    for (annotation, expected) in [("managed", "error KeyNotMade"), ("patch", "")] {
+        let metadata = json!({"annotations": {format!("sealedsecrets.bitnami.com/{annotation}"): "true"}});
+        let sealed = json!({"apiVersion": "bitnami.com/v1alpha1", "kind": "SealedSecret", "metadata": {"name": "mail"},
+            "spec": {"encryptedData": {"TOKEN": "AA=="}, "template": {"metadata": metadata}}});
+        assert_eq!(found(&[], &[sealed, web(taking("mail", &["LOGIN"]))]), expected);
+    }
+}
