@@ -11,7 +11,7 @@ use super::scene::{Scene, refuses, shows};
 use super::text::{self, quote, say};
 use super::{injection, rotation};
 use crate::api::names;
-use crate::cli::layout::{Paint, Style};
+use crate::cli::layout::{DEMO_COLUMNS, Paint, Style};
 use crate::controlplane::postgresql::PostgreSql;
 use crate::controlplane::{ControlPlane, Error};
 
@@ -82,7 +82,8 @@ const SCENES: &[Scene] = &[
         "kubectl wait --for=condition=Ready secretcontract/checkout-database --timeout=30s",
         &["condition met"],
     ),
-    shows("kubectl get postgresqltenants,postgresqldatabases", &["Bound", "main-checkout-postgresql"]),
+    shows("kubectl get postgresqltenants", &["Ready", "main-checkout-postgresql"]),
+    shows("kubectl get postgresqldatabases", &["Bound"]),
     shows(LOG_IN, &[" checkout ", "(1 row)"]).under("The delivered Secret is all that the application needs"),
     shows("kubectl scale deployment/checkout --replicas=1", &["scaled"])
         .under("The application starts. This demo has no node, so it reports the Pod as running in place of a kubelet"),
@@ -158,6 +159,7 @@ pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usi
         shell.args(["-c", &format!("{exports}\n{command}")]).current_dir(manifests);
         // Set a dummy password, so that `psql` fails instead of prompting if a Secret is missing.
         shell.env("PGPASSWORD", "none").env("PAGER", "cat");
+        shell.env(DEMO_COLUMNS, text::width().to_string());
         let output = plane.processes().output_within("the last command", shell, COMMAND_LIMIT)?;
         text::output(&output.stdout);
         text::output(&output.stderr);

@@ -7,8 +7,11 @@ use std::path::Path;
 use crate::cli::layout::{self, Paint, Style};
 use crate::format::shell;
 
+/// What kubectl puts between the columns of a table.
+const COLUMN_GAP: &str = "   ";
+
 /// The width of the terminal, or 80 columns if the output is redirected.
-fn width() -> usize {
+pub(super) fn width() -> usize {
     if io::stdout().is_terminal() { Style::of_output().width } else { 80 }
 }
 
@@ -35,7 +38,7 @@ pub(super) fn output(text: &str) {
     let width = width();
     for line in text.trim_end().lines() {
         let words = line.trim_start();
-        if line.chars().count() <= width || words.contains("  ") {
+        if line.chars().count() <= width || words.contains(COLUMN_GAP) {
             say(line);
         } else {
             say(layout::fault(words, line.len() - words.len(), width).trim_end());

@@ -9,6 +9,9 @@ use terminal_size::{Width, terminal_size};
 /// The line width, in characters, if the output is not a terminal.
 const WIDTH: usize = 100;
 
+/// The variable by which the demo passes its width to the commands whose output it captures.
+pub(super) const DEMO_COLUMNS: &str = "COVENANT_DEMO_COLUMNS";
+
 /// The line width that turns wrapping off.
 const UNLIMITED: usize = usize::MAX;
 
@@ -27,7 +30,9 @@ impl Style {
         let is_terminal = io::stdout().is_terminal();
         let terminal = if is_terminal { terminal_size() } else { None };
         // Some terminals report 0 if the width is unknown.
-        let columns = terminal.map(|(Width(columns), _)| usize::from(columns)).filter(|columns| *columns > 0);
+        let columns = terminal.map(|(Width(columns), _)| usize::from(columns));
+        let columns =
+            columns.or_else(|| std::env::var(DEMO_COLUMNS).ok()?.parse().ok()).filter(|columns| *columns > 0);
         let colour = is_terminal
             && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
             && std::env::var_os("TERM").is_none_or(|terminal| terminal != "dumb");
