@@ -1,8 +1,7 @@
 //! Property test: random interleavings of two controllers, failed requests and user edits must keep the invariants and
 //! converge.
 //!
-//! A failing test prints its seed and history. `COVENANT_TEST_SCHEDULES` sets the number of random runs in the tests that
-//! bypass admission (2,000 for a nightly run).
+//! A failing test prints its seed and history. `COVENANT_TEST_SCHEDULES` sets the number of random runs in the slow test.
 
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -10,9 +9,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use super::simulation::{Simulation, SimulationConfig};
 use crate::controller::database::binding::{Step, StepName};
 
-fn schedules() -> u64 {
-    option_env!("COVENANT_TEST_SCHEDULES").and_then(|text| text.parse().ok()).unwrap_or(400)
-}
+/// The number of random runs for each configuration in the quick tests.
+const FEW: u64 = 40;
 
 /// Runs one simulation for each seed, and returns the steps that the controllers took. On failure, prints the seed and the
 /// end of the log.
@@ -112,7 +110,7 @@ const CALM: SimulationConfig =
 
 #[test]
 fn interleavings_keep_the_invariants() {
-    let steps = run(CALM, 400, 60);
+    let steps = run(CALM, 2 * FEW, 60);
     for step in [
         StepName::AddTenantFinalizer,
         StepName::BeginBinding,
@@ -134,24 +132,39 @@ fn interleavings_keep_the_invariants() {
     }
 }
 
-#[test]
-fn faults_and_lost_replies_keep_the_invariants() {
-    run(SimulationConfig { faults: 6, ..CALM }, 400, 60);
-    run(SimulationConfig { faults: 6, verified: false, ..CALM }, 150, 60);
+const FAULTY: [SimulationConfig; 2] =
+    [SimulationConfig { faults: 6, ..CALM }, SimulationConfig { faults: 6, verified: false, ..CALM }];
+const LAGGING: [SimulationConfig; 2] =
+    [SimulationConfig { lagging: true, ..CALM }, SimulationConfig { faults: 6, lagging: true, ..CALM }];
+const TAMPERING: [SimulationConfig; 2] = [
+    SimulationConfig { faults: 3, tampering: true, ..CALM },
+    SimulationConfig { faults: 3, tampering: true, lagging: true, ..CALM },
+];
+
+fn run_each(configs: &[SimulationConfig], seeds: u64) {
+    for config in configs {
+        run(*config, seeds, 60);
+    }
 }
 
 #[test]
-fn tampering_keeps_the_invariants_of_our_writes() {
-    run(SimulationConfig { faults: 3, tampering: true, ..CALM }, schedules(), 60);
+fn faults_and_lost_replies_keep_the_invariants() {
+    run_each(&FAULTY, FEW);
 }
 
 #[test]
 fn watches_that_lag_keep_the_invariants() {
-    run(SimulationConfig { lagging: true, ..CALM }, 400, 60);
-    run(SimulationConfig { faults: 6, lagging: true, ..CALM }, 200, 60);
+    run_each(&LAGGING, FEW);
 }
 
 #[test]
-fn tampering_while_watches_lag_keeps_the_invariants_of_our_writes() {
-    run(SimulationConfig { faults: 3, tampering: true, lagging: true, ..CALM }, schedules(), 60);
+fn tampering_keeps_the_invariants_of_our_writes() {
+    run_each(&TAMPERING, FEW);
+}
+
+#[test]
+#[ignore = "slow"]
+fn many_schedules_keep_the_invariants() {
+    let seeds = option_env!("COVENANT_TEST_SCHEDULES").and_then(|text| text.parse().ok()).unwrap_or(400);
+    run_each(&[&[CALM][..], &FAULTY, &LAGGING, &TAMPERING].concat(), seeds);
 }
