@@ -28,3 +28,9 @@ pub use self::{
     run::run,
 };
 pub use object_name::ObjectName;
+
+/// Adds the controller's metrics to `registry`, so that their names can be read without running a controller.
+#[cfg(feature = "controller")]
+pub fn register_metrics(registry: &mut prometheus_client::registry::Registry) {
+    metrics::Metrics::register(registry);
+}

@@ -135,10 +135,13 @@ fn the_chart_has_every_value() {
 
 #[test]
 fn every_metric_has_its_name() {
-    let sources = files_below(&repository().join("src"));
-    let sources: String = sources.iter().map(|path| std::fs::read_to_string(path).unwrap()).collect();
-    let names = sources.split('"').filter(|word| word.starts_with("covenant_")).map(str::to_owned);
-    keeps("the source", &released("metrics")[""], &names.collect());
+    let mut registry = prometheus_client::registry::Registry::default();
+    covenant::webhook::Metrics::register(&mut registry);
+    covenant::controller::register_metrics(&mut registry);
+    // A scrape would leave out the metrics that have no series yet.
+    let registered = format!("{registry:?}");
+    let names = registered.split("name: \"").skip(1).filter_map(|rest| rest.split('"').next());
+    keeps("the registry", &released("metrics")[""], &names.map(str::to_owned).collect());
 }
 
 #[test]
