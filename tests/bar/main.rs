@@ -2,10 +2,10 @@
 //! Each check is called a "row", because it prints one row of the result table.
 //!
 //! A row has four tab-separated columns: the name, `PASS`, `FAIL` or `SKIP`, the measurement, and the pass criterion. The
-//! exit code is 1 if a check fails, and 2 for bad arguments.
+//! exit code is 1 if a check fails or cannot run, and 2 for bad arguments. `--skip=NAME` leaves a check out.
 //!
-//! Each check belongs to a class. Quick checks run on every commit, medium checks daily, and nightly checks on demand. A
-//! plain `cargo test` names no class, so it runs none of them.
+//! Each check belongs to a class, which says how long it takes. `.ci/run` runs the quick checks that need no idle machine,
+//! and `.ci/run nightly` runs all classes.
 //!
 //! The checks are in `rows`. The other modules provide a client that behaves like an API server, helpers to start and
 //! observe processes, and a shared control plane.
@@ -50,10 +50,7 @@ fn main() -> ExitCode {
     match arguments.as_slice() {
         [rows::fuzz::MARK, rest @ ..] => rows::fuzz::main(rest),
         [rows::renewal::MARK, rest @ ..] => rows::renewal::main(rest),
-        [MARK] => {
-            println!("0 passed, 0 failed, 0 skipped");
-            ExitCode::SUCCESS
-        }
+        [MARK] => refuse("name a class of rows: quick, medium or nightly"),
         [MARK, class, ids @ ..] => match Class::parse(class).ok_or_else(|| unknown_class(class)) {
             Ok(class) => run(class, ids),
             Err(message) => refuse(&message),
@@ -71,9 +68,15 @@ fn refuse(message: &str) -> ExitCode {
     ExitCode::from(2)
 }
 
-fn run(class: Class, ids: &[&str]) -> ExitCode {
+fn run(class: Class, arguments: &[&str]) -> ExitCode {
+    let excluded: Vec<&str> =
+        arguments.iter().filter_map(|argument| argument.strip_prefix("--skip=")).collect();
+    let ids: Vec<&str> =
+        arguments.iter().copied().filter(|argument| !argument.starts_with("--skip=")).collect();
     let all = rows::all();
-    if let Some(unknown) = ids.iter().find(|id| !all.iter().any(|row| [row.name, row.id].contains(id))) {
+    if let Some(unknown) =
+        ids.iter().chain(&excluded).find(|id| !all.iter().any(|row| [row.name, row.id].contains(id)))
+    {
         let names: Vec<&str> = all.iter().map(|row| row.name).collect();
         return refuse(&format!("there is no row {unknown}; use one of {}", names.join(", ")));
     }
@@ -89,7 +92,7 @@ fn run(class: Class, ids: &[&str]) -> ExitCode {
         let is_named =
             (ids.contains(&row.name) || ids.contains(&row.id)) && (row.class == class || !has_variant(&row));
         let is_selected = if ids.is_empty() { row.class == class } else { is_named };
-        if !is_selected {
+        if !is_selected || excluded.contains(&row.name) || excluded.contains(&row.id) {
             continue;
         }
         eprintln!("bar: {} begins", row.name);
@@ -102,5 +105,5 @@ fn run(class: Class, ids: &[&str]) -> ExitCode {
         println!("{}\t{}\t{}\t{}", row.name, outcome.verdict.as_str(), outcome.figure, row.pass_line);
     }
     println!("{passed} passed, {failed} failed, {skipped} skipped");
-    ExitCode::from(u8::from(failed > 0))
+    ExitCode::from(u8::from(failed + skipped > 0))
 }

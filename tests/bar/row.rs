@@ -4,14 +4,14 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use crate::rig::Rig;
 
-/// A group of checks that run together. The class determines how often they run and how long they may take.
+/// A group of checks that run together. The class determines how long they may take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
-    /// Runs on every commit. All quick checks together may take twelve minutes.
+    /// All quick checks together may take twelve minutes.
     Quick,
-    /// Runs daily. All medium checks together may take forty minutes.
+    /// All medium checks together may take forty minutes.
     Medium,
-    /// Runs on demand, with no time budget.
+    /// These checks have no time budget.
     Nightly,
 }
 
