@@ -81,10 +81,17 @@ pub(super) fn write_files(folder: &Path, authority: &LocalCa) -> Result<(), Erro
     write("authentication.yaml", AUTHENTICATION)
 }
 
+/// Builds a command for a Go program, which then collects garbage half as often as by default. That saves CPU time.
+pub(super) fn go_command(program: &Path) -> Command {
+    let mut command = Command::new(program);
+    command.env("GOGC", "200");
+    command
+}
+
 /// Builds the command that starts etcd. fsync is off, because the data is disposable.
 pub(super) fn etcd(binaries: &Binaries, port: u16) -> Command {
     let url = format!("https://127.0.0.1:{port}");
-    let mut command = Command::new(&binaries.etcd);
+    let mut command = go_command(&binaries.etcd);
     command.args(["--data-dir=etcd", "--unsafe-no-fsync", "--logger=zap", "--log-level=warn"]);
     command.args([
         "--cert-file=etcd.crt",
@@ -100,7 +107,7 @@ pub(super) fn etcd(binaries: &Binaries, port: u16) -> Command {
 
 /// Builds the command that starts kube-apiserver. As in production, RBAC and service account tokens are enabled.
 pub(super) fn kube_apiserver(binaries: &Binaries, etcd: u16, port: u16, flags: &[&str]) -> Command {
-    let mut command = Command::new(&binaries.kube_apiserver);
+    let mut command = go_command(&binaries.kube_apiserver);
     command.arg(format!("--secure-port={port}")).arg(format!("--etcd-servers=https://127.0.0.1:{etcd}"));
     command.args([
         "--bind-address=127.0.0.1",
@@ -128,7 +135,7 @@ pub(super) fn kube_apiserver(binaries: &Binaries, etcd: u16, port: u16, flags: &
 
 /// Builds the command that starts kube-controller-manager. It listens on no port.
 pub(super) fn kube_controller_manager(binaries: &Binaries) -> Command {
-    let mut command = Command::new(&binaries.kube_controller_manager);
+    let mut command = go_command(&binaries.kube_controller_manager);
     command.args([
         "--secure-port=0",
         "--kubeconfig=kube-controller-manager.kubeconfig",

@@ -73,11 +73,6 @@ pub fn obtain(major: u32) -> Result<PathBuf, Error> {
     find(major).map_or_else(|| cache::from_conda_forge("postgresql", &major.to_string()), Ok)
 }
 
-/// Whether this PostgreSQL major version is installed, or a conda tool is available to download it.
-pub fn is_in_reach(major: u32) -> bool {
-    find(major).is_some() || machine::conda().is_some()
-}
-
 /// Returns the newest installed major version. If none is installed, returns the newest supported one.
 pub fn newest() -> u32 {
     MAJORS.rev().find(|major| find(*major).is_some()).unwrap_or(*MAJORS.end())

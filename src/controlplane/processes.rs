@@ -181,6 +181,11 @@ impl Processes {
         Ok(pid)
     }
 
+    /// The names of all background processes, including those that have exited.
+    pub fn names(&self) -> Vec<String> {
+        self.started().keys().cloned().collect()
+    }
+
     /// Restarts an exited process with the same arguments.
     pub fn start_again(&self, name: &str) -> Result<u32, Error> {
         let ended =

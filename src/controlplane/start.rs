@@ -1,7 +1,6 @@
 //! Starts a local Kubernetes control plane, and gives access to it through kubeconfigs and `kubectl`.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
@@ -87,7 +86,7 @@ impl ControlPlane {
         arguments: &[&str],
         input: Option<&str>,
     ) -> Result<Output, Error> {
-        let mut kubectl = Command::new(&self.binaries.kubectl);
+        let mut kubectl = parts::go_command(&self.binaries.kubectl);
         kubectl.args(arguments).env("KUBECONFIG", kubeconfig);
         // Give each control plane a separate kubectl discovery cache. The cache is keyed by host and port, so a shared cache
         // could hold stale data from an earlier control plane on the same port.

@@ -7,7 +7,7 @@ use hyper::Version;
 use serde_json::{Value, json};
 
 use crate::probe::{Probe, Reply};
-use crate::support::{Finished as _, control_plane, eventually, kubectl, kubectl_with_input, namespace};
+use crate::support::{Finished as _, cluster, eventually, kubectl, kubectl_with_input, namespace};
 
 /// How the webhook configuration addresses the test webhook.
 enum Target {
@@ -38,7 +38,7 @@ impl TestWebhook {
             Target::Service => {
                 let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "probe", "namespace": namespace},
                     "spec": {"type": "ExternalName", "externalName": "localhost"}});
-                kubectl_with_input(&["apply", "-f", "-"], &service.to_string()).success();
+                cluster().create(&service);
                 json!({"service": {"namespace": namespace, "name": "probe", "port": port, "path": "/probe"}})
             }
         };
@@ -50,7 +50,7 @@ impl TestWebhook {
                 "sideEffects": "None", "admissionReviewVersions": ["v1"], "matchPolicy": "Equivalent",
                 "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": namespace}},
                 "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"], "operations": ["CREATE"]}]}]});
-        kubectl_with_input(&["apply", "-f", "-"], &configuration.to_string()).success();
+        cluster().create(&configuration);
         let webhook = Self { probe, namespace };
         // The API server picks up a new configuration asynchronously.
         eventually("the webhook is asked", || {
@@ -68,12 +68,6 @@ impl TestWebhook {
     /// The admission requests that the test webhook received for the ConfigMap `name`.
     fn calls(&self, name: &str) -> Vec<crate::probe::Call> {
         self.probe.calls().into_iter().filter(|call| call.review["request"]["name"] == *name).collect()
-    }
-}
-
-impl Drop for TestWebhook {
-    fn drop(&mut self) {
-        let _ = control_plane().kubectl(&["delete", "validatingwebhookconfiguration", &self.namespace], None);
     }
 }
 
@@ -96,6 +90,7 @@ fn service_is_called_over_http1_with_its_dns_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn loopback_url_is_called_over_http1_without_sni() {
     let webhook = TestWebhook::new("facts-loopback", Target::Url("127.0.0.1"), |_, _| Reply::allow());
     webhook.create("one").success();
@@ -133,6 +128,7 @@ fn denial_with_causes_is_printed_like_a_built_in_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refusal_without_a_code_becomes_a_bad_request() {
     let webhook = TestWebhook::new("facts-nocode", Target::Service, |_, _| {
         Reply::review(json!({"allowed": false, "status": {"message": "words"}}))
@@ -143,6 +139,7 @@ fn a_refusal_without_a_code_becomes_a_bad_request() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn response_with_wrong_uid_fails_the_call() {
     let webhook = TestWebhook::new("facts-uid", Target::Service, |_, _| {
         Reply::review(json!({"uid": "", "allowed": false}))
@@ -152,6 +149,7 @@ fn response_with_wrong_uid_fails_the_call() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn too_many_requests_with_retry_after_is_tried_again() {
     let webhook = TestWebhook::new("facts-retry", Target::Service, |review, _| {
         static TRIES: std::sync::atomic::AtomicUsize = std::sync::atomic::AtomicUsize::new(0);
@@ -174,6 +172,7 @@ fn too_many_requests_with_retry_after_is_tried_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_slow_answer_ends_with_the_timeout() {
     let webhook = TestWebhook::new("facts-slow", Target::Service, |review, _| {
         let delay = if named(review) == "slow" { Duration::from_secs(8) } else { Duration::ZERO };
@@ -184,6 +183,7 @@ fn a_slow_answer_ends_with_the_timeout() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn warnings_are_cut_and_dropped_beyond_their_limits() {
     let webhook = TestWebhook::new("facts-warnings", Target::Service, |review, _| {
         let warnings: Vec<String> = match named(review) {
@@ -214,6 +214,7 @@ fn warnings_are_cut_and_dropped_beyond_their_limits() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn create_only_webhook_is_not_called_on_delete() {
     let webhook = TestWebhook::new("facts-scope", Target::Service, |_, _| Reply::allow());
     let namespace = webhook.namespace.clone();

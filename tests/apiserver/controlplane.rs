@@ -4,26 +4,28 @@
 use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
-use covenant::controlplane::{Binaries, ControlPlane, ETCD, KUBE_APISERVER, Signal};
+use covenant::controlplane::{Binaries, ControlPlane, ETCD, KUBE_APISERVER, Processes, Signal};
 use kube::Api;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde_json::{Value, json};
 
 use crate::support::audit::{AuditEvent, audit};
+use crate::support::cluster::make_room;
 use crate::support::{
-    Finished as _, admin_client, binaries, control_plane, eventually, kubectl, kubectl_with_input, namespace,
+    Finished as _, admin_client, binaries, cluster, eventually, kubectl, kubectl_with_input, namespace,
     script,
 };
 
 #[test]
 fn the_server_is_the_version_that_was_asked_for() {
     let version: Value = serde_json::from_str(&kubectl(&["get", "--raw", "/version"]).success()).unwrap();
-    let asked = control_plane().version();
+    let asked = cluster().version();
     assert_eq!((&version["major"], &version["minor"]), (&json!("1"), &json!(asked.minor.to_string())));
     assert!(version["gitVersion"].as_str().unwrap().starts_with(&format!("v1.{}.", asked.minor)));
 }
 
 #[test]
+#[ignore = "slow"]
 fn deleting_a_namespace_deletes_its_contents() {
     let namespace = namespace("deleted");
     kubectl(&["create", "configmap", "content", "-n", &namespace]).success();
@@ -35,6 +37,7 @@ fn deleting_a_namespace_deletes_its_contents() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn dependents_are_garbage_collected() {
     let namespace = namespace("garbage");
     let uid = kubectl(&["create", "configmap", "owner", "-n", &namespace, "-o", "jsonpath={.metadata.uid}"])
@@ -56,6 +59,7 @@ metadata:
 }
 
 #[test]
+#[ignore = "slow"]
 fn roles_are_aggregated() {
     let role = "apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -73,6 +77,7 @@ rules:
 }
 
 #[test]
+#[ignore = "slow"]
 fn service_account_has_only_its_own_permissions() {
     let namespace = namespace("account");
     kubectl(&["create", "serviceaccount", "reader", "-n", &namespace]).success();
@@ -81,7 +86,7 @@ fn service_account_has_only_its_own_permissions() {
     let subject = format!("--serviceaccount={namespace}:reader");
     kubectl(&["create", "rolebinding", "reader", "--role=reader", &subject, "-n", &namespace]).success();
 
-    let plane = control_plane();
+    let plane = cluster();
     let kubeconfig = plane.kubeconfig_for_service_account(&namespace, "reader").unwrap();
     assert_eq!(std::fs::metadata(&kubeconfig).unwrap().permissions().mode() & 0o777, 0o600);
     let reader = |arguments: &[&str]| plane.kubectl_as(&kubeconfig, arguments, None).unwrap();
@@ -97,7 +102,7 @@ fn service_account_has_only_its_own_permissions() {
 
 #[tokio::test]
 async fn anonymous_requests_reach_only_health_endpoints() {
-    let plane = tokio::task::spawn_blocking(control_plane).await.unwrap();
+    let plane = cluster();
     let mut kubeconfig = Kubeconfig::read_from(plane.kubeconfig()).unwrap();
     for user in &mut kubeconfig.auth_infos {
         user.auth_info = None;
@@ -120,7 +125,7 @@ fn audit_log_records_writes_without_secret_values() {
     kubectl(&["create", "secret", "generic", "login", literal, "-n", &namespace]).success();
     kubectl(&["create", "secret", "generic", "rehearsal", literal, "-n", &namespace, "--dry-run=server"])
         .success();
-    let plane = control_plane();
+    let plane = cluster();
     let writes: Vec<(String, String)> = audit(plane)
         .into_iter()
         .filter(AuditEvent::is_write)
@@ -139,7 +144,7 @@ fn audit_log_records_writes_without_secret_values() {
 
 #[test]
 fn folder_and_kubeconfig_are_private() {
-    let plane = control_plane();
+    let plane = cluster();
     let mode = |path: &std::path::Path| std::fs::metadata(path).unwrap().permissions().mode() & 0o777;
     assert_eq!(mode(plane.folder()), 0o700);
     assert_eq!(mode(plane.kubeconfig()), 0o600);
@@ -148,17 +153,18 @@ fn folder_and_kubeconfig_are_private() {
 #[tokio::test]
 async fn a_client_works_on_the_runtime_of_its_test() {
     use k8s_openapi::api::core::v1::Namespace;
-    // Starting the control plane blocks, so keep that off the async runtime's thread.
-    let plane = tokio::task::spawn_blocking(control_plane).await.unwrap();
+    let plane = cluster();
     let namespaces: Api<Namespace> = Api::all(admin_client(plane).await);
     assert_eq!(namespaces.get("kube-system").await.unwrap().metadata.name.as_deref(), Some("kube-system"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn taken_port_is_retried_and_components_restart_with_their_data() {
-    // Restarting etcd and the API server would disturb other tests, so start a separate control plane.
-    let mut binaries = binaries().unwrap();
-    let etcd = control_plane().folder().join("etcd-that-fails-once");
+    make_room();
+    let scratch = Processes::new().unwrap();
+    let mut binaries = binaries();
+    let etcd = scratch.folder().join("etcd-that-fails-once");
     let text = "mkdir \"$0.tried\" 2>/dev/null && echo 'listen tcp 127.0.0.1:1: bind: address already in use' && exit 1";
     binaries.etcd = script(&etcd, &format!("{text}\nexec {} \"$@\"", binaries.etcd.display()));
     let plane = ControlPlane::start(&binaries, &[]).unwrap();
@@ -178,9 +184,9 @@ fn taken_port_is_retried_and_components_restart_with_their_data() {
 
 #[test]
 fn startup_failure_shows_the_last_log_lines() {
-    let plane = control_plane();
+    let plane = cluster();
     let broken = script(&plane.folder().join("broken"), "echo 'no such flag' >&2; exit 3");
-    let binaries = Binaries { etcd: broken.clone(), kube_apiserver: broken, ..binaries().unwrap() };
+    let binaries = Binaries { etcd: broken.clone(), kube_apiserver: broken, ..binaries() };
     let text = ControlPlane::start(&binaries, &[]).err().unwrap().to_string();
     assert!(
         text.ends_with(" ended with exit status: 3; the last lines of its log:\n  no such flag"),
@@ -193,7 +199,7 @@ fn startup_failure_shows_the_last_log_lines() {
 fn nothing_listens_beyond_loopback() {
     use crate::supervisor::{listening_addresses, processes_in};
 
-    let parts = processes_in(control_plane().folder());
+    let parts = processes_in(cluster().folder());
     assert!(parts.len() >= 3, "etcd, kube-apiserver, kube-controller-manager: {parts:?}");
     let listening = parts.iter().filter(|part| !listening_addresses(**part).is_empty());
     assert!(listening.count() >= 2, "etcd and kube-apiserver");

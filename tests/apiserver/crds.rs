@@ -4,7 +4,6 @@
 mod copies;
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use covenant::api::{Kind, crd};
 use covenant::controlplane::Output;
@@ -13,20 +12,12 @@ use serde_json::{Value, json};
 use self::copies::Copies;
 use crate::support::claims::{self as table, Case, cases};
 use crate::support::rest::{Answer, Cause, Rest};
-use crate::support::{Finished as _, control_plane, eventually, kubectl, namespace, wait_for_definitions};
-
-/// Installs the shipped CRDs.
-fn install() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/crds");
-    let output = kubectl(&["apply", "--server-side", "--force-conflicts", "-k", folder.to_str().unwrap()]);
-    assert!(!output.stderr.contains("Warning"), "{output:#?}");
-    output.success();
-    wait_for_definitions(control_plane());
-}
+use crate::support::{Finished as _, eventually, kubectl, namespace};
 
 #[test]
 fn definitions_are_accepted_and_served() {
-    install();
+    kubectl(&["apply", "--server-side", "--warnings-as-errors", "-k", &crate::installation::shipped("crds")])
+        .success();
     for kind in Kind::ALL {
         let name = format!("{}.{}", kind.plural(), kind.group());
         let stored = kubectl(&["get", "crd", &name, "-o", "json"]).success();
@@ -41,8 +32,8 @@ fn definitions_are_accepted_and_served() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn short_names_categories_and_explain_work() {
-    install();
     // Retry each command: the API server publishes a CRD's OpenAPI schema with a delay, and other tests add CRDs
     // concurrently.
     let kubectl = |arguments: &[&str]| {
@@ -209,7 +200,7 @@ fn rules() -> BTreeSet<(Kind, String, String)> {
 
 #[tokio::test]
 async fn every_rule_refuses_and_accepts_what_it_should() {
-    let space = tokio::task::spawn_blocking(|| namespace("rules")).await.unwrap();
+    let space = namespace("rules");
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "rules.test", false).await;
     let mut untested = rules();
@@ -237,8 +228,9 @@ async fn every_rule_refuses_and_accepts_what_it_should() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn no_rule_blocks_updating_or_deleting_a_stored_object() {
-    let space = tokio::task::spawn_blocking(|| namespace("stored")).await.unwrap();
+    let space = namespace("stored");
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "stored.test", true).await;
     let cases = cases();

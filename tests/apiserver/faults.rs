@@ -10,24 +10,18 @@ use covenant::cluster::client;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, ListParams, PostParams};
 use serde_json::json;
+use tokio::task::block_in_place;
 
 use crate::fault::{Fault, Rig, Write, point};
-use crate::support::{Finished as _, control_plane, eventually, kubectl, kubectl_with_input};
+use crate::shipped::User;
+use crate::support::{Finished as _, cluster, eventually, kubectl};
 
-/// Starts a fault-injecting proxy for the shared control plane, with a service account that is cluster-admin.
+/// Starts a fault-injecting proxy for the test's cluster, with a service account that is cluster-admin.
 fn rig(name: &str) -> Rig {
-    let objects = json!({"apiVersion": "v1", "kind": "List", "items": [
-        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-system"}},
-        {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "rig", "namespace": "covenant-system"}},
-        {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding", "metadata": {"name": "rig"},
-            "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"},
-            "subjects": [{"kind": "ServiceAccount", "name": "rig", "namespace": "covenant-system"}]},
-    ]});
-    // Other tests apply the namespace `covenant-system` concurrently. Server-side apply with a separate field manager avoids
-    // conflicts.
-    let apply = ["apply", "--server-side", "--field-manager=rig", "-f", "-"];
-    kubectl_with_input(&apply, &objects.to_string()).success();
-    Rig::start(control_plane(), "rig", name)
+    let account = json!({"name": "rig", "namespace": "covenant-system"});
+    cluster().create(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": account}));
+    User::new("system:serviceaccount:covenant-system:rig").with_cluster_role("cluster-admin");
+    Rig::start(cluster(), "rig", name)
 }
 
 fn map(name: &str) -> ConfigMap {
@@ -36,8 +30,7 @@ fn map(name: &str) -> ConfigMap {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_write_fault_behaves_as_documented() {
-    let (rig, space) =
-        tokio::task::spawn_blocking(|| (rig("faults"), crate::support::namespace("rig"))).await.unwrap();
+    let (rig, space) = (block_in_place(|| rig("faults")), crate::support::namespace("rig"));
     let maps: Api<ConfigMap> =
         Api::namespaced(client::connect(Some(&rig.kubeconfig), "rig").await.unwrap(), &space);
     let create = async |name: &str| maps.create(&PostParams::default(), &map(name)).await;
@@ -75,8 +68,7 @@ async fn each_write_fault_behaves_as_documented() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn read_faults_fire_the_given_number_of_times() {
-    let (rig, space) =
-        tokio::task::spawn_blocking(|| (rig("reads"), crate::support::namespace("rig"))).await.unwrap();
+    let (rig, space) = (block_in_place(|| rig("reads")), crate::support::namespace("rig"));
     let maps: Api<ConfigMap> =
         Api::namespaced(client::connect(Some(&rig.kubeconfig), "rig").await.unwrap(), &space);
     maps.create(&PostParams::default(), &map("one")).await.unwrap();
@@ -96,15 +88,16 @@ async fn read_faults_fire_the_given_number_of_times() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn watch_events_are_held_back_while_reads_stay_current() {
     let rig = rig("held");
     let space = crate::support::namespace("rig");
     let kubectl_through = |arguments: &[&str]| {
-        let mut command = Command::new(control_plane().kubectl_binary());
+        let mut command = Command::new(cluster().kubectl_binary());
         command.arg("--kubeconfig").arg(&rig.kubeconfig).args(["-n", &space]).args(arguments);
         command
     };
-    let seen = control_plane().folder().join("rig-watch.txt");
+    let seen = cluster().folder().join("rig-watch.txt");
     let out = std::fs::File::create(&seen).unwrap();
     let mut watching = kubectl_through(&["get", "configmaps", "--watch", "-o", "name"])
         .stdout(out)

@@ -2,7 +2,6 @@
 //! service accounts, with an externally issued certificate. The demo and `tests/node` cover the self-managed certificate.
 
 use std::process::Command;
-use std::sync::OnceLock;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -29,9 +28,9 @@ fn start() -> Installation {
 }
 
 fn component(covenant: &Installation, verb: &str) {
-    covenant
-        .kubectl(&[verb, "-k", covenant.plane.folder().join("manifests/injection").to_str().unwrap()])
-        .success();
+    let objects = json!({"apiVersion": "v1", "kind": "List", "items": covenant.plane.manifests("injection")});
+    let objects = objects.to_string().replace(r#""port":443"#, &format!(r#""port":{}"#, covenant.port));
+    covenant.kubectl_with_input(&[verb, "-f", "-"], &objects).success();
 }
 
 fn install_component(covenant: &Installation) {
@@ -41,13 +40,10 @@ fn install_component(covenant: &Installation) {
     });
 }
 
-fn shared() -> &'static Installation {
-    static SHARED: OnceLock<Installation> = OnceLock::new();
-    SHARED.get_or_init(|| {
-        let covenant = start();
-        install_component(&covenant);
-        covenant
-    })
+fn start_with_injection() -> Installation {
+    let covenant = start();
+    install_component(&covenant);
+    covenant
 }
 
 /// Creates a namespace with the Secret `db` and the default ServiceAccount, which is required for creating Pods.
@@ -125,7 +121,7 @@ fn cli(covenant: &Installation, arguments: &[&str], input: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn bad_input_is_refused_with_the_contract_and_what_to_change() {
-    let covenant = shared();
+    let covenant = &start_with_injection();
     let namespace = &namespace(covenant, "bad-input");
     let mut disabled = contract(namespace, "disabled", "URL", "api", "app");
     disabled["spec"]["injection"]["mode"] = json!("Disabled");
@@ -180,9 +176,8 @@ fn bad_input_is_refused_with_the_contract_and_what_to_change() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn the_patch_adds_references_once_and_follows_the_contract() {
-    let covenant = shared();
+    let covenant = &start_with_injection();
     let namespace = &namespace(covenant, "patch");
     let mut db = contract(namespace, "db", "URL", "api", "app");
     db["spec"]["requiredKeys"].as_array_mut().unwrap().push(json!({"name": "POOL", "required": false}));
@@ -210,7 +205,7 @@ fn the_patch_adds_references_once_and_follows_the_contract() {
 #[test]
 #[ignore = "slow"]
 fn a_pod_that_velero_restores_is_admitted_unchanged_before_its_contract_exists() {
-    let covenant = shared();
+    let covenant = &start_with_injection();
     let (source, target) = (&namespace(covenant, "backup"), &namespace(covenant, "restore"));
     covenant.apply(&contract(source, "db", "URL", "api", "app"));
     let backup = eventually("the Pod is admitted", || create(covenant, &pod(source, "db")).ok());
@@ -226,7 +221,7 @@ fn a_pod_that_velero_restores_is_admitted_unchanged_before_its_contract_exists()
 #[test]
 #[ignore = "slow"]
 fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
-    let covenant = shared();
+    let covenant = &start_with_injection();
     let namespace = &namespace(covenant, "order");
     // Use the longest possible Deployment name, so that it is truncated in the ReplicaSet's name.
     let name = &"n".repeat(253);
@@ -262,7 +257,7 @@ fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
 #[test]
 #[ignore = "slow"]
 fn a_pod_with_the_variables_of_an_earlier_contract_is_outdated() {
-    let covenant = shared();
+    let covenant = &start_with_injection();
     let namespace = &namespace(covenant, "renamed");
     covenant.apply(&contract(namespace, "db", "URL", "api", "app"));
     covenant.apply(&deployment(namespace, "api", "db"));

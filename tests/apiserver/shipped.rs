@@ -2,59 +2,23 @@
 //! that the RBAC roles grant the intended permissions.
 
 use std::process::Command;
-use std::sync::OnceLock;
 
 use base64::Engine as _;
 use serde_json::{Value, json};
 
-use crate::support::{
-    Finished, control_plane, eventually, kubectl, kubectl_with_input, namespace, wait_for_definitions,
-};
+use crate::support::{Finished, cluster, eventually, kubectl, kubectl_with_input, namespace};
 
 /// Returns the absolute path of `manifests/<name>`.
 pub(crate) fn folder(name: &str) -> String {
     format!("{}/manifests/{name}", env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Applies a kustomization under `manifests/`, treating warnings as errors. Uses server-side apply, like the other tests
-/// that share this control plane.
+/// Applies a kustomization under `manifests/`, treating warnings as errors.
 fn apply_folder(more: &[&str], name: &str) -> covenant::controlplane::Output {
     let folder = folder(name);
     let arguments =
         ["apply", "--server-side", "--force-conflicts", "--warnings-as-errors", "--kustomize", &folder];
     kubectl(&[&arguments[..], more].concat())
-}
-
-/// Installs the CRDs, roles and admission policies once, and waits until the API server enforces the policies. Skips the
-/// webhook configuration: no webhook runs in these tests, so every write would wait for a timeout.
-pub(crate) fn install() {
-    static INSTALLED: OnceLock<()> = OnceLock::new();
-    INSTALLED.get_or_init(|| {
-        for part in ["namespace", "crds", "rbac", "policies"] {
-            let output = apply_folder(&[], part);
-            assert!(output.is_success(), "{part}: {}", output.stderr);
-        }
-        wait_for_definitions(control_plane());
-        let nobody = User::new("nobody").with_cluster_rules(&json!([
-            {"apiGroups": ["secrets.codepop.tech"], "resources": ["secretcontracts"], "verbs": ["create"]},
-            {"apiGroups": ["database.ayatori.ddupan.top"], "resources": ["postgresqldatabases"], "verbs": ["create"]},
-        ]));
-        let contract = json!({
-            "apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
-            "metadata": {"name": "probe", "namespace": "default"}, "spec": {"secretRef": {"name": "probe"}},
-        });
-        let database = json!({
-            "apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLDatabase",
-            "metadata": {"name": "tenant-probe"},
-            "spec": {"instanceRef": {"name": "probe"}, "database": "probe", "loginRole": "probe", "source": "Provision"},
-        });
-        for (policy, object) in [("covenant-contract-author", contract), ("covenant-database-bind", database)] {
-            eventually(&format!("{policy} is in force"), || {
-                let output = nobody.kubectl(&["create", "--dry-run=server", "-f", "-"], &object.to_string());
-                output.stderr.contains(policy).then_some(())
-            });
-        }
-    });
 }
 
 /// A user with only the permissions that a test grants.
@@ -79,7 +43,7 @@ impl User {
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
             "metadata": {"name": format!("test-{}", self.name)}, "rules": rules,
         });
-        kubectl_with_input(&["apply", "-f", "-"], &role.to_string()).success();
+        cluster().apply(&role);
         let role = format!("test-{}", self.name);
         self.with_cluster_role(&role)
     }
@@ -92,9 +56,8 @@ impl User {
             "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role},
             "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": self.name}],
         });
-        kubectl_with_input(&["apply", "-f", "-"], &binding.to_string()).success();
-        let rules = kubectl(&["get", "clusterrole", role, "-o", "json"]).success();
-        let rules: Value = serde_json::from_str(&rules).unwrap();
+        cluster().apply(&binding);
+        let rules = cluster().get("clusterrole", "", role);
         self.wait_until_granted(None, &rules["rules"][0]);
         self
     }
@@ -108,14 +71,13 @@ impl User {
         });
     }
 
-    /// Runs `kubectl auth can-i` for this user; `resource` is `plural.group` or `plural.group/subresource`.
+    /// Whether this user may make a request; `resource` is `plural.group` or `plural.group/subresource`.
     pub(crate) fn may(&self, namespace: Option<&str>, verb: &str, resource: &str, name: &str) -> bool {
         let (resource, subresource) = resource.split_once('/').unwrap_or((resource, ""));
-        let target = if name.is_empty() { resource.to_owned() } else { format!("{resource}/{name}") };
-        let mut arguments = vec!["auth", "can-i", verb, &target, "--as", &self.name, "--quiet"];
-        arguments.extend(["--subresource", subresource]);
-        arguments.extend(namespace.into_iter().flat_map(|namespace| ["--namespace", namespace]));
-        kubectl(&arguments).is_success()
+        let (resource, group) = resource.split_once('.').unwrap_or((resource, ""));
+        let request = json!({"namespace": namespace.unwrap_or("default"), "verb": verb, "group": group,
+            "resource": resource, "subresource": subresource, "name": name});
+        cluster().allows(&self.name, &request)
     }
 
     /// Runs `kubectl` as this user.
@@ -126,7 +88,7 @@ impl User {
     }
 }
 
-/// Grants RBAC rules to several users with one `kubectl apply`, and waits until the last user's rules take effect.
+/// Grants RBAC rules to several users, and waits until the last user's rules take effect.
 pub(crate) fn grant(namespace: &str, users: &[(&str, Value)]) {
     let objects: Vec<Value> = users
         .iter()
@@ -144,8 +106,9 @@ pub(crate) fn grant(namespace: &str, users: &[(&str, Value)]) {
             ]
         })
         .collect();
-    let objects = json!({"apiVersion": "v1", "kind": "List", "items": objects});
-    kubectl_with_input(&["apply", "-f", "-"], &objects.to_string()).success();
+    for object in &objects {
+        cluster().apply(object);
+    }
     let (last, rules) = users.last().expect("somebody");
     User::new(last).wait_until_granted(Some(namespace), &rules[0]);
 }
@@ -154,7 +117,6 @@ pub(crate) fn grant(namespace: &str, users: &[(&str, Value)]) {
 /// too.
 #[test]
 fn api_server_accepts_every_object_without_a_warning() {
-    install();
     for part in ["", "rbac/certificates"] {
         let output = apply_folder(&["--dry-run=server"], part);
         assert!(output.is_success() && output.stderr.is_empty(), "{part:?}: {}", output.stderr);
@@ -165,7 +127,6 @@ fn api_server_accepts_every_object_without_a_warning() {
 /// type-check each policy against the CRDs, and expects no warnings.
 #[test]
 fn admission_policies_type_check_against_the_crds() {
-    install();
     for policy in [
         "covenant-contract-author",
         "covenant-database-bind",
@@ -175,8 +136,7 @@ fn admission_policies_type_check_against_the_crds() {
         "covenant-tenant-delivery",
     ] {
         let checked = eventually(&format!("{policy} is checked against the schemas"), || {
-            let found = kubectl(&["get", "validatingadmissionpolicy", policy, "-o", "json"]).success();
-            let found: Value = serde_json::from_str(&found).unwrap();
+            let found = cluster().get("validatingadmissionpolicy", "", policy);
             let current = found["status"]["observedGeneration"] == found["metadata"]["generation"];
             (current && found["status"]["typeChecking"].is_object())
                 .then(|| found["status"]["typeChecking"].clone())
@@ -188,8 +148,7 @@ fn admission_policies_type_check_against_the_crds() {
 /// Follows `docs/certificates.md` in a copy of `manifests/`: runs `make-certificate.sh`, then applies `overlays/files`.
 #[test]
 fn files_overlay_installs_the_certificate_and_ca() {
-    install();
-    let scratch = control_plane().folder().join("files-overlay");
+    let scratch = cluster().folder().join("files-overlay");
     let copied = Command::new("cp").arg("-R").arg(folder("")).arg(&scratch).status().unwrap();
     assert!(copied.success());
     let overlay = scratch.join("overlays/files");
@@ -219,8 +178,8 @@ fn files_overlay_installs_the_certificate_and_ca() {
 /// Applies each file in `manifests/samples` as the cluster administrator. Some samples violate the CRD schema on purpose,
 /// and list their invalid fields in a comment at the top. The API server's error must name each of those fields.
 #[test]
+#[ignore = "slow"]
 fn schema_accepts_or_refuses_each_sample_as_documented() {
-    install();
     let namespace = namespace("samples");
     let files = |verdict: &str| -> Vec<std::path::PathBuf> {
         let mut files: Vec<_> = std::fs::read_dir(folder(&format!("samples/{verdict}")))
@@ -264,7 +223,6 @@ fn schema_accepts_or_refuses_each_sample_as_documented() {
 
 #[test]
 fn built_in_roles_grant_access_to_tenants_but_not_to_contracts() {
-    install();
     let namespace = namespace("aggregation");
     let bind = |user: &str, role: &str| {
         let name = format!("test-{user}");
@@ -297,7 +255,6 @@ fn built_in_roles_grant_access_to_tenants_but_not_to_contracts() {
 /// Spot-checks what the service accounts of the webhook and the controller may and may not do.
 #[test]
 fn service_accounts_have_only_the_permissions_they_need() {
-    install();
     let webhook = User::new("system:serviceaccount:covenant-system:covenant-webhook");
     let controller = User::new("system:serviceaccount:covenant-system:covenant-controller");
     let databases = "postgresqldatabases.database.ayatori.ddupan.top";

@@ -8,18 +8,17 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use crate::support::{control_plane, eventually, start_control_plane};
+use covenant::controlplane::ControlPlane;
 
-/// The `holder` test does nothing unless this environment variable is set to a file path. `holder` then starts a control
-/// plane, and writes the path of the control plane's folder to that file.
+use crate::support::cluster::make_room;
+use crate::support::{binaries, eventually};
+
+/// The test starts a copy of itself with this variable set to the path of a file. That copy runs [`hold`].
 const HOLDER: &str = "COVENANT_TEST_HOLDER";
 
-/// Not a real test. The next test runs this function in a child process, which starts a control plane and blocks until it is
-/// killed.
-#[test]
-fn holder() {
-    let Some(file) = std::env::var_os(HOLDER).map(PathBuf::from) else { return };
-    let plane = start_control_plane().unwrap();
+/// Starts a control plane, writes the path of its folder to `file`, and blocks until the process is killed.
+fn hold(file: PathBuf) {
+    let plane = ControlPlane::start(&binaries(), &[]).unwrap();
     let partial = file.with_extension("partial");
     std::fs::write(&partial, plane.folder().to_str().unwrap()).unwrap();
     std::fs::rename(&partial, &file).unwrap();
@@ -28,13 +27,18 @@ fn holder() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_control_plane_ends_with_the_process_that_started_it() {
+    if let Some(file) = std::env::var_os(HOLDER) {
+        return hold(file.into());
+    }
     // Download the Kubernetes binaries now if they are missing, so that the download does not count against the timeouts
     // below.
-    control_plane();
+    binaries();
+    make_room();
     let file = std::env::temp_dir().join(format!("covenant-test-holder-{}", std::process::id()));
     let mut holder = Command::new(std::env::current_exe().unwrap());
-    holder.args(["supervisor::holder", "--exact"]).env(HOLDER, &file).stdout(Stdio::null());
+    holder.args([std::thread::current().name().unwrap(), "--exact"]).env(HOLDER, &file).stdout(Stdio::null());
     let mut holder = holder.spawn().unwrap();
     let folder = eventually("the holder tells its folder", || std::fs::read_to_string(&file).ok());
     std::fs::remove_file(file).unwrap();

@@ -1,20 +1,11 @@
 //! Tests the webhook behind a real API server, by checking what users see in kubectl.
 
 use std::process::Command;
-use std::sync::Mutex;
 
 use serde_json::{Value, json};
 
-use crate::installation::{Installation, installation, shipped};
+use crate::installation::{Installation, shipped};
 use crate::support::{COVENANT, Finished as _, eventually};
-
-/// Serializes the tests, because some of them stop the webhook.
-static WEBHOOK: Mutex<()> = Mutex::new(());
-
-fn with_webhook() -> (std::sync::MutexGuard<'static, ()>, &'static Installation) {
-    let guard = WEBHOOK.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-    (guard, installation())
-}
 
 fn contract(namespace: &str, name: &str, spec: Value) -> Value {
     json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
@@ -38,7 +29,7 @@ fn five_errors() -> Vec<String> {
 
 #[test]
 fn kubectl_prints_each_error_on_its_own_line() {
-    let (_guard, covenant) = with_webhook();
+    let covenant = &Installation::new();
     let file = shipped("samples/refused/contract-five-faults.yaml");
     for arguments in [
         &["apply", "--dry-run=server", "-f", &file][..],
@@ -53,8 +44,9 @@ fn kubectl_prints_each_error_on_its_own_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_invalid_objects_get_one_complete_message_each() {
-    let (_guard, covenant) = with_webhook();
+    let covenant = &Installation::new();
     let one = std::fs::read_to_string(shipped("samples/refused/contract-five-faults.yaml")).unwrap();
     let two = one.replace("name: five-faults", "name: five-more");
     let printed = covenant
@@ -73,7 +65,7 @@ fn two_invalid_objects_get_one_complete_message_each() {
 
 #[test]
 fn schema_rejects_first_and_check_reports_all_errors() {
-    let (_guard, covenant) = with_webhook();
+    let covenant = &Installation::new();
     let file = shipped("samples/refused/contract-seven-faults.yaml");
     let printed = covenant.kubectl(&["apply", "--dry-run=server", "-f", &file]).failure();
     assert!(
@@ -99,8 +91,9 @@ fn schema_rejects_first_and_check_reports_all_errors() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn good_objects_pass_and_every_refused_sample_is_refused() {
-    let (_guard, covenant) = with_webhook();
+    let covenant = &Installation::new();
     for entry in std::fs::read_dir(shipped("samples/accepted")).unwrap() {
         let file = entry.unwrap().path().display().to_string();
         covenant.kubectl(&["apply", "--dry-run=server", "-f", &file]).success();
@@ -114,7 +107,7 @@ fn good_objects_pass_and_every_refused_sample_is_refused() {
 
 #[test]
 fn existing_error_does_not_block_updates() {
-    let (_guard, covenant) = with_webhook();
+    let covenant = &Installation::new();
     let namespace = covenant.namespace("webhook-ratchet");
     let faulty = json!({"secretRef": {"name": "s"}, "requiredKeys": [{"name": "a", "envName": "9BAD"}]});
     covenant.kill_webhook();
@@ -153,7 +146,7 @@ fn existing_error_does_not_block_updates() {
 
 #[test]
 fn webhook_outage_blocks_nothing_and_crd_rules_still_apply() {
-    let (_guard, covenant) = with_webhook();
+    let covenant = &Installation::new();
     let namespace = covenant.namespace("webhook-away");
     covenant.kill_webhook();
     let printed = covenant
@@ -177,7 +170,7 @@ fn webhook_outage_blocks_nothing_and_crd_rules_still_apply() {
 /// Some rules exist twice, as CEL in the CRDs and as Rust in the library. Both must report the same fields and messages.
 #[test]
 fn crd_rules_and_library_rules_agree() {
-    let (_guard, covenant) = with_webhook();
+    let covenant = &Installation::new();
     let installation = covenant::rules::Installation::default();
     for (file, kind) in [
         ("tenant-both-sources", covenant::api::Kind::PostgreSQLTenant),
@@ -208,7 +201,7 @@ fn crd_rules_and_library_rules_agree() {
 
 #[test]
 fn the_log_names_objects_and_rules_and_the_audit_log_has_the_rules() {
-    let (_guard, covenant) = with_webhook();
+    let covenant = &Installation::new();
     let sample = std::fs::read_to_string(shipped("samples/refused/contract-five-faults.yaml")).unwrap();
     let object = sample.replace("name: five-faults", "name: logged");
     covenant.kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object).failure();

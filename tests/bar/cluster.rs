@@ -7,14 +7,14 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
-use covenant::controlplane::{ControlPlane, Signal};
+use covenant::controlplane::Signal;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
 use crate::row::Outcome;
 use crate::support::installation::Installation;
 use crate::support::rest::{Answer, Rest};
-use crate::support::{self, Finished as _, audit, eventually};
+use crate::support::{ClusterGuard, Finished as _, audit, eventually};
 
 /// A test control plane with Covenant installed.
 pub(crate) struct Cluster {
@@ -23,9 +23,9 @@ pub(crate) struct Cluster {
     runtime: Runtime,
 }
 
-/// Resets the shared cluster and runs `check` on it. Skips the check if the Kubernetes binaries are not available.
+/// Resets the shared cluster and runs `check` on it.
 pub(crate) fn on_cluster(check: impl FnOnce(&'static Cluster) -> Outcome) -> Outcome {
-    static SHARED: OnceLock<Result<Cluster, String>> = OnceLock::new();
+    static SHARED: OnceLock<Cluster> = OnceLock::new();
     run(SHARED.get_or_init(|| Cluster::start(&audit::FLAGS)), check)
 }
 
@@ -35,24 +35,19 @@ pub(crate) fn on_own_cluster(flags: &[&str], check: impl FnOnce(&Cluster) -> Out
     run(&Cluster::start(flags), check)
 }
 
-fn run<'a>(cluster: &'a Result<Cluster, String>, check: impl FnOnce(&'a Cluster) -> Outcome) -> Outcome {
-    match cluster {
-        Ok(cluster) => {
-            cluster.restore_defaults();
-            check(cluster)
-        }
-        Err(why) => Outcome::skip(format!("no control plane: {}", why.replace(['\n', '\t'], " "))),
-    }
+fn run<'a>(cluster: &'a Cluster, check: impl FnOnce(&'a Cluster) -> Outcome) -> Outcome {
+    cluster.restore_defaults();
+    check(cluster)
 }
 
 impl Cluster {
-    fn start(flags: &[&str]) -> Result<Self, String> {
-        let covenant =
-            Installation::on(ControlPlane::start(&support::binaries()?, flags).expect("a control plane"));
+    fn start(flags: &[&str]) -> Self {
+        let covenant = Installation::on(ClusterGuard::with_flags(flags));
+        covenant.plane.apply_folder("rbac/certificates");
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         let rest = runtime.block_on(Rest::to(&covenant.plane));
-        Ok(Self { covenant, rest, runtime })
+        Self { covenant, rest, runtime }
     }
 
     /// Runs a future to completion on the Tokio runtime that the REST client is tied to.

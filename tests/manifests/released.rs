@@ -7,7 +7,7 @@ use covenant::api::{Kind, crd};
 use serde_json::Value;
 
 use crate::chart::kustomize;
-use crate::support::{files_below, manifests, repository, text};
+use crate::support::{manifests, text};
 
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 

@@ -5,18 +5,30 @@ use covenant::api::conditions::InstanceReason;
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::controller::database::postgres::{Login, PgErrorKind, Session};
 use covenant::controller::database::provision::{Endpoint, marker, server_faults};
-use covenant::controlplane::postgresql::{Options, PostgreSql};
 
 use crate::server::{Server, kind, servers};
 use crate::support::Frozen;
-use crate::{majors, start};
+use crate::waiting::PATIENCE;
+use crate::{majors, start, start_without_tls};
+
+/// Calls `poll` until it returns `Some`. Unlike `eventually`, this lets the test's other futures run meanwhile.
+async fn until<T>(what: &str, poll: impl AsyncFn() -> Option<T>) -> T {
+    let polling = async {
+        loop {
+            match poll().await {
+                Some(found) => return found,
+                None => tokio::time::sleep(Duration::from_millis(20)).await,
+            }
+        }
+    };
+    tokio::time::timeout(PATIENCE, polling).await.expect(what)
+}
 
 #[tokio::test]
 async fn missing_tls_connection_limit_and_shutdown_give_different_errors() {
     for Server { major, .. } in servers() {
-        let settings = "max_connections = 4\nsuperuser_reserved_connections = 3".to_owned();
-        let options = Options { settings, tls: false };
-        let server = Server { major: *major, server: PostgreSql::start(*major, options).unwrap() };
+        let settings = "max_connections = 4\nsuperuser_reserved_connections = 3";
+        let server = Server { major: *major, server: start_without_tls(*major, settings) };
         assert_eq!(kind(server.login("any", "any", "postgres").await), PgErrorKind::NoTls);
 
         let endpoint = Endpoint { ssl_mode: SslMode::Disable, ..server.endpoint() };
@@ -31,16 +43,16 @@ async fn missing_tls_connection_limit_and_shutdown_give_different_errors() {
         let process = server.sql("postgres", "SELECT pg_read_file('postmaster.pid')");
         let stop = Command::new("kill").args(["-TERM", process.lines().next().unwrap()]).status();
         assert!(stop.unwrap().success());
-        let refusal = loop {
-            match Session::open(&endpoint, &login).await.err().map(|error| error.kind) {
-                None | Some(PgErrorKind::ConnectionLimit) => {}
-                Some(other) => break other,
-            }
+        let error_other_than = async |passing| {
+            let error = Session::open(&endpoint, &login).await.err()?;
+            (error.kind != passing).then_some(error.kind)
         };
+        let refusal =
+            until("the shutdown begins", async || error_other_than(PgErrorKind::ConnectionLimit).await).await;
         assert_eq!(refusal, PgErrorKind::Starting);
         session.server_info().await.unwrap();
         drop(session);
-        while kind(Session::open(&endpoint, &login).await) == PgErrorKind::Starting {}
+        until("the server stops", async || error_other_than(PgErrorKind::Starting).await).await;
         assert_eq!(kind(Session::open(&endpoint, &login).await), PgErrorKind::Unreachable);
     }
 }
@@ -72,20 +84,16 @@ async fn abandoned_statement_is_cancelled() {
         let attempt = async {
             while kind(administrator.set_password("locked", "next").await) == PgErrorKind::Locked {}
         };
-        let seen = async {
-            while server.sql("postgres", waiting) != "1" {
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
-        };
+        let seen =
+            until("the statement waits", async || (server.sql("postgres", waiting) == "1").then_some(()));
         tokio::select! {
             () = attempt => panic!("it did not wait"),
             () = seen => {}
         }
         assert!(administrator.is_closed());
         assert_eq!(kind(administrator.set_password("locked", "next").await), PgErrorKind::Closed);
-        while server.sql("postgres", waiting) != "0" {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        until("the statement is cancelled", async || (server.sql("postgres", waiting) == "0").then_some(()))
+            .await;
         server.sql("postgres", "ROLLBACK PREPARED 'held'");
         server.login("locked", "secret", "postgres").await.unwrap();
     }

@@ -2,13 +2,13 @@
 
 use std::net::TcpStream;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use covenant::controlplane::Output;
-use covenant::controlplane::postgresql::{Options, PostgreSql};
 
 use crate::support::Frozen;
-use crate::{majors, start};
+use crate::waiting::eventually;
+use crate::{majors, start, start_without_tls};
 
 /// The environment variable that a test sets when it runs this test binary as a child process. Its value is a file path. The
 /// child starts a PostgreSQL server, writes the server's port to that file, and waits to be killed.
@@ -63,8 +63,7 @@ fn data_settings_and_port_outlive_a_restart() {
 
 #[test]
 fn server_can_start_without_tls() {
-    let options = Options { tls: false, ..Options::default() };
-    let server = PostgreSql::start(majors()[0], options).unwrap();
+    let server = start_without_tls(majors()[0], "");
     assert_eq!(rows(server.psql("postgres", "SHOW ssl")), "off\n");
 }
 
@@ -103,18 +102,14 @@ fn a_server_ends_when_the_process_that_started_it_is_killed() {
     let mut holder = Command::new(std::env::current_exe().unwrap());
     holder.args(["--exact", name]).env(HOLDER, &file).stdout(Stdio::null()).stderr(Stdio::null());
     let mut holder = holder.spawn().unwrap();
-    let end = Instant::now() + Duration::from_mins(2);
-    while !file.exists() {
-        assert!(holder.try_wait().unwrap().is_none() && Instant::now() < end, "the holder has no server");
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    eventually("the holder has a server", || {
+        assert!(holder.try_wait().unwrap().is_none(), "the holder has ended");
+        file.exists().then_some(())
+    });
     let port: u16 = std::fs::read_to_string(&file).unwrap().parse().unwrap();
     std::fs::remove_file(&file).unwrap();
     assert!(TcpStream::connect(("127.0.0.1", port)).is_ok());
     holder.kill().unwrap();
     holder.wait().unwrap();
-    while TcpStream::connect(("127.0.0.1", port)).is_ok() {
-        assert!(Instant::now() < end, "the server on port {port} outlived its parent");
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    eventually("the server ends with its parent", || TcpStream::connect(("127.0.0.1", port)).err());
 }

@@ -89,21 +89,26 @@ impl AuditEvent {
         self.request_uri.contains("dryRun=All")
     }
 
-    /// Whether the request succeeded and may have changed a stored object. False for requests that store nothing: a dry run,
-    /// a TokenRequest, a TokenReview or a SubjectAccessReview.
+    /// Whether the request succeeded and may have changed a stored object.
     pub fn is_write(&self) -> bool {
+        self.is_write_attempt()
+            && self.response_status.as_ref().is_some_and(|status| (200..300).contains(&status.code))
+    }
+
+    /// Whether the request asked to change a stored object. False for requests that store nothing: a dry run, a
+    /// TokenRequest, a TokenReview or a SubjectAccessReview.
+    pub fn is_write_attempt(&self) -> bool {
         let verb =
             matches!(self.verb.as_str(), "create" | "update" | "patch" | "delete" | "deletecollection");
         let stored = self.object_ref.as_ref().is_some_and(|object| {
             !matches!(object.api_group.as_str(), "authentication.k8s.io" | "authorization.k8s.io")
                 && object.subresource != "token"
         });
-        let success = self.response_status.as_ref().is_some_and(|status| (200..300).contains(&status.code));
-        verb && stored && success && !self.is_dry_run()
+        verb && stored && !self.is_dry_run()
     }
 }
 
-/// Returns every request that the API server has completed so far, in order of completion.
+/// Returns every request that the API server has completed during this test, in order of completion.
 pub fn audit(plane: &ControlPlane) -> Vec<AuditEvent> {
     let bytes = std::fs::read(plane.folder().join("audit.log")).expect("the audit log");
     // Decode lossily, because the last line may be half-written and end in the middle of a character.

@@ -1,36 +1,27 @@
-//! A control plane with the shipped manifests and a running webhook. It is separate from the default test control plane, so
-//! that the webhook cannot reject the objects of unrelated tests.
+//! A cluster with a running webhook, whose certificate is in files.
 
 use std::path::Path;
 use std::process::Command;
-use std::sync::OnceLock;
 use std::time::Duration;
 
-use covenant::cli::demo;
-use covenant::controlplane::{ControlPlane, Output, Signal};
+use covenant::controlplane::{Output, Signal};
 use covenant::pki::{Authority, LeafRequest};
 use serde_json::{Value, json};
 
 use crate::support::health::{ask, free_port};
-use crate::support::{Finished as _, eventually, start_control_plane, wait_for_definitions};
+use crate::support::{Cluster, ClusterGuard, eventually_or};
 
 /// The DNS name that the API server expects in the webhook's certificate.
 pub const SERVICE_NAME: &str = "covenant-webhook.covenant-system.svc";
 
 /// A control plane with Covenant's manifests applied and its webhook running.
 pub struct Installation {
-    pub plane: ControlPlane,
+    pub plane: ClusterGuard,
     /// The webhook's HTTPS port.
     pub port: u16,
     health_port: u16,
     /// The CA that signed the webhook's certificate, as PEM.
     pub bundle: String,
-}
-
-/// Returns the installation that all tests in this process share, starting it on first use.
-pub fn installation() -> &'static Installation {
-    static SHARED: OnceLock<Installation> = OnceLock::new();
-    SHARED.get_or_init(Installation::new)
 }
 
 /// Returns the absolute path of `manifests/<path>`.
@@ -50,19 +41,38 @@ fn make_certificate(folder: &Path) -> String {
     authority.cert_pem()
 }
 
+/// Points the webhook's Service to this host, where the webhook runs as a process.
+pub fn serve_locally(cluster: &Cluster) {
+    cluster.apply(&json!({"apiVersion": "v1", "kind": "Service",
+        "metadata": {"namespace": "covenant-system", "name": "covenant-webhook"},
+        "spec": {"type": "ExternalName", "externalName": "localhost"}}));
+}
+
+/// Waits until the API server can call the webhook, by submitting an invalid contract until the webhook rejects it.
+pub fn wait_for_webhook(cluster: &Cluster) {
+    let text = std::fs::read_to_string(shipped("samples/refused/contract-five-faults.yaml")).unwrap();
+    let invalid: Value = serde_saphyr::from_str(&text).unwrap();
+    let answer = || cluster.dry_run(&invalid).body["message"].to_string();
+    // Look for the webhook's message, because the request also fails if the API server cannot reach the webhook.
+    eventually_or(
+        "the webhook answers",
+        || answer().contains("spec.requiredKeys[0].envName").then_some(()),
+        answer,
+    );
+}
+
 impl Installation {
-    /// Starts a new control plane that no other test uses, and installs Covenant in it.
+    /// Takes a cluster from the pool, and starts the webhook in it.
     pub fn new() -> Self {
-        Self::on(start_control_plane().expect("a control plane"))
+        Self::on(ClusterGuard::take())
     }
 
-    /// Installs Covenant in an existing control plane, and waits until the webhook rejects invalid objects.
-    pub fn on(plane: ControlPlane) -> Self {
+    /// Registers and starts the webhook, and waits until it rejects invalid objects.
+    pub fn on(plane: ClusterGuard) -> Self {
         let (port, health_port) = (free_port(), free_port());
         let bundle = make_certificate(plane.folder());
         let installation = Self { plane, port, health_port, bundle };
-        demo::install(&installation.plane, port).expect("what is shipped is installed");
-        wait_for_definitions(&installation.plane);
+        serve_locally(&installation.plane);
         installation.configure("Ignore", installation.port, &installation.bundle);
         installation.start_webhook();
         installation.wait_until_asked();
@@ -126,15 +136,8 @@ impl Installation {
         self.plane.processes().wait("webhook", Duration::from_secs(10)).unwrap();
     }
 
-    /// Waits until the API server can call the webhook. Submits an invalid contract repeatedly, until the webhook rejects
-    /// it.
     pub fn wait_until_asked(&self) {
-        let faulty = shipped("samples/refused/contract-five-faults.yaml");
-        eventually("the webhook is asked", || {
-            let output = self.kubectl(&["create", "--dry-run=server", "-f", &faulty]);
-            // Look for the webhook's message, because kubectl also fails if the API server cannot reach the webhook.
-            output.stderr.contains("spec.requiredKeys[0].envName").then_some(())
-        });
+        wait_for_webhook(&self.plane);
     }
 
     pub fn kubectl(&self, arguments: &[&str]) -> Output {
@@ -146,13 +149,12 @@ impl Installation {
     }
 
     /// Applies an object as the administrator.
-    pub fn apply(&self, object: &Value) -> String {
-        self.kubectl_with_input(&["apply", "--server-side", "-f", "-"], &object.to_string()).success()
+    pub fn apply(&self, object: &Value) -> Value {
+        self.plane.apply(object)
     }
 
     pub fn namespace(&self, name: &str) -> String {
-        self.kubectl(&["create", "namespace", name]).success();
-        name.to_owned()
+        self.plane.create_namespace(name)
     }
 
     /// Sends a GET to the webhook's health port. Returns the status and body, or `None` if nothing is listening.

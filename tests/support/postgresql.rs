@@ -1,21 +1,37 @@
-//! The PostgreSQL versions under test, and a way to freeze a server.
+//! Starts PostgreSQL servers of the versions under test, and freezes them.
 
-use covenant::controlplane::postgresql::{MAJORS, PostgreSql, is_in_reach, newest};
+use std::sync::Once;
+
+use covenant::controlplane::postgresql::{MAJORS, Options, PostgreSql};
+use covenant::controlplane::prerequisites::{Need, require};
 use rustix::process::{Pid, Signal, kill_process};
 
 /// Returns the PostgreSQL major versions to test, from `COVENANT_TEST_POSTGRESQL` (such as `15,16,17`).
 ///
-/// The default is the oldest and the newest supported version. A version is skipped if it is not installed and cannot be
-/// downloaded. If both are skipped, the newest installed version is used.
+/// The default is the oldest and the newest supported version.
 pub fn majors() -> Vec<u32> {
     let asked = std::env::var("COVENANT_TEST_POSTGRESQL").unwrap_or_default();
     if !asked.is_empty() {
         let majors = asked.split(',').map(|major| major.trim().parse().expect("COVENANT_TEST_POSTGRESQL"));
         return majors.inspect(|major| assert!(MAJORS.contains(major), "PostgreSQL {major}")).collect();
     }
-    let mut ends = vec![*MAJORS.start(), *MAJORS.end()];
-    ends.retain(|major| is_in_reach(*major));
-    if ends.is_empty() { vec![newest()] } else { ends }
+    vec![*MAJORS.start(), *MAJORS.end()]
+}
+
+/// Starts a server that requires TLS, and stops when the value is dropped. `settings` is appended to `postgresql.conf`.
+pub fn start(major: u32, settings: &str) -> PostgreSql {
+    start_with(major, Options { settings: settings.to_owned(), tls: true })
+}
+
+/// Like [`start`], but the server offers no TLS, so that a proxy can read its traffic.
+pub fn start_without_tls(major: u32, settings: &str) -> PostgreSql {
+    start_with(major, Options { settings: settings.to_owned(), tls: false })
+}
+
+fn start_with(major: u32, options: Options) -> PostgreSql {
+    static CHECK: Once = Once::new();
+    CHECK.call_once(|| require(&majors().into_iter().map(Need::PostgreSql).collect::<Vec<_>>()));
+    PostgreSql::start(major, options).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// A guard that keeps a server paused with SIGSTOP until it is dropped. TCP connections still succeed, but get no response.

@@ -7,7 +7,7 @@ use kube::Client;
 use kube::client::Body;
 use serde_json::{Value, json};
 
-use crate::support::{PATIENCE, admin_client, control_plane};
+use crate::support::{PATIENCE, admin_client, cluster};
 
 /// The content types of a JSON merge patch, a JSON patch and a server-side apply.
 pub const MERGE: &str = "application/merge-patch+json";
@@ -50,9 +50,9 @@ pub struct Rest {
 }
 
 impl Rest {
-    /// Connects to the shared control plane.
+    /// Connects to the current test's cluster.
     pub async fn new() -> Self {
-        Self::to(tokio::task::spawn_blocking(control_plane).await.unwrap()).await
+        Self::to(cluster()).await
     }
 
     /// Connects to `plane`.
@@ -62,6 +62,23 @@ impl Rest {
 
     pub async fn get(&self, path: &str) -> Answer {
         self.send(Method::GET, path, "application/json", None).await
+    }
+
+    /// Lists only the metadata of the objects at `path`.
+    pub async fn list_metadata(&self, path: &str) -> Answer {
+        self.send(Method::GET, path, "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io", None)
+            .await
+    }
+
+    /// Lists the API groups below `root`, which is `/api` or `/apis`, with their resources.
+    pub async fn discovery(&self, root: &str) -> Answer {
+        self.send(
+            Method::GET,
+            root,
+            "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList",
+            None,
+        )
+        .await
     }
 
     /// Lists `path` as a Table, like `kubectl get`, and returns the name and priority of each printer column.

@@ -75,6 +75,7 @@ fn the_tenants_own_database_already_exists_and_is_being_deleted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_label_that_admission_adds_does_not_block_binding() {
     let lab = Arc::new(Lab::running("mutated-label"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> =

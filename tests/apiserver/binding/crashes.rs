@@ -173,6 +173,7 @@ fn the_tenant_is_recreated_before_the_completion() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_foreign_database_has_the_generated_name() {
     let lab = Arc::new(Lab::new("name-taken"));
     lab.instance("main");

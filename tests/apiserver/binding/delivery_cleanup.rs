@@ -10,14 +10,14 @@ use serde_json::{Value, json};
 use super::lab::{DATABASE, Lab, TENANT, message, uid};
 use crate::controller::external_secrets::definition;
 use crate::fault::{Fault, Write, point};
-use crate::support::{eventually, wait_for_definitions};
+use crate::support::eventually;
 
 const VERSION: &str = "v1";
 
 impl Lab {
     fn install_external_secret_crd(&self) {
         self.kubectl(&["apply", "-f", "-"], Some(&definition([true, true])));
-        wait_for_definitions(self.plane());
+        self.plane().wait_for_definitions();
     }
 
     /// Creates an ExternalSecret without an owner reference, as if it had been orphaned.

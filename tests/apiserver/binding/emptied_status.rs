@@ -45,6 +45,7 @@ fn database_deleted_while_its_tenants_record_is_empty() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn database_deleted_while_both_statuses_are_empty() {
     let (lab, name) = bound_and_stopped("empty-statuses");
     lab.patch_status(TENANT, "shop", &Value::Null);

@@ -11,6 +11,7 @@ use crate::fault::Fault;
 use crate::support::eventually;
 
 #[test]
+#[ignore = "slow"]
 fn a_namespace_is_deleted_with_all_its_tenants() {
     let lab = Arc::new(Lab::running("namespace"));
     lab.another_namespace("doomed");

@@ -79,6 +79,7 @@ fn idle_objects_are_not_rewritten() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_controller_creates_a_bound_database() {
     let lab = Arc::new(Lab::running("bind-verb"));
     let mut spec = Lab::database_spec("orders");

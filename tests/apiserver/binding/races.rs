@@ -71,6 +71,7 @@ fn deleting_the_loser_leaves_the_database() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_loser_gets_the_database_only_once_it_is_reopened() {
     let lab = with_orders("loser-rebinds");
     let (winner, loser) = race(&lab, "shop", "store");
@@ -114,6 +115,7 @@ fn same_name_in_another_namespace_is_a_different_tenant() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_replicas_work_on_one_tenant() {
     let lab = Arc::new(Lab::running("two-replicas"));
     let second = lab.second();

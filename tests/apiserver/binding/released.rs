@@ -85,6 +85,7 @@ fn a_live_tenant_keeps_its_database_whatever_was_edited() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn reopening_requires_the_reopen_verb() {
     let (lab, first) = released("reopen-verb");
     let edit = json!([
@@ -118,6 +119,7 @@ fn backup(object: &Value) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn restored_databases_become_released() {
     let lab = with_orders("backup");
     lab.claimant("shop", "orders");

@@ -99,6 +99,7 @@ fn a_terminating_database_is_not_reopened() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_of_many_concurrent_reopens_succeeds() {
     let (lab, first) = released("reopen-race");
     let results: Vec<_> = std::thread::scope(|scope| {

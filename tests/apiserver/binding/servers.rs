@@ -74,7 +74,7 @@ impl FakeServers for Servers {
 }
 
 /// A test environment whose controllers use [`Servers`] instead of the default fake.
-struct World {
+struct FakeServer {
     // Declared before `lab`, so that the controllers stop before `lab` cleans up on drop.
     controllers: Controllers,
     lab: Arc<Lab>,
@@ -102,7 +102,7 @@ impl Controllers {
     }
 }
 
-impl World {
+impl FakeServer {
     fn new(id: &str) -> Self {
         let lab = Arc::new(Lab::new(id));
         let controllers = Controllers { servers: Arc::default(), running: Mutex::new(None) };
@@ -143,8 +143,8 @@ fn database(lab: &Lab, instance: &str, name: &str) {
 
 /// Sets up the Instance `main` with three Databases: `orders` is bound to the Tenant `clerk`, `spare` is Available, and the
 /// third was created for the Tenant `shop`.
-fn with_verified_server(id: &str) -> World {
-    let world = World::new(id);
+fn with_verified_server(id: &str) -> FakeServer {
+    let world = FakeServer::new(id);
     world.instance("main", "7001");
     let lab = &world.lab;
     lab.until_reason(INSTANCE, "main", "Ready");
@@ -185,7 +185,7 @@ fn bindings(lab: &Lab) -> Vec<Value> {
 /// Asserts the expected state after the Instance's server was replaced. Every object on the Instance reports
 /// InstanceIdentityChanged. Existing Tenants keep their Databases, and new Tenants do not get one.
 #[track_caller]
-fn assert_identity_changed(world: &World, before: &[Value]) {
+fn assert_identity_changed(world: &FakeServer, before: &[Value]) {
     let lab = &world.lab;
     let instance = lab.until_reason(INSTANCE, "main", "InstanceIdentityChanged");
     assert_eq!(instance["status"]["systemIdentifier"], "7001", "the record stays");
@@ -271,7 +271,7 @@ fn new_system_identifier_needs_confirmation() {
 #[ignore = "slow"]
 fn silent_instance_blocks_only_its_own_databases() {
     const COUNT: usize = 30;
-    let world = World::new("silent-server");
+    let world = FakeServer::new("silent-server");
     let lab = &world.lab;
     // A listener that allows TCP connections but never responds.
     let hole = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
@@ -331,7 +331,7 @@ fn assert_sanitized(text: &str) {
 #[test]
 #[ignore = "slow"]
 fn server_messages_are_sanitized_and_truncated() {
-    let world = World::new("hostile-text");
+    let world = FakeServer::new("hostile-text");
     let lab = &world.lab;
     lab.instance("main");
     world.found("main", Found::Fault(hostile()));

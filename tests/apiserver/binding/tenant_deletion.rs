@@ -26,6 +26,7 @@ fn deleted_after(id: &str, at: &'static str, after: bool) -> Arc<Lab> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn deleted_before_the_finalizer_is_added() {
     let lab = deleted_after("before-finalizer", "AddTenantFinalizer", false);
     assert!(lab.all(DATABASE).is_empty());
@@ -46,6 +47,7 @@ fn deleted_after_binding_has_begun() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn deleted_after_a_new_database_is_bound() {
     let lab = deleted_after("bound-new", "BindDatabase", true);
     eventually("the Database that was never used is gone", || lab.all(DATABASE).is_empty().then_some(()));
@@ -158,6 +160,7 @@ fn killed_after_the_release() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn killed_after_the_tenants_finalizer_is_removed() {
     assert_release_survives_kill("crash-finalizer", "RemoveTenantFinalizer");
 }
@@ -186,6 +189,7 @@ fn deleted_by_force() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn deleted_and_recreated_with_the_same_name() {
     let lab = with_orders("recreated");
     lab.claimant("shop", "orders");

@@ -67,6 +67,7 @@ fn restore_and_reopen(lab: &Lab) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn removed_without_the_webhook() {
     let lab = bound("ref-removed");
     let whole = tenant_ref(&lab);

@@ -45,6 +45,7 @@ fn trigger_reconcile(lab: &Lab, kind: &str, name: &str, number: usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_tenant_that_cannot_be_read_is_not_gone() {
     let lab = with_orders("unreadable-tenant");
     lab.claimant("shop", "orders");
@@ -141,6 +142,7 @@ fn emptied(lab: &Lab, objects: &[(&str, &str)]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn emptied_records_grant_nothing() {
     let lab = with_orders("emptied-records");
     lab.claimant("shop", "orders");

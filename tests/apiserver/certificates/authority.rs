@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::harness::{AUTHORITY, LEAF, Lab, SYSTEM};
+use super::harness::{AUTHORITY, CertificateSetup, LEAF, SYSTEM};
 use super::tls::{authority, good};
 use crate::installation::shipped;
 use crate::support::health::metric;
@@ -10,51 +10,51 @@ use crate::support::{Finished as _, eventually};
 
 #[test]
 fn fresh_install_gets_a_certificate_and_fails_closed() {
-    let lab = Lab::new();
-    let before = lab.writes();
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
+    let setup = CertificateSetup::new();
+    let before = setup.writes();
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
     eventually("the webhook has read the empty Secret", || {
-        lab.health("/readyz/certificate")?.1.contains("holds no PEM certificate").then_some(())
+        setup.health("/readyz/certificate")?.1.contains("holds no PEM certificate").then_some(())
     });
-    let port = lab.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
-    lab.until_ready();
+    let port = setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
+    setup.until_ready();
     assert!(
-        lab.metric("covenant_certificate_reloads_total{result=\"failed\"}") < 0.5,
+        setup.metric("covenant_certificate_reloads_total{result=\"failed\"}") < 0.5,
         "waiting is no failure"
     );
-    lab.until_strict();
-    let printed = lab.create_faulty().failure();
+    setup.until_strict();
+    let printed = setup.create_faulty().failure();
     assert!(printed.contains("spec.requiredKeys[0].envName"), "{printed}");
     eventually("the bundle counts as right", || {
         (metric(port, "covenant_ca_bundle_in_sync") > 0.5).then_some(())
     });
-    let bundle = lab.value(AUTHORITY, "ca.crt");
-    assert_eq!(bundle, lab.value(AUTHORITY, "tls.crt"));
-    for (found, _) in lab.entries() {
+    let bundle = setup.value(AUTHORITY, "ca.crt");
+    assert_eq!(bundle, setup.value(AUTHORITY, "tls.crt"));
+    for (found, _) in setup.entries() {
         assert_eq!(found, bundle);
     }
-    lab.shown(&bundle).unwrap();
-    assert_eq!(lab.value(LEAF, "ca.crt"), bundle);
+    setup.shown(&bundle).unwrap();
+    assert_eq!(setup.value(LEAF, "ca.crt"), bundle);
 
     // Wait a while, then check that the idle controller made no writes beyond the initial setup.
     std::thread::sleep(Duration::from_secs(3));
-    let after = lab.writes();
+    let after = setup.writes();
     let wrote = |what: &str| after.get(what).unwrap_or(&0) - before.get(what).unwrap_or(&0);
     assert_eq!(wrote(&format!("secrets/{AUTHORITY}")), 1);
     assert_eq!(wrote(&format!("secrets/{LEAF}")), 1);
     assert_eq!(wrote("validatingwebhookconfigurations/covenant"), 2, "the bundle, then failurePolicy");
-    let log = lab.log("controller");
+    let log = setup.log("controller");
     assert!(!log.contains("PRIVATE KEY") && !log.contains("UFJJVkFURSBLRV"), "a key is told");
 
     // A restarted controller must reuse the existing CA, certificate and configuration without writing to them.
-    lab.kill("controller");
-    lab.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
+    setup.kill("controller");
+    setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     eventually("the canary has come back again", || {
-        lab.log("controller").contains("certificates: SendCanary done").then_some(())
+        setup.log("controller").contains("certificates: SendCanary done").then_some(())
     });
     std::thread::sleep(Duration::from_secs(1));
-    let restarted = lab.writes();
+    let restarted = setup.writes();
     for what in [&format!("secrets/{AUTHORITY}"), &format!("secrets/{LEAF}")] {
         assert_eq!(restarted.get(what), after.get(what));
     }
@@ -65,55 +65,55 @@ fn fresh_install_gets_a_certificate_and_fails_closed() {
 #[test]
 #[ignore = "slow"]
 fn missing_objects_are_logged_and_picked_up_when_created() {
-    let lab = Lab::new();
-    lab.kubectl(&["-n", SYSTEM, "delete", "secret", AUTHORITY]).success();
-    let port = lab.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
+    let setup = CertificateSetup::new();
+    setup.kubectl(&["-n", SYSTEM, "delete", "secret", AUTHORITY]).success();
+    let port = setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     for words in [
         "ValidatingWebhookConfiguration \\\"covenant\\\" does not exist",
         "Secret \\\"covenant-webhook-ca\\\" does not exist",
         "apply manifests/rbac/certificates",
     ] {
-        eventually(words, || lab.log("controller").contains(words).then_some(()));
+        eventually(words, || setup.log("controller").contains(words).then_some(()));
     }
     assert!(metric(port, "covenant_ca_bundle_in_sync") < 0.5);
-    lab.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
-    eventually("there is a certificate", || (!lab.value(LEAF, "tls.crt").is_empty()).then_some(()));
-    lab.start_webhook(&[]);
-    lab.until_ready();
-    lab.apply_configuration();
-    lab.until_strict();
+    setup.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
+    eventually("there is a certificate", || (!setup.value(LEAF, "tls.crt").is_empty()).then_some(()));
+    setup.start_webhook(&[]);
+    setup.until_ready();
+    setup.apply_configuration();
+    setup.until_strict();
 }
 
 /// Runs the commands from the section "Change the variant" of `docs/certificates.md`.
 #[test]
 #[ignore = "slow"]
 fn an_installation_with_files_becomes_self_managed() {
-    let lab = Lab::new();
-    lab.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
+    let setup = CertificateSetup::new();
+    setup.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
     let ours = authority();
-    let (folder, pair) = (lab.plane.folder(), good(&ours));
+    let (folder, pair) = (setup.plane.folder(), good(&ours));
     let (certificate, key) = (folder.join("files.crt"), folder.join("files.key"));
     std::fs::write(&certificate, &pair.cert_pem).unwrap();
     std::fs::write(&key, pair.key_pem.pem()).unwrap();
     let (certificate, key) =
         (format!("--cert={}", certificate.display()), format!("--key={}", key.display()));
-    lab.kubectl(&["-n", SYSTEM, "create", "secret", "tls", LEAF, &certificate, &key]).success();
-    lab.start_webhook(&[]);
-    lab.until_ready();
+    setup.kubectl(&["-n", SYSTEM, "create", "secret", "tls", LEAF, &certificate, &key]).success();
+    setup.start_webhook(&[]);
+    setup.until_ready();
     let apply = ["apply", "-k", &shipped("rbac/certificates")];
     assert!(
-        lab.kubectl(&apply).failure().contains("field is immutable"),
+        setup.kubectl(&apply).failure().contains("field is immutable"),
         "else there were nothing to explain"
     );
 
-    lab.apply_configuration();
-    lab.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
+    setup.apply_configuration();
+    setup.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
     let delete = ["-n", SYSTEM, "delete", "secret", AUTHORITY, LEAF, "--ignore-not-found"];
-    lab.kubectl(&delete).success();
-    lab.kubectl(&apply).success();
-    lab.apply_configuration();
-    lab.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
-    lab.until_strict();
-    lab.create_faulty().failure();
-    lab.shown(&ours.cert_pem()).unwrap_err();
+    setup.kubectl(&delete).success();
+    setup.kubectl(&apply).success();
+    setup.apply_configuration();
+    setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
+    setup.until_strict();
+    setup.create_faulty().failure();
+    setup.shown(&ours.cert_pem()).unwrap_err();
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use covenant::authority::Lifetimes;
 use jiff::SignedDuration;
 
-use super::harness::{AUTHORITY, LEAF, Lab, Place, authority};
+use super::harness::{AUTHORITY, CertificateSetup, LEAF, Place, authority};
 use super::steady::Steady;
 use crate::fault::{Fault, Rig, Write};
 use crate::support::eventually;
@@ -61,62 +61,64 @@ fn restart_until(rig: &Rig, place: &Place, lifetimes: Lifetimes, what: &str, don
 #[test]
 #[ignore = "slow"]
 fn controller_recovers_from_a_crash_at_any_write() {
-    let lab = Lab::new();
-    let rig = lab.rig("certificates-crashes");
+    let setup = CertificateSetup::new();
+    let rig = setup.rig("certificates-crashes");
     let place = Place::default();
     let _end = End(place.clone());
     let killed = kill_at_every_write(&rig, &place);
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
     let seconds = SignedDuration::from_secs;
     let lifetimes = Lifetimes { authority: seconds(3600), leaf: seconds(600), seen_after: seconds(1) };
-    restart_until(&rig, &place, lifetimes, "it comes to refuse", || lab.is_strict());
-    lab.until_ready();
+    restart_until(&rig, &place, lifetimes, "it comes to refuse", || setup.is_strict());
+    setup.until_ready();
     let begun = killed.load(Ordering::Relaxed);
     assert!(begun >= 8, "authority, leaf, bundle and failurePolicy, twice each: {begun}");
-    let first = lab.value(AUTHORITY, "tls.crt");
-    assert_eq!(lab.entries()[0].0, first);
+    let first = setup.value(AUTHORITY, "tls.crt");
+    assert_eq!(setup.entries()[0].0, first);
 
     // Restart the controller with a much longer CA lifetime, which makes the current CA due for rotation.
-    let steady = Steady::start(&lab);
+    let steady = Steady::start(&setup);
     drop(place.lock().unwrap().take());
     let lifetimes = Lifetimes { authority: seconds(36_000), ..lifetimes };
     restart_until(&rig, &place, lifetimes, "another authority signs the leaf", || {
-        let signing = lab.value(AUTHORITY, "tls.crt");
-        signing != first && lab.value(LEAF, "ca.crt") == signing
+        let signing = setup.value(AUTHORITY, "tls.crt");
+        signing != first && setup.value(LEAF, "ca.crt") == signing
     });
     let rotated = killed.load(Ordering::Relaxed) - begun;
     assert!(rotated >= 8, "announced, published, promoted, issued, twice each: {rotated}");
-    let second = lab.value(AUTHORITY, "tls.crt");
-    assert_eq!(lab.entries()[0].0, format!("{first}{second}"), "the old leaf may still be shown");
-    assert!(!lab.value(AUTHORITY, "ca-former-until").is_empty());
-    assert!(lab.value(AUTHORITY, "ca-next.crt").is_empty() && lab.value(AUTHORITY, "ca-next.key").is_empty());
-    eventually("the webhook serves it", || lab.shown(&second).ok());
-    steady.check(&lab);
+    let second = setup.value(AUTHORITY, "tls.crt");
+    assert_eq!(setup.entries()[0].0, format!("{first}{second}"), "the old leaf may still be shown");
+    assert!(!setup.value(AUTHORITY, "ca-former-until").is_empty());
+    assert!(
+        setup.value(AUTHORITY, "ca-next.crt").is_empty() && setup.value(AUTHORITY, "ca-next.key").is_empty()
+    );
+    eventually("the webhook serves it", || setup.shown(&second).ok());
+    steady.check(&setup);
 }
 
 #[test]
 #[ignore = "slow"]
 fn two_racing_controllers_create_one_ca() {
-    let lab = Lab::new();
-    let rig = lab.rig("certificates-race");
+    let setup = CertificateSetup::new();
+    let rig = setup.rig("certificates-race");
     let delay = Fault::Delay(Duration::from_millis(1500));
     // Delay the first two writes, so that both controllers read the empty CA Secret before either one fills it.
     let rule = rig.on(2, delay, |write| write.resource() == ["secrets", AUTHORITY]);
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
-    let before = lab.writes();
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
+    let before = setup.writes();
     let _both: [Running; 2] = [0, 1].map(|_| authority(&rig.kubeconfig, Lifetimes::default()));
     eventually("both have tried", || (rig.hits(rule) == 2).then_some(()));
-    lab.until_ready();
-    lab.until_strict();
+    setup.until_ready();
+    setup.until_strict();
     std::thread::sleep(Duration::from_secs(2));
-    let after = lab.writes();
+    let after = setup.writes();
     let wrote = |what: &str| after.get(what).unwrap_or(&0) - before.get(what).unwrap_or(&0);
     assert_eq!(wrote(&format!("secrets/{AUTHORITY}")), 1, "one authority");
     assert_eq!(wrote(&format!("secrets/{LEAF}")), 1, "one leaf");
-    let signing = lab.value(AUTHORITY, "tls.crt");
-    assert_eq!(lab.value(LEAF, "ca.crt"), signing);
-    lab.shown(&signing).unwrap();
+    let signing = setup.value(AUTHORITY, "tls.crt");
+    assert_eq!(setup.value(LEAF, "ca.crt"), signing);
+    setup.shown(&signing).unwrap();
     assert_eq!(wrote("validatingwebhookconfigurations/covenant"), 2, "the bundle, then failurePolicy");
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::harness::Lab;
+use super::harness::CertificateSetup;
 use super::harness::drift::{EDITS, edit, edits, entries, hundred, put_right, writes};
 use crate::support::health::metric;
 use crate::support::{Finished as _, eventually};
@@ -14,9 +14,9 @@ use crate::support::{Finished as _, eventually};
 const CONTROLLER: [&str; 2] = ["--certificates=self-managed", "--leader-elect=false"];
 
 /// The messages of the DriftCorrected Events for the webhook configuration.
-fn drift_events(lab: &Lab) -> BTreeSet<String> {
+fn drift_events(setup: &CertificateSetup) -> BTreeSet<String> {
     let selector = "--field-selector=reason=DriftCorrected,involvedObject.name=covenant";
-    let events = lab.kubectl(&["-n", "default", "get", "events", selector, "-o", "json"]).success();
+    let events = setup.kubectl(&["-n", "default", "get", "events", selector, "-o", "json"]).success();
     let events: Value = serde_json::from_str(&events).unwrap();
     let notes = events["items"].as_array().unwrap().iter();
     notes.map(|event| event["message"].as_str().unwrap().to_owned()).collect()
@@ -26,20 +26,20 @@ fn drift_events(lab: &Lab) -> BTreeSet<String> {
 #[test]
 #[ignore = "slow"]
 fn drift_is_corrected_with_one_write_and_an_event() {
-    let lab = Lab::new();
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
-    let port = lab.start_controller(&CONTROLLER);
-    lab.until_ready();
-    lab.until_strict();
-    let right = entries(&lab);
-    let before = writes(&lab);
-    hundred(&lab);
+    let setup = CertificateSetup::new();
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
+    let port = setup.start_controller(&CONTROLLER);
+    setup.until_ready();
+    setup.until_strict();
+    let right = entries(&setup);
+    let before = writes(&setup);
+    hundred(&setup);
     std::thread::sleep(Duration::from_secs(2));
-    assert_eq!(writes(&lab), before + EDITS, "one write for each edit");
+    assert_eq!(writes(&setup), before + EDITS, "one write for each edit");
     for (patch, name) in &edits() {
         eventually(&format!("{name} is told of {patch}"), || {
-            drift_events(&lab).iter().any(|note| note.contains(name)).then_some(())
+            drift_events(&setup).iter().any(|note| note.contains(name)).then_some(())
         });
     }
     let repaired = |field: &str| {
@@ -50,32 +50,32 @@ fn drift_is_corrected_with_one_write_and_an_event() {
     }
     // Reapplying the manifest resets `failurePolicy` to Ignore. The controller must repair the configuration with a single
     // write.
-    let before = writes(&lab);
-    lab.apply_configuration();
-    put_right(&lab, &right, "applied again");
+    let before = writes(&setup);
+    setup.apply_configuration();
+    put_right(&setup, &right, "applied again");
     std::thread::sleep(Duration::from_secs(3));
-    assert_eq!(writes(&lab), before + 1, "and none afterwards");
+    assert_eq!(writes(&setup), before + 1, "and none afterwards");
     // After a reinstall, `failurePolicy` starts as Ignore, and the controller must set it to Fail again.
-    lab.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
-    lab.apply_configuration();
-    lab.until_strict();
+    setup.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
+    setup.apply_configuration();
+    setup.until_strict();
 }
 
 #[test]
 #[ignore = "slow"]
 fn user_owned_fields_are_left_alone() {
-    let lab = Lab::new();
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
-    lab.start_controller(&CONTROLLER);
-    lab.until_strict();
-    let before = writes(&lab);
+    let setup = CertificateSetup::new();
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
+    setup.start_controller(&CONTROLLER);
+    setup.until_strict();
+    let before = writes(&setup);
     let own = json!({"metadata": {
         "labels": {"team": "platform"},
         "annotations": {"cert-manager.io/inject-ca-from": "covenant-system/covenant-webhook"},
     }});
     let patch = ["patch", "validatingwebhookconfiguration", "covenant", "--type=merge", "-p"];
-    lab.kubectl(&[&patch[..], &[&own.to_string()]].concat()).success();
+    setup.kubectl(&[&patch[..], &[&own.to_string()]].concat()).success();
     let url = |path: &str| json!(format!("https://covenant.example.com/{path}"));
     let by_url: Vec<Value> = [(0, "validate"), (1, "validate"), (2, "protect")]
         .into_iter()
@@ -87,16 +87,16 @@ fn user_owned_fields_are_left_alone() {
             ]
         })
         .collect();
-    edit(&lab, &Value::from(by_url));
+    edit(&setup, &Value::from(by_url));
     std::thread::sleep(Duration::from_secs(3));
-    let found = lab.configuration();
+    let found = setup.configuration();
     assert_eq!(found["webhooks"][0]["clientConfig"]["url"], url("validate"));
     assert_eq!(found["metadata"]["labels"]["team"], "platform");
-    assert_eq!(writes(&lab), before, "nothing of it is the controller's");
+    assert_eq!(writes(&setup), before, "nothing of it is the controller's");
     // The controller must still revert an edit to a field that it owns, without resetting the user's URL.
-    edit(&lab, &json!([{"op": "replace", "path": "/webhooks/0/timeoutSeconds", "value": 29}]));
+    edit(&setup, &json!([{"op": "replace", "path": "/webhooks/0/timeoutSeconds", "value": 29}]));
     eventually("the time limit is put back", || {
-        (lab.configuration()["webhooks"][0]["timeoutSeconds"] == 5).then_some(())
+        (setup.configuration()["webhooks"][0]["timeoutSeconds"] == 5).then_some(())
     });
-    assert_eq!(lab.configuration()["webhooks"][0]["clientConfig"]["url"], url("validate"));
+    assert_eq!(setup.configuration()["webhooks"][0]["clientConfig"]["url"], url("validate"));
 }

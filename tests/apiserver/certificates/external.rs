@@ -2,17 +2,17 @@
 
 use serde_json::{Value, json};
 
-use super::harness::{Lab, entries};
+use super::harness::{CertificateSetup, entries};
 use super::tls::{authority, good};
 use crate::support::Finished as _;
 
 #[test]
 #[ignore = "slow"]
 fn external_bundle_is_kept_and_canary_sets_failure_policy() {
-    let lab = Lab::new();
-    lab.apply_configuration();
-    lab.start_controller(&["--leader-elect=false"]);
-    assert!(!lab.is_strict(), "nobody answers");
+    let setup = CertificateSetup::new();
+    setup.apply_configuration();
+    setup.start_controller(&["--leader-elect=false"]);
+    assert!(!setup.is_strict(), "nobody answers");
 
     // Set `caBundle` the way cert-manager's CA injector would.
     let ours = authority();
@@ -22,13 +22,13 @@ fn external_bundle_is_kept_and_canary_sets_failure_policy() {
         .collect();
     let edit = Value::from(edit).to_string();
     let patch = ["patch", "validatingwebhookconfiguration", "covenant", "--type=json", "-p", &edit];
-    lab.kubectl(&[&patch[..], &["--field-manager=injector"]].concat()).success();
-    lab.put_pair(&good(&ours));
-    lab.start_webhook(&[]);
-    lab.until_strict();
-    lab.create_faulty().failure();
+    setup.kubectl(&[&patch[..], &["--field-manager=injector"]].concat()).success();
+    setup.put_pair(&good(&ours));
+    setup.start_webhook(&[]);
+    setup.until_strict();
+    setup.create_faulty().failure();
 
-    let configuration = lab.kubectl(&[
+    let configuration = setup.kubectl(&[
         "get",
         "validatingwebhookconfiguration",
         "covenant",
@@ -47,8 +47,9 @@ fn external_bundle_is_kept_and_canary_sets_failure_policy() {
     let edit = json!([{"op": "replace", "path": "/webhooks/2/clientConfig/caBundle", "value": ""},
         {"op": "replace", "path": "/webhooks/1/failurePolicy", "value": "Ignore"}]);
     let edit = edit.to_string();
-    lab.kubectl(&["patch", "validatingwebhookconfiguration", "covenant", "--type=json", "-p", &edit])
+    setup
+        .kubectl(&["patch", "validatingwebhookconfiguration", "covenant", "--type=json", "-p", &edit])
         .success();
-    lab.until_strict();
-    assert_eq!(lab.entries()[2].0, "");
+    setup.until_strict();
+    assert_eq!(setup.entries()[2].0, "");
 }

@@ -1,7 +1,7 @@
 //! Puts twelve kinds of invalid key pair into the webhook's Secret. Each time, the webhook must keep its current pair, count
 //! and log the failure once, and load the next valid pair.
 
-use super::harness::Lab;
+use super::harness::CertificateSetup;
 use super::tls::{SERVICE_NAME, authority, der, good, leaf};
 use crate::support::eventually;
 
@@ -37,29 +37,29 @@ fn kinds() -> Vec<(&'static str, Material)> {
 #[test]
 #[ignore = "slow"]
 fn invalid_key_pair_never_replaces_the_current_one() {
-    let lab = Lab::new();
+    let setup = CertificateSetup::new();
     let ours = authority();
     let mut current = good(&ours);
-    lab.put_pair(&current);
-    lab.start_webhook(&[]);
-    lab.until_ready();
+    setup.put_pair(&current);
+    setup.start_webhook(&[]);
+    setup.until_ready();
     let kinds = kinds();
     assert_eq!(kinds.len(), 12);
-    let failed = || lab.metric("covenant_certificate_reloads_total{result=\"failed\"}");
+    let failed = || setup.metric("covenant_certificate_reloads_total{result=\"failed\"}");
     for (what, (certificate, key)) in kinds {
         let before = failed();
-        lab.put(certificate.as_deref(), key.as_deref());
+        setup.put(certificate.as_deref(), key.as_deref());
         eventually(&format!("{what}: counted"), || (failed() > before + 0.5).then_some(()));
-        assert_eq!(lab.shown(&ours.cert_pem()).unwrap(), der(&current.cert_pem), "{what}");
-        assert_eq!(lab.health("/readyz").unwrap().0, 200, "{what}");
+        assert_eq!(setup.shown(&ours.cert_pem()).unwrap(), der(&current.cert_pem), "{what}");
+        assert_eq!(setup.health("/readyz").unwrap().0, 200, "{what}");
         current = good(&ours);
-        lab.put_pair(&current);
+        setup.put_pair(&current);
         eventually(&format!("after {what}: the next good pair"), || {
-            (lab.shown(&ours.cert_pem()).ok()? == der(&current.cert_pem)).then_some(())
+            (setup.shown(&ours.cert_pem()).ok()? == der(&current.cert_pem)).then_some(())
         });
     }
     let lines =
-        lab.log("webhook").lines().filter(|line| line.contains("keeping the certificate in use")).count();
+        setup.log("webhook").lines().filter(|line| line.contains("keeping the certificate in use")).count();
     assert_eq!(lines, 12, "one line for each");
     assert!((failed() - 12.0).abs() < 0.1);
 }

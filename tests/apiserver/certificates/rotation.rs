@@ -6,7 +6,7 @@ use covenant::authority::Lifetimes;
 use jiff::SignedDuration;
 use serde_json::json;
 
-use super::harness::{AUTHORITY, LEAF, Lab, authority};
+use super::harness::{AUTHORITY, CertificateSetup, LEAF, authority};
 use super::steady::Steady;
 use crate::fault::Fault;
 use crate::support::eventually;
@@ -24,36 +24,36 @@ fn short() -> Lifetimes {
 #[test]
 #[ignore = "slow"]
 fn ca_and_leaf_rotate_without_failed_requests() {
-    let lab = Lab::new();
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
-    let running = lab.start_authority(short());
-    lab.until_ready();
-    lab.until_strict();
-    let steady = Steady::start(&lab);
+    let setup = CertificateSetup::new();
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
+    let running = setup.start_authority(short());
+    setup.until_ready();
+    setup.until_strict();
+    let steady = Steady::start(&setup);
 
     // Scheduled rotation: a second CA is added to `caBundle`, then starts signing, and finally the first CA is removed.
     let (mut bundles, mut leaves) = (BTreeSet::new(), BTreeSet::new());
-    let first = lab.value(AUTHORITY, "tls.crt");
+    let first = setup.value(AUTHORITY, "tls.crt");
     eventually("another authority signs, and the first is forgotten", || {
-        bundles.insert(lab.entries()[0].0.clone());
-        leaves.insert(lab.value(LEAF, "tls.crt"));
-        let (signing, trusted) = (lab.value(AUTHORITY, "tls.crt"), lab.value(AUTHORITY, "ca.crt"));
+        bundles.insert(setup.entries()[0].0.clone());
+        leaves.insert(setup.value(LEAF, "tls.crt"));
+        let (signing, trusted) = (setup.value(AUTHORITY, "tls.crt"), setup.value(AUTHORITY, "ca.crt"));
         (signing != first && trusted == signing).then_some(())
     });
-    let second = lab.value(AUTHORITY, "tls.crt");
+    let second = setup.value(AUTHORITY, "tls.crt");
     assert!(bundles.contains(&format!("{first}{second}")), "both stood in the bundle for a time");
     assert!(leaves.len() >= 3, "{}", leaves.len());
-    eventually("the bundle holds the second alone", || (lab.entries()[0].0 == second).then_some(()));
+    eventually("the bundle holds the second alone", || (setup.entries()[0].0 == second).then_some(()));
 
     // Delete the CA's key to force another rotation. The certificate that the webhook is serving must stay trusted.
-    lab.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
+    setup.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
     let third = eventually("a third authority signs the leaf", || {
-        let signing = lab.value(AUTHORITY, "tls.crt");
-        (signing != second && lab.value(LEAF, "ca.crt") == signing).then_some(signing)
+        let signing = setup.value(AUTHORITY, "tls.crt");
+        (signing != second && setup.value(LEAF, "ca.crt") == signing).then_some(signing)
     });
-    assert_eq!(lab.entries()[0].0, format!("{second}{third}"));
-    steady.check(&lab);
+    assert_eq!(setup.entries()[0].0, format!("{second}{third}"));
+    steady.check(&setup);
     running.stop();
 }
 
@@ -61,22 +61,22 @@ fn ca_and_leaf_rotate_without_failed_requests() {
 #[test]
 #[ignore = "slow"]
 fn old_ca_is_dropped_if_secrets_are_wiped_while_stopped() {
-    let lab = Lab::new();
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
-    let running = lab.start_authority(Lifetimes::default());
-    lab.until_strict();
-    let known = lab.entries()[0].0.clone();
+    let setup = CertificateSetup::new();
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
+    let running = setup.start_authority(Lifetimes::default());
+    setup.until_strict();
+    let known = setup.entries()[0].0.clone();
     running.stop();
     for name in [AUTHORITY, LEAF] {
-        lab.patch_secret(name, &json!({"data": null}));
+        setup.patch_secret(name, &json!({"data": null}));
     }
-    let _running = lab.start_authority(Lifetimes::default());
+    let _running = setup.start_authority(Lifetimes::default());
     let bundle = eventually("another authority alone is trusted", || {
-        let bundle = lab.entries()[0].0.clone();
+        let bundle = setup.entries()[0].0.clone();
         (!bundle.is_empty() && !bundle.contains(&known)).then_some(bundle)
     });
-    eventually("the webhook shows what it has signed", || lab.shown(&bundle).ok());
+    eventually("the webhook shows what it has signed", || setup.shown(&bundle).ok());
 }
 
 /// The controller's writes to the Secret fail until the serving certificate has expired. The webhook must fail readiness but
@@ -84,42 +84,42 @@ fn old_ca_is_dropped_if_secrets_are_wiped_while_stopped() {
 #[test]
 #[ignore = "slow"]
 fn late_renewal_fails_readiness_and_recovers() {
-    let lab = Lab::new();
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
-    let rig = lab.rig("certificates-late");
+    let setup = CertificateSetup::new();
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
+    let rig = setup.rig("certificates-late");
     let seconds = SignedDuration::from_secs;
     let lifetimes = Lifetimes { authority: seconds(36_000), leaf: seconds(15), seen_after: seconds(3) };
     let _running = authority(&rig.kubeconfig, lifetimes);
-    lab.until_ready();
-    lab.until_strict();
-    let bundle = lab.value(AUTHORITY, "ca.crt");
+    setup.until_ready();
+    setup.until_strict();
+    let bundle = setup.value(AUTHORITY, "ca.crt");
     let blocked = rig.on(usize::MAX, Fault::Answer(500), |write| write.resource() == ["secrets", LEAF]);
     eventually("the webhook says that it has expired", || {
-        let (code, text) = lab.health("/readyz")?;
+        let (code, text) = setup.health("/readyz")?;
         (code == 503 && text.contains("which is not now")).then_some(())
     });
     assert!(rig.hits(blocked) > 0);
-    assert_eq!(lab.health("/livez").unwrap().0, 200);
-    lab.shown(&bundle).unwrap_err();
+    assert_eq!(setup.health("/livez").unwrap().0, 200);
+    setup.shown(&bundle).unwrap_err();
     rig.clear();
-    eventually("a valid one is shown", || lab.shown(&bundle).ok());
-    lab.until_ready();
-    let starts = lab.log("webhook").matches("serving admission reviews").count();
+    eventually("a valid one is shown", || setup.shown(&bundle).ok());
+    setup.until_ready();
+    let starts = setup.log("webhook").matches("serving admission reviews").count();
     assert_eq!(starts, 1, "it was never started again");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_damaged_or_foreign_leaf_is_replaced() {
-    let lab = Lab::new();
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
-    let _running = lab.start_authority(Lifetimes::default());
-    lab.until_ready();
-    lab.until_strict();
-    let bundle = lab.value(AUTHORITY, "ca.crt");
-    let (certificate, key) = (lab.value(LEAF, "tls.crt"), lab.value(LEAF, "tls.key"));
+    let setup = CertificateSetup::new();
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
+    let _running = setup.start_authority(Lifetimes::default());
+    setup.until_ready();
+    setup.until_strict();
+    let bundle = setup.value(AUTHORITY, "ca.crt");
+    let (certificate, key) = (setup.value(LEAF, "tls.crt"), setup.value(LEAF, "tls.key"));
     let stranger = super::tls::good(&super::tls::authority());
     for (what, certificate, key) in [
         ("damaged", Some(certificate.chars().take(certificate.len() / 2).collect()), Some(key.clone())),
@@ -128,13 +128,13 @@ fn a_damaged_or_foreign_leaf_is_replaced() {
         ("foreign", Some(stranger.cert_pem.clone()), Some(stranger.key_pem.pem().to_owned())),
         ("gone", None, None),
     ] {
-        lab.put(certificate.as_deref(), key.as_deref());
+        setup.put(certificate.as_deref(), key.as_deref());
         eventually(&format!("a leaf that was {what} is replaced"), || {
-            let found = lab.value(LEAF, "tls.crt");
+            let found = setup.value(LEAF, "tls.crt");
             (Some(&found) != certificate.as_ref() && !found.is_empty()).then_some(())
         });
-        eventually(&format!("the webhook serves the new one after {what}"), || lab.shown(&bundle).ok());
+        eventually(&format!("the webhook serves the new one after {what}"), || setup.shown(&bundle).ok());
     }
-    assert_eq!(lab.value(AUTHORITY, "ca.crt"), bundle, "the authority is the same");
-    assert!(lab.is_strict());
+    assert_eq!(setup.value(AUTHORITY, "ca.crt"), bundle, "the authority is the same");
+    assert!(setup.is_strict());
 }

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::harness::{LEAF, Lab, SYSTEM};
+use super::harness::{CertificateSetup, LEAF, SYSTEM};
 use super::tls::{authority, der, good};
 use crate::installation::shipped;
 use crate::support::{Finished as _, eventually};
@@ -10,51 +10,51 @@ use crate::support::{Finished as _, eventually};
 #[test]
 #[ignore = "slow"]
 fn a_webhook_waits_for_its_secret_and_is_ready_when_it_is_filled() {
-    let lab = Lab::new();
-    lab.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
-    lab.start_webhook(&[]);
-    let (code, text) = lab.health("/readyz").unwrap();
+    let setup = CertificateSetup::new();
+    setup.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
+    setup.start_webhook(&[]);
+    let (code, text) = setup.health("/readyz").unwrap();
     assert_eq!(code, 503);
     assert!(text.contains("[-]certificate failed: "), "{text}");
     eventually("the reason is told", || {
-        let (_, text) = lab.health("/readyz/certificate")?;
+        let (_, text) = setup.health("/readyz/certificate")?;
         text.contains("cannot read Secret \"covenant-system/covenant-webhook-tls\": it does not exist")
             .then_some(())
     });
     let ours = authority();
-    assert!(lab.shown(&ours.cert_pem()).is_err(), "there is nothing to show");
+    assert!(setup.shown(&ours.cert_pem()).is_err(), "there is nothing to show");
     // Create the Secret from the manifests, in which it is empty.
-    lab.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
+    setup.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     eventually("the new reason is told", || {
-        lab.health("/readyz/certificate")?.1.contains("holds no PEM certificate").then_some(())
+        setup.health("/readyz/certificate")?.1.contains("holds no PEM certificate").then_some(())
     });
     let pair = good(&ours);
-    lab.put_pair(&pair);
-    lab.until_ready();
-    assert_eq!(lab.shown(&ours.cert_pem()).unwrap(), der(&pair.cert_pem));
-    let end = lab.metric("covenant_certificate_expiry_timestamp_seconds");
+    setup.put_pair(&pair);
+    setup.until_ready();
+    assert_eq!(setup.shown(&ours.cert_pem()).unwrap(), der(&pair.cert_pem));
+    let end = setup.metric("covenant_certificate_expiry_timestamp_seconds");
     assert!(end > 1_600_000_000.0, "{end}");
-    assert!(lab.health("/livez").unwrap().0 == 200);
-    let log = lab.log("webhook");
+    assert!(setup.health("/livez").unwrap().0 == 200);
+    let log = setup.log("webhook");
     assert!(!log.contains("cannot watch the certificate's Secret"), "the role allows the watch: {log}");
 }
 
 #[test]
 fn new_key_pair_is_served_without_restart_or_key_leak() {
-    let lab = Lab::new();
+    let setup = CertificateSetup::new();
     let ours = authority();
     let pairs = [good(&ours), good(&ours), good(&ours)];
-    lab.put_pair(&pairs[0]);
-    lab.start_webhook(&[]);
+    setup.put_pair(&pairs[0]);
+    setup.start_webhook(&[]);
     for pair in &pairs {
-        lab.put_pair(pair);
+        setup.put_pair(pair);
         eventually("the new pair is served", || {
-            (lab.shown(&ours.cert_pem()).ok()? == der(&pair.cert_pem)).then_some(())
+            (setup.shown(&ours.cert_pem()).ok()? == der(&pair.cert_pem)).then_some(())
         });
-        lab.until_ready();
+        setup.until_ready();
     }
-    assert!((lab.metric("covenant_certificate_reloads_total{result=\"ok\"}") - 3.0).abs() < 0.1);
-    let (log, readiness) = (lab.log("webhook"), lab.health("/readyz?verbose").unwrap().1);
+    assert!((setup.metric("covenant_certificate_reloads_total{result=\"ok\"}") - 3.0).abs() < 0.1);
+    let (log, readiness) = (setup.log("webhook"), setup.health("/readyz?verbose").unwrap().1);
     for pair in &pairs {
         let key = pair.key_pem.pem();
         let line = key.lines().nth(1).unwrap();
@@ -68,22 +68,22 @@ fn new_key_pair_is_served_without_restart_or_key_leak() {
 #[test]
 #[ignore = "slow"]
 fn deleting_the_secret_keeps_the_current_key_pair() {
-    let lab = Lab::new();
+    let setup = CertificateSetup::new();
     let ours = authority();
     let pair = good(&ours);
-    lab.put_pair(&pair);
-    lab.start_webhook(&[]);
-    lab.until_ready();
-    lab.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
+    setup.put_pair(&pair);
+    setup.start_webhook(&[]);
+    setup.until_ready();
+    setup.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
     let failed = "covenant_certificate_reloads_total{result=\"failed\"}";
-    eventually("its loss is noticed", || (lab.metric(failed) > 0.5).then_some(()));
-    assert_eq!(lab.shown(&ours.cert_pem()).unwrap(), der(&pair.cert_pem));
-    assert_eq!(lab.health("/readyz").unwrap().0, 200);
-    lab.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
+    eventually("its loss is noticed", || (setup.metric(failed) > 0.5).then_some(()));
+    assert_eq!(setup.shown(&ours.cert_pem()).unwrap(), der(&pair.cert_pem));
+    assert_eq!(setup.health("/readyz").unwrap().0, 200);
+    setup.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     let next = good(&ours);
-    lab.put_pair(&next);
+    setup.put_pair(&next);
     eventually("the next pair is served", || {
-        (lab.shown(&ours.cert_pem()).ok()? == der(&next.cert_pem)).then_some(())
+        (setup.shown(&ours.cert_pem()).ok()? == der(&next.cert_pem)).then_some(())
     });
-    lab.patch_secret(LEAF, &json!({"data": null}));
+    setup.patch_secret(LEAF, &json!({"data": null}));
 }

@@ -186,8 +186,8 @@ fn webhook_waits_for_an_uncached_tenant() {
     cluster.create(&instance("main")).success();
     let legacy = database("behind-legacy", "main", "old", "owner");
     cluster.create(&legacy).success();
-    let rig = Rig::start(&cluster.0.as_static().plane, "covenant-webhook", "behind");
-    let _other = cluster.with_webhook_of(&rig.kubeconfig);
+    let rig = Rig::start(cluster.plane.as_static(), "covenant-webhook", "behind");
+    cluster.restart_webhook_with(&rig.kubeconfig);
     cluster.ready();
     rig.hold("postgresqltenants");
     let asks = existing(&shop, "asks", "behind-legacy");

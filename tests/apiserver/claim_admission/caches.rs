@@ -26,7 +26,7 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
     let binding = ["create", "clusterrolebinding", "half", "--clusterrole=half"];
     cluster.kubectl(&[&binding[..], &["--serviceaccount=covenant-system:half"]].concat()).success();
     let half = cluster.plane.kubeconfig_for_service_account("covenant-system", "half").unwrap();
-    let _other = cluster.with_webhook_of(&half);
+    cluster.restart_webhook_with(&half);
     let (code, text) = eventually("only Tenants are missing", || {
         let ok = |check: &str| Some(cluster.webhook_health(&format!("/readyz/{check}"))?.0 == 200);
         let others = ok("serving")? && ok("postgresqldatabases")? && ok("postgresqlinstances")?;

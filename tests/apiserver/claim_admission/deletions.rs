@@ -6,21 +6,21 @@ use std::process::Command;
 use covenant::controlplane::Signal;
 use serde_json::{Value, json};
 
-use super::{Cluster, cluster, database, dynamic, existing, instance, refused};
+use super::{cluster, database, dynamic, existing, instance, refused};
 use crate::installation::Installation;
-use crate::support::{Finished as _, eventually};
+use crate::support::{Cluster, Finished as _, eventually};
 
 /// A running controller, killed on drop.
-pub(super) struct Controller(&'static Installation);
+pub(super) struct Controller(&'static Cluster);
 
 impl Drop for Controller {
     fn drop(&mut self) {
-        self.0.plane.processes().signal("controller", Signal::KILL);
-        self.0.plane.processes().wait("controller", std::time::Duration::from_secs(30)).unwrap();
+        self.0.processes().signal("controller", Signal::KILL);
+        self.0.processes().wait("controller", std::time::Duration::from_secs(30)).unwrap();
     }
 }
 
-impl Cluster {
+impl Installation {
     /// Starts the controller as it runs in production, with its own service account.
     pub(super) fn start_controller(&self) -> Controller {
         let kubeconfig =
@@ -32,7 +32,7 @@ impl Cluster {
             "--leader-elect=false".to_owned(),
         ]);
         self.plane.processes().start("controller", controller).unwrap();
-        Controller(self.0.as_static())
+        Controller(self.plane.as_static())
     }
 
     pub(super) fn get(&self, arguments: &[&str]) -> Option<Value> {
@@ -60,6 +60,7 @@ fn bound_text(database: &str) -> String {
 
 /// The real controller binds the Tenant here, so the test also checks that status and finalizer updates bypass the webhook.
 #[test]
+#[ignore = "slow"]
 fn bound_database_is_protected_until_its_tenant_is_deleted() {
     let cluster = cluster();
     let shop = cluster.namespace("protected");

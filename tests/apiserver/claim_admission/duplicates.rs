@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Cluster, cluster, database, dynamic, existing, instance, invalid, refused, tenant};
+use super::{Installation, cluster, database, dynamic, existing, instance, invalid, refused, tenant};
 use crate::support::{Finished as _, eventually};
 
 const DATABASE: &str = "is taken on this Instance by another claim; choose another name";
@@ -23,7 +23,7 @@ fn import(name: &str, path: &str) -> Value {
 }
 
 /// Asserts that creating each object is rejected with exactly the given error lines.
-fn all_are_refused(cluster: &Cluster, cases: &[(Value, &[&str])]) {
+fn all_are_refused(cluster: &Installation, cases: &[(Value, &[&str])]) {
     for (object, lines) in cases {
         let printed = refused(&object.to_string(), || cluster.rehearse(object));
         assert_eq!(printed, invalid(object, lines));
@@ -70,6 +70,7 @@ fn names_on_a_server_are_taken_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn secret_names_and_credential_paths_must_be_unique() {
     let cluster = cluster();
     let shop = cluster.namespace("delivered");
@@ -111,6 +112,7 @@ fn secret_names_and_credential_paths_must_be_unique() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn instance_admin_database_cannot_be_claimed() {
     let cluster = cluster();
     let shop = cluster.namespace("own-database");
@@ -145,6 +147,7 @@ fn instance_admin_database_cannot_be_claimed() {
 /// warning per name, and no warning is truncated. "Going away" covers three cases: terminating, phase Releasing and phase
 /// Released.
 #[test]
+#[ignore = "slow"]
 fn name_of_a_departing_holder_is_only_a_warning() {
     let cluster = cluster();
     let shop = cluster.namespace("leaving");

@@ -11,7 +11,7 @@ use covenant::controller::database::provision::ServerInfo;
 use serde_json::Value;
 
 use super::protocol::{Verified, Verifying, ready};
-use super::{Cluster, cluster, database, dynamic, instance, tenant_ref};
+use super::{Installation, cluster, database, dynamic, instance, tenant_ref};
 use crate::binding::lab::fake::FakeServers;
 use crate::support::{Finished as _, eventually};
 
@@ -40,7 +40,7 @@ impl FakeServers for FakeRestoredServer {
 }
 
 /// Starts the controllers. Also returns a Tenant and its Database as a backup would contain them, without creating them.
-fn backup(cluster: &Cluster, namespace: &str) -> (Verifying, Value, Value) {
+fn backup(cluster: &Installation, namespace: &str) -> (Verifying, Value, Value) {
     let server = FakeRestoredServer(Verified(cluster.created(&instance("main"))));
     let tenant = dynamic(namespace, "shop", "main");
     let mut kept = database(KEPT, "main", "shop", "shop");
@@ -49,7 +49,7 @@ fn backup(cluster: &Cluster, namespace: &str) -> (Verifying, Value, Value) {
 }
 
 /// Sets the `hand-back` annotation on the restored Database, as a user who has the ClusterRole `role`.
-fn annotate_as(cluster: &Cluster, role: &str, namespace: &str) -> covenant::controlplane::Output {
+fn annotate_as(cluster: &Installation, role: &str, namespace: &str) -> covenant::controlplane::Output {
     let user = format!("{namespace}-{role}");
     let binding = ["create", "clusterrolebinding", &user, "--clusterrole", role, "--user", &user];
     cluster.kubectl(&binding).success();
@@ -59,7 +59,7 @@ fn annotate_as(cluster: &Cluster, role: &str, namespace: &str) -> covenant::cont
     cluster.kubectl(&["annotate", "pgdb", KEPT, &format!("{HAND_BACK_ANNOTATION}=now"), "--as", &user])
 }
 
-fn hand_back(cluster: &Cluster, namespace: &str) {
+fn hand_back(cluster: &Installation, namespace: &str) {
     let of_tenant = ["postgresqltenant", "shop", "-n", namespace];
     for object in [&of_tenant[..], &["pgdb", KEPT]] {
         cluster.until(object, "names the command", |found| ready(found).1.contains(HAND_BACK_ANNOTATION));

@@ -1,7 +1,5 @@
 //! Tests of the admission rules that compare Tenants and Databases ("claims") with other objects in the cluster. They use a
 //! real API server, the real webhook binary and the production manifests.
-//!
-//! Each test has exclusive use of an empty cluster, because Databases and Instances are cluster-scoped.
 
 mod bindings;
 mod caches;
@@ -16,54 +14,26 @@ use covenant::controlplane::Output;
 use serde_json::{Value, json};
 
 use crate::installation::Installation;
-use crate::support::pool::{Pool, Taken};
 use crate::support::{Finished as _, eventually};
 
 const GROUP: &str = "database.ayatori.ddupan.top";
-const PLURALS: [&str; 3] = ["postgresqltenants", "postgresqldatabases", "postgresqlinstances"];
 
-/// A cluster with Covenant installed, for one test's exclusive use.
-struct Cluster(Taken<Installation>);
-
-impl std::ops::Deref for Cluster {
-    type Target = Installation;
-    fn deref(&self) -> &Installation {
-        &self.0
-    }
-}
-
-/// Takes a cluster from the pool, and deletes all its Tenants, Databases and Instances.
-fn cluster() -> Cluster {
-    static POOL: Pool<Installation> = Pool::new(2);
-    let cluster = Cluster(POOL.take(Installation::new));
+/// Takes a cluster with a running webhook, and waits until the webhook's caches are filled.
+fn cluster() -> Installation {
+    let cluster = Installation::new();
     cluster.ready();
-    for plural in PLURALS {
-        cluster.empty(plural);
-    }
     cluster
 }
 
-/// A guard that restarts the webhook with its usual kubeconfig when dropped.
-struct OtherWebhook(&'static Installation);
-
-impl Drop for OtherWebhook {
-    fn drop(&mut self) {
-        self.0.kill_webhook();
-        self.0.start_webhook();
-    }
-}
-
-impl Cluster {
-    /// Restarts the webhook with another kubeconfig, until the returned guard is dropped.
-    fn with_webhook_of(&self, kubeconfig: &Path) -> OtherWebhook {
+impl Installation {
+    fn restart_webhook_with(&self, kubeconfig: &Path) {
         self.kill_webhook();
         self.start_webhook_with(kubeconfig);
-        OtherWebhook(self.0.as_static())
     }
 
-    /// Waits until the webhook is ready, restarting it if a failed test left it stopped.
+    /// Waits until the webhook is ready, restarting it if the test has stopped it.
     fn ready(&self) {
-        if self.webhook_health("/readyz").is_none() && self.plane.processes().exited("webhook").is_some() {
+        if self.plane.processes().exited("webhook").is_some() {
             self.start_webhook();
         }
         eventually("the webhook is ready", || (self.webhook_health("/readyz")?.0 == 200).then_some(()));
@@ -71,24 +41,7 @@ impl Cluster {
     }
 
     fn list(&self, plural: &str) -> Vec<Value> {
-        let text = self.kubectl(&["get", plural, "-A", "-o", "json"]).success();
-        serde_json::from_str::<Value>(&text).unwrap()["items"].as_array().unwrap().clone()
-    }
-
-    /// Deletes all objects of a resource. Removes their finalizers first, because no controller is running. Retries, because
-    /// the webhook may reject a deletion while its cache is stale.
-    fn empty(&self, plural: &str) {
-        eventually(&format!("no {plural}"), || {
-            let objects = self.list(plural);
-            for object in &objects {
-                let name = object["metadata"]["name"].as_str().unwrap();
-                let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default");
-                let patch = r#"{"metadata": {"finalizers": null}}"#;
-                self.kubectl(&["-n", namespace, "patch", plural, name, "--type=merge", "-p", patch]);
-                self.kubectl(&["-n", namespace, "delete", plural, name, "--wait=false"]);
-            }
-            objects.is_empty().then_some(())
-        });
+        self.plane.list(plural, "")
     }
 
     /// Runs `kubectl create` for an object.
@@ -106,8 +59,7 @@ impl Cluster {
     /// Creates an object and returns its UID.
     #[track_caller]
     fn created(&self, object: &Value) -> String {
-        let arguments = ["create", "-f", "-", "-o", "jsonpath={.metadata.uid}"];
-        self.kubectl_with_input(&arguments, &object.to_string()).success()
+        self.plane.create(object)["metadata"]["uid"].as_str().unwrap().to_owned()
     }
 
     /// Applies a JSON merge patch to an object. `more` holds extra kubectl arguments.

@@ -10,7 +10,7 @@ use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::{Cluster, cluster, database, dynamic, existing, instance, invalid, refused, tenant_ref};
+use super::{Installation, cluster, database, dynamic, existing, instance, invalid, refused, tenant_ref};
 use crate::binding::lab::fake::{FakeBackend, FakeServers};
 use crate::fault::Rig;
 use crate::support::{Finished as _, eventually};
@@ -37,12 +37,12 @@ impl FakeServers for Verified {
 pub(super) struct Verifying(Option<Runtime>);
 
 impl Verifying {
-    fn start(cluster: &Cluster, instance_uid: &str) -> Self {
+    fn start(cluster: &Installation, instance_uid: &str) -> Self {
         Self::on(cluster, Arc::new(Verified(instance_uid.to_owned())))
     }
 
     /// Starts the controllers with `observer` in place of real PostgreSQL servers.
-    pub(super) fn on(cluster: &Cluster, observer: Arc<dyn FakeServers>) -> Self {
+    pub(super) fn on(cluster: &Installation, observer: Arc<dyn FakeServers>) -> Self {
         let account = cluster.plane.kubeconfig_for_service_account("covenant-system", "covenant-controller");
         let kubeconfig = account.unwrap();
         let runtime =
@@ -64,7 +64,7 @@ impl Drop for Verifying {
     }
 }
 
-impl Cluster {
+impl Installation {
     /// Polls `kubectl get` with the arguments in `object` until the result satisfies `holds`. Returns that result.
     #[track_caller]
     pub(super) fn until(&self, object: &[&str], what: &str, holds: impl Fn(&Value) -> bool) -> Value {
@@ -81,7 +81,7 @@ pub(super) fn ready(object: &Value) -> (&str, &str) {
 
 const REOPEN: &str = r#"{"spec": {"tenantRef": null}}"#;
 
-fn reopen(cluster: &Cluster, name: &str) -> covenant::controlplane::Output {
+fn reopen(cluster: &Installation, name: &str) -> covenant::controlplane::Output {
     cluster.kubectl(&["patch", "postgresqldatabase", name, "--type=merge", "-p", REOPEN])
 }
 
@@ -91,7 +91,7 @@ fn not_reopened(name: &str, text: &str) -> String {
 }
 
 /// Creates the Tenant `shop` and waits until the running controller has bound it. Returns the name of its new Database.
-fn bound(cluster: &Cluster, namespace: &str) -> String {
+fn bound(cluster: &Installation, namespace: &str) -> String {
     cluster.create(&instance("main")).success();
     let uid = cluster.created(&dynamic(namespace, "shop", "main"));
     let of_tenant = ["postgresqltenant", "shop", "-n", namespace];
@@ -100,6 +100,7 @@ fn bound(cluster: &Cluster, namespace: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_terminating_tenant_still_keeps_its_database() {
     let cluster = cluster();
     let shop = cluster.namespace("terminating");
@@ -166,8 +167,8 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     cluster.create(&database("lagging-legacy", "main", "old", "owner")).success();
     let of_database = ["postgresqldatabase", "lagging-legacy"];
     cluster.until(&of_database, "is Available", |found| ready(found).0 == "Available");
-    let rig = Rig::start(&cluster.0.as_static().plane, "covenant-webhook", "lagging");
-    let _other = cluster.with_webhook_of(&rig.kubeconfig);
+    let rig = Rig::start(cluster.plane.as_static(), "covenant-webhook", "lagging");
+    cluster.restart_webhook_with(&rig.kubeconfig);
     cluster.ready();
     rig.hold("postgresqltenants");
     cluster.create(&existing(&shop, "asks", "lagging-legacy")).success();

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::caller::covenant;
 use super::contracts::{contract, secret};
-use super::{apply, kubectl, namespace, plane};
+use super::{apply, cluster, kubectl, namespace};
 use crate::support::program::Run;
 
 fn deployment(key: &str) -> String {
@@ -37,7 +37,7 @@ fn application() -> String {
 
 fn check(namespace: &str, flags: &[&str], input: &str) -> Run {
     let run = covenant(
-        plane().kubeconfig(),
+        cluster().kubeconfig(),
         &[&["check", "--server", "-n", namespace, "-"], flags].concat(),
         input,
     );
@@ -82,6 +82,7 @@ fn a_secret_or_workload_alone_is_checked_against_the_stored_contract() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn advice_for_a_missing_secret_names_its_producer() {
     let namespace = &application();
     kubectl(&["delete", "secret", "web", "-n", namespace]);

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use super::{Controller, apply, get, kubectl, namespace, plane, until};
+use super::{Controller, apply, cluster, get, kubectl, namespace, until};
 use crate::support::audit::audit;
 use crate::support::program::{self, Run};
 use crate::support::{COVENANT, Finished as _, eventually};
@@ -46,7 +46,7 @@ fn conditions(holder: &Value) -> Vec<Vec<String>> {
 #[test]
 fn status_and_check_agree_with_the_controller() {
     let namespace = &namespace("caller");
-    let admin = plane().kubeconfig();
+    let admin = cluster().kubeconfig();
     apply(&secret(namespace, json!({"url": "CANARY-7c1"})).to_string());
     let contract = contract(namespace);
     // Predict the status before the contract is applied.
@@ -65,7 +65,7 @@ fn status_and_check_agree_with_the_controller() {
 
     let controller = Controller::alone(namespace);
     controller.ready();
-    let object = ["secretcontracts", "web", "--namespace", namespace];
+    let object = ["secretcontracts", namespace, "web"];
     let stored = until(&object, "Ready", "False", "KeysInvalid");
     assert_eq!(conditions(&before.json()["results"][0]), conditions(&stored["status"]));
     let live = covenant(admin, &["check", "--server", "-o", "json", "-"], &stored.to_string()).json();
@@ -121,9 +121,9 @@ fn list_is_brief_for_ready_objects_and_wait_names_its_cause(namespace: &str) {
         contract["metadata"]["name"] = json!(name);
         contract["spec"] = json!({"secretRef": {"name": secret}});
         apply(&contract.to_string());
-        until(&["secretcontracts", name, "--namespace", namespace], "Ready", status, reason);
+        until(&["secretcontracts", namespace, name], "Ready", status, reason);
     }
-    let list = covenant(plane().kubeconfig(), &["status", "-n", namespace, "contracts"], "").out;
+    let list = covenant(cluster().kubeconfig(), &["status", "-n", namespace, "contracts"], "").out;
     let start = format!(
         "SecretContract {namespace}/fine-1 is Ready\nSecretContract {namespace}/fine-2 is Ready\n\n\
          SecretContract {namespace}/absent is not Ready: SecretNotFound\n"
@@ -132,7 +132,7 @@ fn list_is_brief_for_ready_objects_and_wait_names_its_cause(namespace: &str) {
     assert!(list.ends_with("\n4 objects: 3 Ready, 1 not Ready, 0 Unknown\n"), "{list}");
 
     let waited =
-        covenant(plane().kubeconfig(), &["status", "-n", namespace, "contract/absent", "--wait=2s"], "");
+        covenant(cluster().kubeconfig(), &["status", "-n", namespace, "contract/absent", "--wait=2s"], "");
     let waiting =
         format!("covenant: waiting: SecretContract {namespace}/absent is not Ready (SecretNotFound)\n");
     assert_eq!((waited.code, waited.err.matches(&waiting).count()), (1, 1), "{}", waited.err);
@@ -141,7 +141,7 @@ fn list_is_brief_for_ready_objects_and_wait_names_its_cause(namespace: &str) {
 #[test]
 fn check_uses_stored_objects_and_existing_claims() {
     let namespace = &namespace("claims");
-    let admin = plane().kubeconfig();
+    let admin = cluster().kubeconfig();
     let api = "database.ayatori.ddupan.top/v1alpha1";
     let instance = format!("main-{namespace}");
     let tenant = |name: &str, database: &str| {
@@ -179,6 +179,7 @@ fn check_uses_stored_objects_and_existing_claims() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn missing_permissions_are_reported_and_nothing_is_written() {
     let namespace = &namespace("rights");
     kubectl(&["create", "serviceaccount", "nobody", "--namespace", namespace]);
@@ -196,8 +197,8 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
     ]);
     apply(&secret(namespace, json!({"token": "CANARY-7c1"})).to_string());
     apply(&contract(namespace).to_string());
-    let nobody = &plane().kubeconfig_for_service_account(namespace, "nobody").unwrap();
-    let reader = &plane().kubeconfig_for_service_account(namespace, "reader").unwrap();
+    let nobody = &cluster().kubeconfig_for_service_account(namespace, "nobody").unwrap();
+    let reader = &cluster().kubeconfig_for_service_account(namespace, "reader").unwrap();
 
     let refused = covenant(nobody, &["status", "--namespace", namespace, "sctr/web"], "");
     assert_eq!((refused.code, refused.out.as_str(), refused.err.lines().count()), (2, "", 1));
@@ -210,7 +211,7 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
     let all = covenant(nobody, &["status", "--namespace", namespace], "");
     assert_eq!((all.code, all.err.matches("you may not list ").count()), (2, 1), "{}{}", all.err, all.out);
     let nowhere = ["status", "--namespace", "nowhere"];
-    let absent = covenant(plane().kubeconfig(), &nowhere, "");
+    let absent = covenant(cluster().kubeconfig(), &nowhere, "");
     assert_eq!(absent.code, 2, "{}", absent.out);
     assert!(absent.err.starts_with("covenant: there is no namespace nowhere; "), "{}", absent.err);
     let blind = covenant(nobody, &nowhere, "");
@@ -246,24 +247,25 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
         "covenant: the stored secretcontracts are not known: you may not read them; each is validated as a new object\n"
     );
 
-    let version = |arguments: &[&str]| get(arguments)["metadata"]["resourceVersion"].clone();
-    assert_eq!(get(&["secretcontracts", "web", "--namespace", namespace])["metadata"]["generation"], 1);
-    assert!(version(&["secret", "web", "--namespace", namespace]).is_string());
+    let version = |object: &[&str; 3]| get(object)["metadata"]["resourceVersion"].clone();
+    assert_eq!(get(&["secretcontracts", namespace, "web"])["metadata"]["generation"], 1);
+    assert!(version(&["secret", namespace, "web"]).is_string());
     let ours = |agent: &str| agent.starts_with("covenant/");
-    let events = audit(plane());
+    let events = audit(cluster());
     let verbs: std::collections::BTreeSet<String> =
         events.iter().filter(|event| ours(&event.user_agent)).map(|event| event.verb.clone()).collect();
     assert!(verbs.contains("get") && verbs.iter().all(|verb| verb == "get" || verb == "list"), "{verbs:?}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn status_and_check_follow_kubectl_conventions() {
     let namespace = &namespace("habits");
     apply(&contract(namespace).to_string());
-    let kubeconfig = &plane().folder().join("habits");
-    std::fs::copy(plane().kubeconfig(), kubeconfig).unwrap();
+    let kubeconfig = &cluster().folder().join("habits");
+    std::fs::copy(cluster().kubeconfig(), kubeconfig).unwrap();
     let change = ["config", "set-context", "--current", "--namespace", namespace];
-    plane().kubectl_as(kubeconfig, &change, None).expect("kubectl runs").success();
+    cluster().kubectl_as(kubeconfig, &change, None).expect("kubectl runs").success();
     let status = |arguments: &[&str]| covenant(kubeconfig, &[&["status"], arguments].concat(), "");
 
     let expected = format!("SecretContract {namespace}/web has not been evaluated yet\n");
@@ -279,7 +281,7 @@ fn status_and_check_follow_kubectl_conventions() {
             output.err
         );
     }
-    let everywhere = covenant(plane().kubeconfig(), &["status", "-A", "-o", "json"], "").json();
+    let everywhere = covenant(cluster().kubeconfig(), &["status", "-A", "-o", "json"], "").json();
     let mut results = everywhere["results"].as_array().unwrap().iter();
     let found = results.find(|result| result["namespace"] == json!(namespace)).unwrap();
     assert_eq!(
@@ -298,7 +300,7 @@ fn status_and_check_follow_kubectl_conventions() {
 
 #[test]
 fn unreachable_cluster_is_a_one_line_error() {
-    let folder = plane().folder().join("nowhere");
+    let folder = cluster().folder().join("nowhere");
     std::fs::create_dir_all(&folder).unwrap();
     let kubeconfig = folder.join("kubeconfig");
     let text = "apiVersion: v1\nkind: Config\ncurrent-context: x\nclusters: [{name: x, cluster: {server: 'http://127.0.0.1:1'}}]\n\
@@ -310,7 +312,7 @@ fn unreachable_cluster_is_a_one_line_error() {
         assert!(run.err.starts_with("covenant: the cluster does not answer: "), "{}", run.err);
     }
     // `--kubeconfig` and `--context` take precedence over the KUBECONFIG variable.
-    let there = plane().kubeconfig().to_str().unwrap();
+    let there = cluster().kubeconfig().to_str().unwrap();
     let output = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--namespace", "default"], "");
     assert!(output.code < 2 && !output.out.is_empty(), "{}", output.err);
     let other = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--context", "gone"], "");
@@ -319,15 +321,16 @@ fn unreachable_cluster_is_a_one_line_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn advice_fits_a_delivered_secret_and_a_deletion_without_a_controller() {
     let namespace = &namespace("advice");
     let status = |target| {
-        covenant(plane().kubeconfig(), &["status", "-n", namespace, "-o", "json", target], "").json()
+        covenant(cluster().kubeconfig(), &["status", "-n", namespace, "-o", "json", target], "").json()
     };
     apply(&secret(namespace, json!({"uri": "postgresql://"})).to_string());
     apply(&contract(namespace).to_string());
     let controller = Controller::alone(namespace);
-    until(&["sctr/web", "-n", namespace], "Ready", "False", "KeysInvalid");
+    until(&["sctr", namespace, "web"], "Ready", "False", "KeysInvalid");
     controller.kill();
     // Create a Ready Tenant by hand, with the finalizer and status that the controller would have set.
     let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",

@@ -4,7 +4,7 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::{Controller, apply, get, namespace, plane};
+use super::{Controller, apply, cluster, get, namespace};
 use crate::support::eventually;
 
 #[test]
@@ -27,13 +27,13 @@ fn lease_expiry_uses_the_local_clock() {
             // `covenant-system`.
             let arguments = ["--namespace", &namespace, "--watch-namespace", &namespace];
             let name = format!("clock-{name}");
-            let controller = Controller::start_with(plane(), plane().kubeconfig(), &name, &arguments);
+            let controller = Controller::start_with(cluster(), cluster().kubeconfig(), &name, &arguments);
             (namespace, begun, controller)
         })
         .collect();
     for (namespace, begun, controller) in waiting {
         eventually("it leads", || (controller.metric("covenant_leader") > 0.0).then_some(()));
-        let lease = get(&["lease", "covenant-controller", "-n", &namespace]);
+        let lease = get(&["lease", &namespace, "covenant-controller"]);
         let taken: Timestamp = lease["spec"]["acquireTime"].as_str().unwrap().parse().unwrap();
         let waited = taken.duration_since(begun).as_secs();
         assert!(waited >= 15, "{namespace}: the other one's time was not out: {waited} s");

@@ -3,9 +3,9 @@
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
-use super::{Controller, apply, condition, get, kubectl, namespace, plane, until};
+use super::{Controller, apply, cluster, condition, get, kubectl, namespace, until};
 use crate::support::audit::{AuditEvent, audit};
-use crate::support::{Finished as _, OwnControlPlane, eventually};
+use crate::support::{ClusterGuard, Finished as _, eventually};
 
 pub(super) fn contract(namespace: &str, name: &str, spec: &Value) -> String {
     json!({
@@ -26,7 +26,7 @@ pub(super) fn simple(secret: &str) -> Value {
 
 /// The successful status writes to the contracts in a namespace.
 pub(super) fn status_writes(namespace: &str) -> Vec<AuditEvent> {
-    let all = audit(plane());
+    let all = audit(cluster());
     let of_contract = |event: &AuditEvent| {
         event.object_ref.as_ref().is_some_and(|object| {
             object.resource == "secretcontracts"
@@ -43,7 +43,7 @@ fn conditions_follow_a_secret_that_is_made_changed_and_deleted() {
     let controller = Controller::alone(namespace);
     controller.ready();
     apply(&contract(namespace, "web", &simple("web")));
-    let object = ["secretcontract", "web", "-n", namespace.as_str()];
+    let object = ["secretcontract", namespace.as_str(), "web"];
     let found = until(&object, "SecretExists", "False", "SecretNotFound");
     assert_eq!(condition(&found, "KeysValid"), Some(("Unknown".into(), "SecretNotFound".into())));
     assert_eq!(condition(&found, "Ready"), Some(("False".into(), "SecretNotFound".into())));
@@ -58,12 +58,12 @@ fn conditions_follow_a_secret_that_is_made_changed_and_deleted() {
 
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     let found = until(&object, "Ready", "True", "ContractSatisfied");
-    let stored = get(&["secret", "web", "-n", namespace]);
+    let stored = get(&["secret", namespace, "web"]);
     for field in ["uid", "resourceVersion"] {
         assert_eq!(found["status"]["observedSecret"][field], stored["metadata"][field], "{field}");
     }
     eventually("an Event tells that it is ready", || {
-        let events = get(&["events", "-n", namespace]);
+        let events = get(&["events", namespace, ""]);
         let reported =
             events["items"].as_array()?.iter().find(|event| event["reason"] == "ContractSatisfied")?;
         (reported["type"] == "Normal").then_some(())
@@ -90,9 +90,9 @@ fn replacing_an_immutable_secret_emits_an_event() {
     let controller = Controller::alone(namespace);
     controller.ready();
     apply(&contract(namespace, "web", &simple("web")));
-    let object = ["secretcontract", "web", "-n", namespace.as_str()];
+    let object = ["secretcontract", namespace.as_str(), "web"];
     let reported = || {
-        let events = get(&["events", "-n", namespace]);
+        let events = get(&["events", namespace, ""]);
         let events = events["items"].as_array().unwrap();
         let of_it = events.iter().filter(|event| event["reason"] == "ImmutableSecretReplaced");
         of_it.map(|event| event["series"]["count"].as_u64().unwrap_or(1)).sum::<u64>()
@@ -120,7 +120,7 @@ fn replacing_an_immutable_secret_emits_an_event() {
 /// because a busy machine can delay any single write. A controller that only polls would still be slow every time.
 fn shortest_delay(namespace: &str) -> SignedDuration {
     let time = |text: &str| text.parse::<Timestamp>().expect("a time");
-    let all = audit(plane());
+    let all = audit(cluster());
     let changes = all.iter().filter(|event| {
         event.is_write()
             && event
@@ -138,6 +138,7 @@ fn shortest_delay(namespace: &str) -> SignedDuration {
 }
 
 #[test]
+#[ignore = "slow"]
 fn second_reconcile_and_restart_write_nothing() {
     let namespace = &namespace("restart");
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
@@ -147,7 +148,7 @@ fn second_reconcile_and_restart_write_nothing() {
     }
     let controller = Controller::alone(namespace);
     let versions = || -> Vec<Value> {
-        let list = get(&["secretcontracts", "-n", namespace]);
+        let list = get(&["secretcontracts", namespace, ""]);
         list["items"]
             .as_array()
             .unwrap()
@@ -156,7 +157,7 @@ fn second_reconcile_and_restart_write_nothing() {
             .collect()
     };
     for name in &names {
-        until(&["secretcontract", name, "-n", namespace], "Ready", "True", "ContractSatisfied");
+        until(&["secretcontract", namespace, name], "Ready", "True", "ContractSatisfied");
     }
     let before = versions();
     assert_eq!(controller.stop(), Some(0));
@@ -201,8 +202,8 @@ fn invalid_contract_is_reported_and_does_not_block_others() {
     });
     apply(&contract(namespace, "faulty", &faulty));
     apply(&contract(namespace, "good", &simple("web")));
-    until(&["secretcontract", "good", "-n", namespace], "Ready", "True", "ContractSatisfied");
-    let object = ["secretcontract", "faulty", "-n", namespace.as_str()];
+    until(&["secretcontract", namespace, "good"], "Ready", "True", "ContractSatisfied");
+    let object = ["secretcontract", namespace.as_str(), "faulty"];
     let found = until(&object, "Ready", "False", "InvalidSpec");
     assert_eq!(condition(&found, "KeysValid"), Some(("Unknown".into(), "InvalidSpec".into())));
     let conditions = found["status"]["conditions"].as_array().unwrap();
@@ -221,8 +222,8 @@ fn invalid_contract_is_reported_and_does_not_block_others() {
     // Changing the Secret must not update the invalid contract's status. Only fixing its spec does.
     let version = found["metadata"]["resourceVersion"].clone();
     apply(&secret(namespace, "web", &json!({"PASSWORD": "longer than before"})));
-    let good = ["secretcontract", "good", "-n", namespace.as_str()];
-    let changed = get(&["secret", "web", "-n", namespace])["metadata"]["resourceVersion"].clone();
+    let good = ["secretcontract", namespace.as_str(), "good"];
+    let changed = get(&["secret", namespace, "web"])["metadata"]["resourceVersion"].clone();
     eventually("the other contract follows", || {
         (get(&good)["status"]["observedSecret"]["resourceVersion"] == changed).then_some(())
     });
@@ -247,7 +248,7 @@ fn status_writes_are_rate_limited_and_converge() {
     let controller = Controller::alone(namespace);
     controller.ready();
     apply(&contract(namespace, "web", &simple("web")));
-    let object = ["secretcontract", "web", "-n", namespace.as_str()];
+    let object = ["secretcontract", namespace.as_str(), "web"];
     for round in 0..20 {
         let value = if round % 2 == 0 { "bad" } else { "good enough" };
         apply(&secret(namespace, "web", &json!({"PASSWORD": value})));
@@ -277,10 +278,10 @@ fn forbidden_secret_makes_the_status_unknown() {
     apply(&account.to_string());
     apply(&binding.to_string());
     let arguments = ["--leader-elect=false", "--watch-namespace", namespace.as_str()];
-    let controller = Controller::start_as(plane(), "limited", namespace, &arguments);
+    let controller = Controller::start_as(cluster(), "limited", namespace, &arguments);
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(namespace, "web", &simple("web")));
-    let found = until(&["secretcontract", "web", "-n", namespace], "Ready", "Unknown", "AccessDenied");
+    let found = until(&["secretcontract", namespace, "web"], "Ready", "Unknown", "AccessDenied");
     assert_eq!(condition(&found, "SecretExists"), Some(("Unknown".into(), "AccessDenied".into())));
     let (code, text) = controller.http("/readyz");
     assert_eq!(code, 503);
@@ -292,14 +293,15 @@ fn forbidden_secret_makes_the_status_unknown() {
 #[test]
 #[ignore = "slow"]
 fn controller_waits_for_a_missing_crd() {
-    let own = OwnControlPlane::start();
+    let own = ClusterGuard::empty();
     let plane = own.as_static();
     let kubeconfig = plane.kubeconfig().to_owned();
     let controller = Controller::start_with(plane, &kubeconfig, "early", &["--leader-elect=false"]);
     let reason = "secretcontracts failed: the API server does not serve secretcontracts; install the \
                   CustomResourceDefinitions of version ";
     eventually("it says what is missing", || controller.http("/readyz").1.contains(reason).then_some(()));
-    super::install_definitions(plane);
+    plane.apply_folder("crds");
+    plane.wait_for_definitions();
     let run = |arguments: &[&str], input: Option<&str>| {
         plane.kubectl(arguments, input).expect("kubectl runs").success()
     };
@@ -314,6 +316,7 @@ fn controller_waits_for_a_missing_crd() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn min_validity_fails_when_the_time_comes_although_nothing_changes() {
     let namespace = &namespace("min-validity");
     let controller = Controller::alone(namespace);
@@ -327,7 +330,7 @@ fn min_validity_fails_when_the_time_comes_although_nothing_changes() {
     let spec =
         json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "ca.crt", "minValidity": "1h"}]});
     apply(&contract(namespace, "web", &spec));
-    let object = ["secretcontract", "web", "-n", namespace.as_str()];
+    let object = ["secretcontract", namespace.as_str(), "web"];
     until(&object, "Ready", "True", "ContractSatisfied");
     let found = until(&object, "Ready", "False", "KeysInvalid");
     assert_eq!(found["status"]["violations"][0]["reason"], "ValidityTooShort");

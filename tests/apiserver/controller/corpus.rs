@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::Controller;
 use crate::corpus::{Case, Given, Outcome, Place};
-use crate::support::{Finished as _, OwnControlPlane, PATIENCE, admin_client, wait_for_definitions};
+use crate::support::{Finished as _, PATIENCE, admin_client, cluster};
 
 /// How many requests run concurrently.
 const AT_ONCE: usize = 16;
@@ -20,17 +20,12 @@ const AT_ONCE: usize = 16;
 #[test]
 #[ignore = "slow"]
 fn controller_status_matches_every_corpus_case() {
-    let own = OwnControlPlane::start();
-    let plane = own.as_static();
+    let plane = cluster();
     let kubectl = |arguments: &[&str], input: Option<&str>| {
         plane.kubectl(arguments, input).expect("kubectl runs").success()
     };
-    super::install_definitions(plane);
     kubectl(&["apply", "-f", "-"], Some(&external_secrets().to_string()));
-    wait_for_definitions(plane);
-    for folder in ["namespace", "rbac"] {
-        super::apply_folder(plane, folder);
-    }
+    plane.wait_for_definitions();
     let controller = Controller::start_as(plane, "covenant-controller", "corpus", &["--leader-elect=false"]);
     controller.ready();
 
@@ -43,7 +38,7 @@ fn controller_status_matches_every_corpus_case() {
     let (urgent, others) = cases.split_at(cases.partition_point(|case| case.facts.external_secret.is_some()));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let wrong = runtime.block_on(async {
-        let cluster = Cluster { client: admin_client(plane).await };
+        let cluster = CorpusRun { client: admin_client(plane).await };
         let mut wrong: Vec<String> = Vec::new();
         for cases in [urgent, others] {
             let applied = stream::iter(cases).map(|case| cluster.apply(case)).buffer_unordered(AT_ONCE);
@@ -77,11 +72,11 @@ fn external_secrets() -> Value {
             "versions": [version("v1", true), version("v1beta1", false)]}})
 }
 
-struct Cluster {
+struct CorpusRun {
     client: Client,
 }
 
-impl Cluster {
+impl CorpusRun {
     fn api(&self, namespace: &str, manifest: &Value) -> Api<DynamicObject> {
         let kind = manifest["kind"].as_str().unwrap();
         let api_version = manifest["apiVersion"].as_str().unwrap();

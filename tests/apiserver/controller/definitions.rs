@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{Controller, MANIFESTS};
 use crate::support::audit::audit;
-use crate::support::{OwnControlPlane, eventually, kubectl_on};
+use crate::support::{ClusterGuard, eventually, kubectl_on};
 
 fn shipped(plural: &str) -> Value {
     let path = Path::new(MANIFESTS).join(format!("crds/{plural}.yaml"));
@@ -39,7 +39,7 @@ fn until_check_fails(controller: &Controller, check: &str, words: &str) -> Strin
 #[test]
 #[ignore = "slow"]
 fn crds_of_another_version_stop_reconciliation() {
-    let own = OwnControlPlane::start();
+    let own = ClusterGuard::empty();
     let plane = own.as_static();
     for folder in ["namespace", "rbac"] {
         kubectl_on(plane, &["apply", "-k", &format!("{MANIFESTS}/{folder}")], None);

@@ -6,7 +6,7 @@ use super::{Controller, get};
 use crate::support::eventually;
 
 fn holder() -> Option<String> {
-    let lease = get(&["leases", "-n", "covenant-system"]);
+    let lease = get(&["leases", "covenant-system", ""]);
     let items = lease["items"].as_array()?;
     let ours = items.iter().find(|lease| lease["metadata"]["name"] == "covenant-controller")?;
     ours["spec"]["holderIdentity"].as_str().map(str::to_owned)
@@ -33,7 +33,7 @@ fn standby_replica_takes_over() {
     // Graceful shutdown: the Lease is released, so the second replica need not wait for it to expire.
     assert_eq!(first.stop(), Some(0));
     eventually("the second leads", || leads(&second).then_some(()));
-    let lease = get(&["lease", "covenant-controller", "-n", "covenant-system"]);
+    let lease = get(&["lease", "covenant-system", "covenant-controller"]);
     assert_eq!(lease["spec"]["leaseTransitions"], Value::from(1));
     assert!(holder().is_some_and(|holder| holder.starts_with("controller-second")));
 

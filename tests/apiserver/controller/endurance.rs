@@ -13,8 +13,8 @@ use kube::api::{Api, PostParams};
 use serde_json::{Value, json};
 
 use super::contracts::{contract, secret, simple, status_writes};
-use super::{Controller, apply, condition, get, install_definitions, namespace, plane, until};
-use crate::support::{Finished as _, OwnControlPlane, eventually};
+use super::{Controller, apply, cluster, condition, get, namespace, until};
+use crate::support::{Finished as _, eventually};
 
 /// How long the idle test waits while nothing changes.
 fn idle() -> Duration {
@@ -33,7 +33,7 @@ fn many(namespace: &str, count: usize) -> String {
 /// Waits until all contracts of a namespace are Ready, and returns them.
 fn all_ready(namespace: &str, count: usize) -> Vec<Value> {
     eventually("every contract is ready", || {
-        let items = get(&["secretcontracts", "-n", namespace])["items"].as_array()?.clone();
+        let items = get(&["secretcontracts", namespace, ""])["items"].as_array()?.clone();
         let ready = items.iter().filter(|item| {
             condition(item, "Ready")
                 .is_some_and(|(status, reason)| status == "True" && reason == "ContractSatisfied")
@@ -71,7 +71,7 @@ fn restart_after_a_kill_changes_no_status() {
     controller.kill();
     let controller = Controller::alone(namespace);
     eventually("every contract was looked at again", || (controller.passes() >= 50.0).then_some(()));
-    assert_eq!(get(&["secretcontracts", "-n", namespace])["items"].as_array().unwrap(), &before);
+    assert_eq!(get(&["secretcontracts", namespace, ""])["items"].as_array().unwrap(), &before);
     assert_eq!(controller.stop(), Some(0));
 }
 
@@ -79,19 +79,14 @@ fn restart_after_a_kill_changes_no_status() {
 #[ignore = "slow"]
 async fn constantly_changing_secret_costs_one_write_a_second() {
     const TOGGLES: u32 = 150;
-    let (namespace, controller) = tokio::task::spawn_blocking(|| {
-        let namespace = namespace("restless");
-        let controller = Controller::alone(&namespace);
-        controller.ready();
-        apply(&secret(&namespace, "web", &json!({"PASSWORD": "long enough"})));
-        apply(&contract(&namespace, "web", &simple("web")));
-        until(&["secretcontract", "web", "-n", &namespace], "Ready", "True", "ContractSatisfied");
-        (namespace, controller)
-    })
-    .await
-    .unwrap();
+    let namespace = namespace("restless");
+    let controller = Controller::alone(&namespace);
+    controller.ready();
+    apply(&secret(&namespace, "web", &json!({"PASSWORD": "long enough"})));
+    apply(&contract(&namespace, "web", &simple("web")));
+    until(&["secretcontract", &namespace, "web"], "Ready", "True", "ContractSatisfied");
     let secrets: Api<Secret> =
-        Api::namespaced(client::connect(Some(plane().kubeconfig()), "toggle").await.unwrap(), &namespace);
+        Api::namespaced(client::connect(Some(cluster().kubeconfig()), "toggle").await.unwrap(), &namespace);
     let begun = Instant::now();
     let mut beat = tokio::time::interval(Duration::from_millis(200));
     for round in 1..=TOGGLES {
@@ -110,21 +105,17 @@ async fn constantly_changing_secret_costs_one_write_a_second() {
             .unwrap();
     }
     let changed = secrets.get("web").await.unwrap().metadata.resource_version;
-    tokio::task::spawn_blocking(move || {
-        eventually("the last state is told", || {
-            let found = get(&["secretcontract", "web", "-n", &namespace]);
-            let seen = found["status"]["observedSecret"]["resourceVersion"].as_str();
-            (seen == changed.as_deref()).then_some(found)
-        });
-        until(&["secretcontract", "web", "-n", &namespace], "Ready", "True", "ContractSatisfied");
-        let lasted = usize::try_from(begun.elapsed().as_secs()).unwrap() + 1;
-        let writes = status_writes(&namespace).len();
-        assert!(writes <= lasted + 2, "{writes} writes in {lasted} s");
-        assert!(writes >= 5, "{writes} writes: the changes were not followed");
-        assert_eq!(controller.stop(), Some(0));
-    })
-    .await
-    .unwrap();
+    eventually("the last state is told", || {
+        let found = get(&["secretcontract", &namespace, "web"]);
+        let seen = found["status"]["observedSecret"]["resourceVersion"].as_str();
+        (seen == changed.as_deref()).then_some(found)
+    });
+    until(&["secretcontract", &namespace, "web"], "Ready", "True", "ContractSatisfied");
+    let lasted = usize::try_from(begun.elapsed().as_secs()).unwrap() + 1;
+    let writes = status_writes(&namespace).len();
+    assert!(writes <= lasted + 2, "{writes} writes in {lasted} s");
+    assert!(writes >= 5, "{writes} writes: the changes were not followed");
+    assert_eq!(controller.stop(), Some(0));
 }
 
 /// Creates a 1 MiB Secret with 256 keys, and returns a contract spec that is as expensive as possible to evaluate on it.
@@ -148,8 +139,8 @@ fn expensive_patterns_hit_the_limit_without_blocking_others() {
     apply(&contract(namespace, "costly", &costly(namespace)));
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(namespace, "web", &simple("web")));
-    until(&["secretcontract", "web", "-n", namespace], "Ready", "True", "ContractSatisfied");
-    let object = ["secretcontract", "costly", "-n", namespace.as_str()];
+    until(&["secretcontract", namespace, "web"], "Ready", "True", "ContractSatisfied");
+    let object = ["secretcontract", namespace.as_str(), "costly"];
     let found = until(&object, "KeysValid", "Unknown", "EvaluationLimitExceeded");
     assert_eq!(condition(&found, "Ready"), Some(("Unknown".into(), "EvaluationLimitExceeded".into())));
     assert_eq!(found["status"]["violationCount"], 0);
@@ -175,9 +166,9 @@ fn many_expensive_contracts_do_not_block_others() {
     }
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(namespace, "web", &simple("web")));
-    until(&["secretcontract", "web", "-n", namespace], "Ready", "True", "ContractSatisfied");
+    until(&["secretcontract", namespace, "web"], "Ready", "True", "ContractSatisfied");
     for number in 0..MANY {
-        let object = ["secretcontract", &format!("costly-{number}"), "-n", namespace.as_str()];
+        let object = ["secretcontract", namespace.as_str(), &format!("costly-{number}")];
         until(&object, "KeysValid", "Unknown", "EvaluationLimitExceeded");
     }
     assert_eq!(controller.stop(), Some(0));
@@ -185,7 +176,7 @@ fn many_expensive_contracts_do_not_block_others() {
 
 /// Uses `kubectl create`, because the annotation that `kubectl apply` adds would be too large.
 fn apply_large(object: &str) {
-    plane().kubectl(&["create", "-f", "-"], Some(object)).expect("kubectl runs").success();
+    cluster().kubectl(&["create", "-f", "-"], Some(object)).expect("kubectl runs").success();
 }
 
 /// Current and peak resident memory of a process, in MiB.
@@ -201,50 +192,37 @@ fn memory(pid: u32) -> (u64, u64) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow"]
 async fn large_secrets_of_others_stay_out_of_memory() {
-    // This controller watches all namespaces, so it needs its own control plane.
-    let (own, without) = tokio::task::spawn_blocking(|| {
-        let own = OwnControlPlane::start();
-        let plane = own.as_static();
-        install_definitions(plane);
-        let controller = cluster_wide(plane, "without");
-        let without = memory(controller.pid);
-        assert_eq!(controller.stop(), Some(0));
-        (own, without)
-    })
-    .await
-    .unwrap();
-    let plane = own.as_static();
+    let plane = cluster();
+    let controller = cluster_wide(plane, "without");
+    let without = memory(controller.pid);
+    assert_eq!(controller.stop(), Some(0));
     let foreign: Api<Secret> =
         Api::namespaced(client::connect(Some(plane.kubeconfig()), "fill").await.unwrap(), "default");
-    let controller = tokio::task::spawn_blocking(|| cluster_wide(plane, "watching")).await.unwrap();
+    let controller = cluster_wide(plane, "watching");
     let value = STANDARD.encode("x".repeat(1_000_000));
     for number in 0..90 {
         let secret = json!({"metadata": {"name": format!("large-{number}")}, "data": {"value": value}});
         foreign.create(&PostParams::default(), &serde_json::from_value(secret).unwrap()).await.unwrap();
     }
-    tokio::task::spawn_blocking(move || {
-        // Create one more contract after all the Secrets. When it has a status, the controller's watches have caught up.
-        let mark = contract("default", "mark", &json!({"secretRef": {"name": "large-89"}}));
-        plane.kubectl(&["apply", "-f", "-"], Some(&mark)).expect("kubectl runs").success();
-        eventually("the mark is judged", || {
-            let found = plane.kubectl(&["get", "secretcontract", "mark", "-o", "json"], None).ok()?.success();
-            condition(&serde_json::from_str(&found).ok()?, "Ready")
-        });
-        let watching = memory(controller.pid);
-        assert_eq!(controller.stop(), Some(0));
-        let controller = cluster_wide(plane, "listing");
-        let listing = memory(controller.pid);
-        assert_eq!(controller.stop(), Some(0));
-        for (name, (_, most)) in [("watched", watching), ("listed", listing)] {
-            let more = most.saturating_sub(without.1);
-            assert!(
-                more < 16,
-                "90 Secrets of 1 MB that are {name} cost {more} MiB: {without:?}, {watching:?}, {listing:?}"
-            );
-        }
-    })
-    .await
-    .unwrap();
+    // Create one more contract after all the Secrets. When it has a status, the controller's watches have caught up.
+    let mark = contract("default", "mark", &json!({"secretRef": {"name": "large-89"}}));
+    plane.kubectl(&["apply", "-f", "-"], Some(&mark)).expect("kubectl runs").success();
+    eventually("the mark is judged", || {
+        let found = plane.kubectl(&["get", "secretcontract", "mark", "-o", "json"], None).ok()?.success();
+        condition(&serde_json::from_str(&found).ok()?, "Ready")
+    });
+    let watching = memory(controller.pid);
+    assert_eq!(controller.stop(), Some(0));
+    let controller = cluster_wide(plane, "listing");
+    let listing = memory(controller.pid);
+    assert_eq!(controller.stop(), Some(0));
+    for (name, (_, most)) in [("watched", watching), ("listed", listing)] {
+        let more = most.saturating_sub(without.1);
+        assert!(
+            more < 16,
+            "90 Secrets of 1 MB that are {name} cost {more} MiB: {without:?}, {watching:?}, {listing:?}"
+        );
+    }
 }
 
 /// Starts a controller for all namespaces, and waits until its caches have synced.

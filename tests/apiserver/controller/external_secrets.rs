@@ -4,15 +4,12 @@
 //! versions, but with an open schema and no conversion. The ExternalSecret statuses are modelled on those that version 0.16
 //! of the real operator writes.
 
-use std::sync::Once;
-
-use covenant::controlplane::ControlPlane;
 use covenant::process::clock;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
-use super::{Controller, apply_folder, condition, install_definitions, namespace, plane};
-use crate::support::{Finished as _, OwnControlPlane, eventually};
+use super::{Controller, cluster, condition, namespace};
+use crate::support::{Cluster, Finished as _, eventually};
 
 /// A sample hash for an ExternalSecret's `status.syncedResourceVersion`, which has the form `GENERATION-HASH`.
 const HASH: &str = "52f204393431cefafd4088eefbad9c478a43ec02524749366a383400";
@@ -42,16 +39,15 @@ pub(crate) fn definition(served: [bool; 2]) -> String {
 
 /// The control plane and namespace that a test runs in.
 struct Site {
-    plane: &'static ControlPlane,
+    plane: &'static Cluster,
     namespace: String,
 }
 
 impl Site {
-    /// Creates a namespace in the shared control plane, where both ExternalSecret versions are served.
-    fn shared(prefix: &str) -> Self {
-        static DEFINITION: Once = Once::new();
-        let site = Self { plane: plane(), namespace: namespace(prefix) };
-        DEFINITION.call_once(|| site.serve([true, true]));
+    /// Creates a namespace and serves both ExternalSecret versions.
+    fn new(prefix: &str) -> Self {
+        let site = Self { plane: cluster(), namespace: namespace(prefix) };
+        site.serve([true, true]);
         site
     }
 
@@ -138,10 +134,8 @@ impl Site {
     #[track_caller]
     fn until(&self, name: &str, status: &str, reason: &str) -> Value {
         let wanted = Some((status.to_owned(), reason.to_owned()));
-        eventually(&format!("ExternalSecretReady of {name:?} is {status}/{reason}"), || {
-            let text = self.kubectl(&["get", "secretcontract", name, "-o", "json"]);
-            let found: Value = serde_json::from_str(&text).expect("JSON");
-            (condition(&found, "ExternalSecretReady") == wanted).then_some(found)
+        self.plane.wait_for("secretcontract", &self.namespace, name, |found| {
+            condition(found, "ExternalSecretReady") == wanted
         })
     }
 }
@@ -178,12 +172,7 @@ fn states(log: &str) -> Vec<String> {
 #[test]
 #[ignore = "slow"]
 fn external_secret_crd_can_be_installed_changed_and_removed() {
-    // Changing the CRD would disturb other tests, so use a separate control plane.
-    let own = OwnControlPlane::start();
-    let plane = own.as_static();
-    install_definitions(plane);
-    apply_folder(plane, "namespace");
-    apply_folder(plane, "rbac");
+    let plane = cluster();
     let site = Site { plane, namespace: "default".to_owned() };
     let controller =
         Controller::start_as(plane, "covenant-controller", "producer", &["--leader-elect=false"]);
@@ -258,7 +247,7 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
 #[test]
 #[ignore = "slow"]
 fn operator_statuses_map_to_conditions() {
-    let site = Site::shared("operator");
+    let site = Site::new("operator");
     let controller = Controller::alone(&site.namespace);
     controller.ready();
     let now = clock::now();
@@ -313,7 +302,7 @@ fn operator_statuses_map_to_conditions() {
 
 #[test]
 fn a_contract_follows_its_external_secret() {
-    let site = Site::shared("producer");
+    let site = Site::new("producer");
     let controller = Controller::alone(&site.namespace);
     controller.ready();
     site.contract("web", V1);
@@ -355,7 +344,7 @@ fn a_contract_follows_its_external_secret() {
 #[test]
 #[ignore = "slow"]
 fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
-    let site = Site::shared("no-producer");
+    let site = Site::new("no-producer");
     let rules = json!([
         {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list", "watch"]},
         {"apiGroups": ["apps"], "resources": ["deployments", "statefulsets", "daemonsets"], "verbs": ["get", "list", "watch"]},
@@ -390,7 +379,7 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
     ]);
     let account = "without-producers";
     let arguments = ["--leader-elect=false", "--watch-namespace", site.namespace.as_str()];
-    let controller = Controller::start_as(plane(), account, &site.namespace, &arguments);
+    let controller = Controller::start_as(cluster(), account, &site.namespace, &arguments);
     controller.ready();
     let uid = site.external_secret("web", V1, &json!({}));
     site.secret("web", Some(&uid));

@@ -61,7 +61,7 @@ fn secret_values_appear_in_no_output() {
         "stringData": values
     });
     apply(&contract.to_string());
-    let object = ["secretcontract", "web", "-n", namespace.as_str()];
+    let object = ["secretcontract", namespace.as_str(), "web"];
     until(&object, "Ready", "False", "SecretNotFound");
     // `kubectl apply` also copies the values into the last-applied-configuration annotation, which must not leak either.
     apply(&secret.to_string());

@@ -1,7 +1,5 @@
 //! Tests of the controller binary against a real API server, with its production service account and RBAC roles.
-//!
-//! These tests share a control plane without a webhook. Each test has its own namespace. A test that counts or attributes
-//! writes also starts its own controller, which watches only that namespace.
+//! No webhook runs in these tests.
 
 mod affected;
 mod caller;
@@ -25,7 +23,6 @@ mod workloads;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
@@ -33,58 +30,27 @@ use covenant::controlplane::{ControlPlane, Signal};
 use serde_json::Value;
 
 use crate::support::health::{ask, free_port, metric};
-use crate::support::{Finished as _, eventually, start_control_plane, wait_for_definitions};
+use crate::support::{Finished as _, cluster, eventually, namespace};
 
 const CONTROLLER: &str = env!("CARGO_BIN_EXE_covenant-controller");
 const MANIFESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/manifests");
 
-/// The control plane that these tests share, with the CRDs and RBAC roles installed.
-fn plane() -> &'static ControlPlane {
-    static PLANE: OnceLock<ControlPlane> = OnceLock::new();
-    PLANE.get_or_init(|| {
-        let plane = start_control_plane().expect("a control plane");
-        install_definitions(&plane);
-        apply_folder(&plane, "namespace");
-        apply_folder(&plane, "rbac");
-        plane
-    })
-}
-
-fn apply_folder(plane: &ControlPlane, folder: &str) {
-    let path = format!("{MANIFESTS}/{folder}");
-    plane.kubectl(&["apply", "-k", &path], None).expect("kubectl runs").success();
-}
-
-fn install_definitions(plane: &ControlPlane) {
-    apply_folder(plane, "crds");
-    wait_for_definitions(plane);
-}
-
 /// Runs `kubectl` as the cluster administrator and returns its output. Panics if the command fails.
 #[track_caller]
 fn kubectl(arguments: &[&str]) -> String {
-    plane().kubectl(arguments, None).expect("kubectl runs").success()
+    cluster().kubectl(arguments, None).expect("kubectl runs").success()
 }
 
 /// Applies objects written as YAML or JSON.
 #[track_caller]
 fn apply(objects: &str) {
-    plane().kubectl(&["apply", "-f", "-"], Some(objects)).expect("kubectl runs").success();
+    cluster().kubectl(&["apply", "-f", "-"], Some(objects)).expect("kubectl runs").success();
 }
 
-/// Runs `kubectl get` with these arguments, and returns the parsed JSON.
+/// Reads an object, given as `[kind, namespace, name]`. An empty name reads the list.
 #[track_caller]
-fn get(arguments: &[&str]) -> Value {
-    let all: Vec<&str> = ["get", "-o", "json"].into_iter().chain(arguments.iter().copied()).collect();
-    serde_json::from_str(&kubectl(&all)).expect("JSON")
-}
-
-/// Creates a uniquely named namespace for one test, and returns its name.
-fn namespace(prefix: &str) -> String {
-    static COUNT: AtomicU32 = AtomicU32::new(0);
-    let name = format!("{prefix}-{}", COUNT.fetch_add(1, Ordering::Relaxed));
-    kubectl(&["create", "namespace", &name]);
-    name
+fn get([kind, namespace, name]: &[&str; 3]) -> Value {
+    cluster().get(kind, namespace, name)
 }
 
 /// The condition of this type, as `(status, reason)`.
@@ -96,12 +62,9 @@ fn condition(object: &Value, type_: &str) -> Option<(String, String)> {
 
 /// Waits until a condition has this status and reason, and returns the object.
 #[track_caller]
-fn until(object: &[&str], type_: &str, status: &str, reason: &str) -> Value {
+fn until([kind, namespace, name]: &[&str; 3], type_: &str, status: &str, reason: &str) -> Value {
     let wanted = Some((status.to_owned(), reason.to_owned()));
-    eventually(&format!("{type_} {status}/{reason} of {object:?}"), || {
-        let found = get(object);
-        (condition(&found, type_) == wanted).then_some(found)
-    })
+    cluster().wait_for(kind, namespace, name, |found| condition(found, type_) == wanted)
 }
 
 /// A running `covenant-controller` process, managed by the test control plane's process supervisor.
@@ -116,7 +79,7 @@ pub struct Controller {
 impl Controller {
     /// Starts a controller with its production service account.
     fn start(name: &str, arguments: &[&str]) -> Self {
-        Self::start_as(plane(), "covenant-controller", name, arguments)
+        Self::start_as(cluster(), "covenant-controller", name, arguments)
     }
 
     /// Starts a controller that watches only `namespace`, without leader election.

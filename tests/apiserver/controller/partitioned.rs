@@ -18,7 +18,7 @@ use super::paused::{ACCOUNTS, lease, plane_without_controller, rounds};
 use crate::binding::history::History;
 use crate::fault::{Cut, Fault, Rig, point};
 use crate::support::audit::{AuditEvent, audit};
-use crate::support::{OwnControlPlane, PATIENCE, admin_client, eventually, eventually_or, kubectl_on};
+use crate::support::{Cluster, PATIENCE, admin_client, eventually, eventually_or, kubectl_on};
 
 /// A kind of network partition between the leader and the API server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -116,13 +116,13 @@ fn taken_by(replica: &Replica) -> Timestamp {
     lease["spec"]["acquireTime"].as_str().unwrap().parse().unwrap()
 }
 
-/// Starts a control plane without a controller, and starts recording the history of its Tenants and Databases.
-fn prepared() -> (OwnControlPlane, tokio::runtime::Runtime, History) {
-    let own = plane_without_controller();
+/// Takes a cluster without a controller, and starts recording the history of its Tenants and Databases.
+fn prepared() -> (&'static Cluster, tokio::runtime::Runtime, History) {
+    let plane = plane_without_controller();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-    let admin = runtime.block_on(admin_client(own.as_static()));
+    let admin = runtime.block_on(admin_client(plane));
     let history = History::follow(&runtime, admin);
-    (own, runtime, history)
+    (plane, runtime, history)
 }
 
 fn create_tenants(plane: &ControlPlane, names: &[String]) {
@@ -208,8 +208,7 @@ fn named(prefix: &str, count: usize) -> Vec<String> {
 #[ignore = "slow"]
 #[expect(clippy::print_stdout, reason = "a night's run shows how far it is with --nocapture")]
 fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
-    let (own, _runtime, history) = prepared();
-    let plane = own.as_static();
+    let (plane, _runtime, history) = prepared();
     let mut leader = Replica::start(plane, ACCOUNTS[0], "cut");
     eventually("the first leads", || leader.leads().then_some(()));
     let (mut tenants, mut released) = (0, 0);
@@ -265,8 +264,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
 #[test]
 #[ignore = "slow"]
 fn delayed_requests_of_a_partitioned_leader_are_harmless() {
-    let (own, _runtime, history) = prepared();
-    let plane = own.as_static();
+    let (plane, _runtime, history) = prepared();
     let leader = Replica::start(plane, ACCOUNTS[0], "kept");
     eventually("the first leads", || leader.leads().then_some(()));
     // Start the partition at the sixth Database creation. From then on, the proxy holds requests back to deliver them later.

@@ -10,9 +10,9 @@ use covenant::controlplane::{ControlPlane, Signal};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::{Controller, MANIFESTS, install_definitions};
+use super::Controller;
 use crate::support::audit::{AuditEvent, audit};
-use crate::support::{OwnControlPlane, PATIENCE, eventually, eventually_or, kubectl_on};
+use crate::support::{Cluster, PATIENCE, cluster, eventually, eventually_or, kubectl_on};
 
 pub(super) const ACCOUNTS: [&str; 2] = ["covenant-controller", "second-controller"];
 
@@ -97,27 +97,21 @@ fn delete_all_tenants(plane: &ControlPlane) {
     });
 }
 
-/// Starts a control plane with the CRDs, RBAC, both controller service accounts and an Instance. No controller runs yet.
-pub(super) fn plane_without_controller() -> OwnControlPlane {
-    let own = OwnControlPlane::start();
-    let plane = own.as_static();
-    install_definitions(plane);
-    for folder in ["namespace", "rbac"] {
-        kubectl_on(plane, &["apply", "-k", &format!("{MANIFESTS}/{folder}")], None);
-    }
+/// Returns the test's cluster with both controller service accounts and an Instance. No controller runs yet.
+pub(super) fn plane_without_controller() -> &'static Cluster {
+    let plane = cluster();
     second_account(plane);
     let instance = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLInstance", "metadata": {"name": "main"},
         "spec": {"endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.10"}, "adminCredentialRef": {"name": "admin"}}});
     kubectl_on(plane, &["apply", "-f", "-"], Some(&instance.to_string()));
-    own
+    plane
 }
 
 #[test]
 #[ignore = "slow"]
 #[expect(clippy::print_stdout, reason = "a night's run shows how far it is with --nocapture")]
 fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
-    let own = plane_without_controller();
-    let plane = own.as_static();
+    let plane = plane_without_controller();
 
     let mut leader = Controller::start_as(plane, ACCOUNTS[0], "round", &[]);
     eventually("the first leads", || (leader.metric("covenant_leader") > 0.0).then_some(()));

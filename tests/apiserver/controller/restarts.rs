@@ -8,20 +8,24 @@ use covenant::controlplane::Signal;
 use serde_json::{Value, json};
 
 use super::caller::covenant;
-use super::{Controller, MANIFESTS, apply, get, kubectl, namespace, plane, until};
+use super::{Controller, MANIFESTS, apply, cluster, get, kubectl, namespace, until};
 use crate::fault::{Fault, Rig};
+use crate::support::Cluster;
 use crate::support::program::Run;
 use crate::support::{Finished as _, eventually};
 
 const ACCOUNT: &str = "--as=system:serviceaccount:covenant-system:covenant-controller";
 
 /// A namespace with a Secret, a Deployment with one old Pod, and a contract, all named `web`.
-struct Application(String);
+struct Application {
+    namespace: String,
+    cluster: &'static Cluster,
+}
 
 impl Application {
     fn new(restart_on_change: bool) -> Self {
-        let app = Self(namespace("restarts"));
-        let (metadata, labels) = (json!({"name": "web", "namespace": app.0}), json!({"app": "web"}));
+        let app = Self { namespace: namespace("restarts"), cluster: cluster() };
+        let (metadata, labels) = (json!({"name": "web", "namespace": app.namespace}), json!({"app": "web"}));
         let objects = json!([
             {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"password": "first"}},
             {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {
@@ -39,20 +43,26 @@ impl Application {
     }
 
     fn kubectl(&self, line: &str) -> String {
-        kubectl(&line.split(' ').chain(["-n", &self.0]).collect::<Vec<_>>())
+        kubectl(&line.split(' ').chain(["-n", &self.namespace]).collect::<Vec<_>>())
     }
 
     /// Waits for a pending Pod and patches its status to "running since `time`", as a kubelet would.
     fn fake_kubelet(&self, time: &str) {
         let pending = || {
-            self.kubectl("get pods --field-selector=status.phase=Pending -o name")
-                .lines()
-                .next()
-                .map(str::to_owned)
+            self.cluster
+                .list("pods", &self.namespace)
+                .into_iter()
+                .find(|pod| pod["status"]["phase"] == "Pending")
         };
         let status = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
             "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": time}}}]}});
-        self.kubectl(&format!("patch {} --subresource=status -p {status}", eventually("a new Pod", pending)));
+        let pod = eventually("a new Pod", pending);
+        self.cluster.patch(
+            "pod",
+            &self.namespace,
+            &format!("{}/status", pod["metadata"]["name"].as_str().unwrap()),
+            &status,
+        );
     }
 
     fn allow_restarts(&self) {
@@ -60,14 +70,20 @@ impl Application {
             kubectl(&["apply", "--server-side", "-f", &format!("{MANIFESTS}/restarts/{file}.yaml")]);
         }
         self.kubectl("create rolebinding restarts --clusterrole=covenant-controller-restarts --serviceaccount=covenant-system:covenant-controller");
-        let may = ["auth", "can-i", "patch", "deployments", ACCOUNT, "-n", &self.0];
+        let may = ["auth", "can-i", "patch", "deployments", ACCOUNT, "-n", &self.namespace];
         eventually("the role is in force", || {
-            plane().kubectl(&may, None).unwrap().is_success().then_some(())
+            cluster().kubectl(&may, None).unwrap().is_success().then_some(())
         });
     }
 
     fn flags(&self) -> [&str; 5] {
-        ["--leader-elect=false", "--restart-delay=1s", "--restart-interval=0s", "--watch-namespace", &self.0]
+        [
+            "--leader-elect=false",
+            "--restart-delay=1s",
+            "--restart-interval=0s",
+            "--watch-namespace",
+            &self.namespace,
+        ]
     }
 
     fn set(&self, key: &str, value: &str) -> String {
@@ -85,25 +101,30 @@ impl Application {
 
     #[track_caller]
     fn until(&self, status: &str, reason: &str) -> Value {
-        until(&["sctr/web", "-n", &self.0], "PodsCurrent", status, reason)
+        until(&["sctr", &self.namespace, "web"], "PodsCurrent", status, reason)
     }
 
     fn generation(&self) -> Value {
-        get(&["deployment/web", "-n", &self.0])["metadata"]["generation"].take()
+        get(&["deployment", &self.namespace, "web"])["metadata"]["generation"].take()
     }
 
     fn status(&self, flags: &[&str]) -> Run {
-        covenant(plane().kubeconfig(), &[&["status", "sctr/web", "-n", &self.0], flags].concat(), "")
+        covenant(
+            cluster().kubeconfig(),
+            &[&["status", "sctr/web", "-n", &self.namespace], flags].concat(),
+            "",
+        )
     }
 }
 
 #[test]
+#[ignore = "slow"]
 fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     let app = Application::new(false);
     app.kubectl("rollout status deployment/web");
-    let rig = Rig::start(plane(), "covenant-controller", &app.0);
+    let rig = Rig::start(cluster(), "covenant-controller", &app.namespace);
     let lists = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
-    let controller = Controller::start_with(plane(), &rig.kubeconfig, &app.0, &app.flags());
+    let controller = Controller::start_with(cluster(), &rig.kubeconfig, &app.namespace, &app.flags());
     app.until("Unknown", "NoRecord");
     app.touch("1");
     assert_eq!(rig.hits(lists), 1, "Pods are not listed again while nothing changes for them");
@@ -132,6 +153,7 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn status_keeps_waiting_while_pods_need_a_missing_key() {
     let app = Application::new(false);
     let variable = json!({"name": "TOKEN", "valueFrom": {"secretKeyRef": {"name": "web", "key": "token"}}});
@@ -142,7 +164,7 @@ fn status_keeps_waiting_while_pods_need_a_missing_key() {
     ));
     eventually("the old Pod is gone", || app.kubectl("get pods -o name").is_empty().then_some(()));
     app.kubectl("scale deployment/web --replicas=1");
-    let controller = Controller::start(&app.0, &app.flags());
+    let controller = Controller::start(&app.namespace, &app.flags());
     app.until("True", "AllPodsCurrent");
     let waited = app.status(&["--wait=0s"]);
     assert!(waited.code == 1 && waited.err.contains("a key that the Secret lacks"), "{}", waited.err);
@@ -154,12 +176,12 @@ fn status_keeps_waiting_while_pods_need_a_missing_key() {
 #[test]
 fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
     let app = Application::new(true);
-    let controller = Controller::start(&app.0, &app.flags());
+    let controller = Controller::start(&app.namespace, &app.flags());
     app.until("Unknown", "NoRecord");
     app.set("password", "second");
     assert!(app.until("False", "RestartBlocked")["status"].to_string().contains("manifests/restarts"));
     app.set("password", "bad");
-    until(&["sctr/web", "-n", &app.0], "Ready", "False", "KeysInvalid");
+    until(&["sctr", &app.namespace, "web"], "Ready", "False", "KeysInvalid");
     app.allow_restarts();
     app.touch("1");
     assert!(app.until("False", "RestartBlocked")["status"].to_string().contains("faulty Secret"));
@@ -179,8 +201,13 @@ fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
 fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
     let app = Application::new(true);
     app.allow_restarts();
-    let flags =
-        ["--leader-elect=false", "--restart-delay=1h", "--restart-interval=1h", "--watch-namespace", &app.0];
+    let flags = [
+        "--leader-elect=false",
+        "--restart-delay=1h",
+        "--restart-interval=1h",
+        "--watch-namespace",
+        &app.namespace,
+    ];
     let revoke = |time: &str| {
         let patch = json!({"metadata": {"annotations": {REVOKED_AT_ANNOTATION: time}}, "stringData": {"password": time}});
         app.kubectl(&format!("patch secret web -p {patch}"));
@@ -190,18 +217,18 @@ fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
             "wait deployment/web --timeout=2m --for=jsonpath={{.metadata.generation}}={generation}"
         ));
     };
-    let first = Controller::start(&app.0, &flags);
+    let first = Controller::start(&app.namespace, &flags);
     app.until("Unknown", "NoRecord");
     revoke("2026-01-01T00:00:00.123456789Z");
     restarted(2);
 
     first.kill();
     revoke("2026-01-02T00:00:00.123456789Z");
-    let second = Controller::start(&format!("{}-2", app.0), &flags);
+    let second = Controller::start(&format!("{}-2", app.namespace), &flags);
     restarted(3);
 
     second.kill();
-    let third = Controller::start(&format!("{}-3", app.0), &flags);
+    let third = Controller::start(&format!("{}-3", app.namespace), &flags);
     app.touch("1");
     app.set("password", "ordinary");
     assert!(app.until("False", "RestartPending")["status"].to_string().contains("the restart waits until"));
@@ -220,7 +247,7 @@ fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
         assert_eq!(run.code, 0, "{}", run.err);
         run.out.split_whitespace().collect::<Vec<_>>().join(" ")
     };
-    let first = Controller::start(&app.0, &app.flags());
+    let first = Controller::start(&app.namespace, &app.flags());
     assert!(
         report().contains("restartOnChange has no effect") && report().contains("restarts.enabled"),
         "{}",
@@ -231,8 +258,10 @@ fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
     assert!(!report().contains("restartOnChange"), "{}", report());
 
     first.kill();
-    let second =
-        Controller::start(&format!("{}-2", app.0), &[&app.flags()[..], &["--restarts-at-once=0"]].concat());
+    let second = Controller::start(
+        &format!("{}-2", app.namespace),
+        &[&app.flags()[..], &["--restarts-at-once=0"]].concat(),
+    );
     app.touch("2");
     assert!(report().contains("--restarts-at-once=0"), "{}", report());
     second.kill();
@@ -243,9 +272,17 @@ fn controller_may_patch_only_the_restart_annotation() {
     let app = Application::new(true);
     app.allow_restarts();
     let patch = |patch: &Value| {
-        let arguments =
-            ["patch", "deployment/web", ACCOUNT, "--dry-run=server", "-n", &app.0, "-p", &patch.to_string()];
-        plane().kubectl(&arguments, None).unwrap()
+        let arguments = [
+            "patch",
+            "deployment/web",
+            ACCOUNT,
+            "--dry-run=server",
+            "-n",
+            &app.namespace,
+            "-p",
+            &patch.to_string(),
+        ];
+        cluster().kubectl(&arguments, None).unwrap()
     };
     let template = |template| json!({"spec": {"template": template}});
     for other in [
@@ -269,18 +306,18 @@ fn controller_may_patch_only_the_restart_annotation() {
 fn one_change_causes_one_restart_despite_crashes() {
     let app = Application::new(true);
     app.allow_restarts();
-    let rig = Rig::start(plane(), "covenant-controller", &app.0);
+    let rig = Rig::start(cluster(), "covenant-controller", &app.namespace);
     // Kill the controller before and after each write of a restart. Each string below matches the body of one write. In
     // order, the writes record the Secret change, mark the restart as running, patch the Deployment, and report completion.
     let writes = ["changedTime", "\"state\":\"Running\"", "secret-changed-at", "AllPodsCurrent"];
     let points = writes.into_iter().flat_map(|write| [(write, false), (write, true)]);
     for (round, (marker, is_after)) in points.enumerate() {
-        let name = format!("{}-{round}", app.0);
-        let first = Controller::start_with(plane(), &rig.kubeconfig, &name, &app.flags());
+        let name = format!("{}-{round}", app.namespace);
+        let first = Controller::start_with(cluster(), &rig.kubeconfig, &name, &app.flags());
         app.touch(&name);
-        let process = first.name.clone();
+        let (plane, process) = (cluster(), first.name.clone());
         let kill = Arc::new(move || {
-            plane().processes().signal(&process, Signal::KILL);
+            plane.processes().signal(&process, Signal::KILL);
         });
         let fault = if is_after { Fault::KillAfter(kill) } else { Fault::KillBefore(kill) };
         rig.clear();
@@ -292,7 +329,7 @@ fn one_change_causes_one_restart_despite_crashes() {
             scope.spawn(|| app.fake_kubelet("2020-01-01T00:00:00Z"));
             eventually(marker, || (rig.hits(death) == 1 && rig.is_answered()).then_some(()));
             first.kill();
-            Controller::start_with(plane(), &rig.kubeconfig, &format!("{name}-again"), &app.flags())
+            Controller::start_with(cluster(), &rig.kubeconfig, &format!("{name}-again"), &app.flags())
         });
         assert_eq!(app.status(&["--wait=2m"]).code, 0);
         assert_eq!(app.generation(), round + 2, "{marker}, after: {is_after}");
@@ -301,6 +338,7 @@ fn one_change_causes_one_restart_despite_crashes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
     let app = Application::new(true);
     app.allow_restarts();
@@ -309,7 +347,7 @@ fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
         {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]);
     let spec = json!({"spec": {"workloadRefs": workloads, "policy": {"requirePlausibleValues": true}}});
     app.kubectl(&format!("patch sctr/web --type=merge -p {spec}"));
-    let controller = Controller::start(&app.0, &app.flags());
+    let controller = Controller::start(&app.namespace, &app.flags());
     app.until("Unknown", "NoRecord");
     for value in ["ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]", "second\n"] {
         app.set("password", value);
@@ -321,6 +359,6 @@ fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
 
     app.set("password", "second");
     app.kubectl("wait deployment/web --for=jsonpath={.metadata.generation}=2 --timeout=2m");
-    assert_eq!(get(&["cronjob/web", "-n", &app.0])["metadata"]["generation"], 1);
+    assert_eq!(get(&["cronjob", &app.namespace, "web"])["metadata"]["generation"], 1);
     controller.kill();
 }

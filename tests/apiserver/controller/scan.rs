@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::caller::covenant;
-use super::{apply, namespace, plane};
+use super::{apply, cluster, namespace};
 
 #[test]
 fn the_scan_finds_pods_that_will_not_start_again() {
@@ -20,7 +20,7 @@ fn the_scan_finds_pods_that_will_not_start_again() {
             "spec": {"selector": {"matchLabels": {"app": name}}, "template": template}});
         apply(&deployment.to_string());
     }
-    let run = covenant(plane().kubeconfig(), &["scan", "--server", "-n", namespace], "");
+    let run = covenant(cluster().kubeconfig(), &["scan", "--server", "-n", namespace], "");
     for part in ["does not have Secret \"other\"", "Deployment \"key\" takes the key \"login\"", "; 2 errors"]
     {
         assert!(run.code == 1 && run.out.contains(part), "{part:?} is not in {}{}", run.out, run.err);
@@ -28,7 +28,7 @@ fn the_scan_finds_pods_that_will_not_start_again() {
     assert!(!run.out.contains("CANARY"));
     // Pass a new version of the Secret on stdin. The scan must check it against the workloads in the cluster.
     let run = covenant(
-        plane().kubeconfig(),
+        cluster().kubeconfig(),
         &["scan", "--server", "-"],
         &secret(json!({"login": "a"})).to_string(),
     );

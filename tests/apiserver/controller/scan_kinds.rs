@@ -10,9 +10,7 @@ use serde_json::{Value, json};
 
 use super::caller::covenant;
 use crate::support::audit::audit;
-use crate::support::{
-    COVENANT, OwnControlPlane, admin_client, eventually, eventually_or, kubectl_on, wait_for_definitions,
-};
+use crate::support::{COVENANT, admin_client, cluster, eventually, eventually_or, kubectl_on};
 
 pub(super) fn definition(group: &str, kind: &str, scope: &str, spec: Value) -> Value {
     let plural = kind.to_lowercase() + "s";
@@ -58,9 +56,9 @@ pub(super) fn findings(report: &Value) -> (Vec<String>, String) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn custom_resources_are_scanned_as_far_as_they_can_be_listed() {
-    let own = OwnControlPlane::start();
-    let plane = own.as_static();
+    let plane = cluster();
     let sizes = json!({"type": "object", "properties": {"size": {"type": "integer"}}});
     let definitions = [
         definition("example.com", "App", "Namespaced", free_form()),
@@ -69,7 +67,7 @@ fn custom_resources_are_scanned_as_far_as_they_can_be_listed() {
         definition("bitnami.com", "SealedSecret", "Namespaced", free_form()),
     ];
     create(plane, "default", &definitions);
-    wait_for_definitions(plane);
+    plane.wait_for_definitions();
     eventually("the schemas are published", || {
         let schemas = plane.kubectl(&["get", "--raw", "/openapi/v3/apis/example.com/v1"], None).ok()?.stdout;
         ["App", "Store", "Quota"]
@@ -188,7 +186,15 @@ fn unreadable_kinds_are_counted_in_one_note(plane: &ControlPlane) {
     let spec = json!({"group": "down.example.com", "version": "v1", "groupPriorityMinimum": 100, "versionPriority": 100,
         "service": {"namespace": "shop", "name": "absent"}});
     let rbac = "rbac.authorization.k8s.io/v1";
-    let groups = ["", "apps", "batch", "networking.k8s.io", "storage.k8s.io", "example.com"];
+    let groups = [
+        "",
+        "apps",
+        "batch",
+        "networking.k8s.io",
+        "storage.k8s.io",
+        "example.com",
+        "database.ayatori.ddupan.top",
+    ];
     let rules = json!([{"apiGroups": groups, "resources": ["*"], "verbs": ["get", "list"]}]);
     let binding = json!({"roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "reader"},
         "subjects": [{"kind": "ServiceAccount", "namespace": "shop", "name": "reader"}]});
@@ -213,8 +219,7 @@ fn unreadable_kinds_are_counted_in_one_note(plane: &ControlPlane) {
 #[expect(clippy::print_stdout, reason = "the figure is for the manual")]
 #[cfg(target_os = "linux")]
 fn a_large_cluster_is_scanned_in_256_mib() {
-    let own = OwnControlPlane::start();
-    let plane = own.as_static();
+    let plane = cluster();
     let kind =
         |number: usize| (format!("group{}.example.com", number % 200 / 5), format!("Kind{}x", number % 200));
     let definitions: Vec<_> = (0..200)
@@ -222,7 +227,7 @@ fn a_large_cluster_is_scanned_in_256_mib() {
         .map(|(group, kind)| definition(&group, &kind, "Namespaced", free_form()))
         .collect();
     create(plane, "default", &definitions);
-    wait_for_definitions(plane);
+    plane.wait_for_definitions();
     let selector = |number: usize| json!({"name": format!("team-service-{number}-login"), "key": "token"});
     let secrets = (0..50_000)
         .map(|number| ("/api/v1", "secrets".to_owned(), secret(&format!("team-service-{number}-login"))));

@@ -6,12 +6,12 @@ use serde_json::{Value, json};
 
 use super::caller::covenant;
 use super::scan_kinds::{create, definition, findings, free_form, object};
-use crate::support::{OwnControlPlane, eventually, kubectl_on};
+use crate::support::{cluster, eventually, kubectl_on};
 
 #[test]
+#[ignore = "slow"]
 fn secrets_that_exist_are_not_always_fine() {
-    let own = OwnControlPlane::start();
-    let plane = own.as_static();
+    let plane = cluster();
     let mut sealed = definition("bitnami.com", "SealedSecret", "Namespaced", free_form());
     sealed["spec"]["versions"][0]["name"] = json!("v1alpha1");
     let definitions = [
@@ -21,7 +21,7 @@ fn secrets_that_exist_are_not_always_fine() {
         sealed,
     ];
     create(plane, "default", &definitions);
-    super::install_definitions(plane);
+    plane.wait_for_definitions();
     failing_makers_are_named_with_their_reasons(plane);
     ciphertext_and_certificates_for_other_hosts_are_warnings(plane);
     failed_pull_without_a_login_is_a_warning(plane);

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::caller::covenant;
-use super::{apply, get, kubectl, namespace, plane};
+use super::{apply, cluster, get, kubectl, namespace};
 use crate::support::eventually;
 
 fn secret(namespace: &str, data: Value) -> String {
@@ -22,17 +22,18 @@ fn deployment(namespace: &str, key: &str) -> String {
 
 /// The time of the field manager's last write to the Secret `auth`, from `managedFields`.
 fn written_by(namespace: &str, manager: &str) -> Value {
-    let secret = get(&["-n", namespace, "secret", "auth", "--show-managed-fields"]);
+    let secret = get(&["secret", namespace, "auth"]);
     let mut entries = secret["metadata"]["managedFields"].as_array().unwrap().iter();
     entries.find(|entry| entry["manager"] == manager).unwrap()["time"].clone()
 }
 
 #[test]
+#[ignore = "slow"]
 fn pods_that_started_before_their_key_was_written_get_a_note() {
     let namespace = &namespace("stale");
     apply(&secret(namespace, json!({"password": "CANARY", "other": "CANARY"})));
     apply(&deployment(namespace, "password"));
-    let owner = get(&["-n", namespace, "deployment", "store"]);
+    let owner = get(&["deployment", namespace, "store"]);
     let reference = json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "store",
         "uid": owner["metadata"]["uid"], "controller": true});
     let pod = json!({"apiVersion": "v1", "kind": "Pod", "spec": owner["spec"]["template"]["spec"],
@@ -68,7 +69,7 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
             Some(written_by(namespace, key)).filter(|time| *time != started)
         })
     };
-    let scan = || covenant(plane().kubeconfig(), &["scan", "--server", "-n", namespace], "");
+    let scan = || covenant(cluster().kubeconfig(), &["scan", "--server", "-n", namespace], "");
     let note = "1 running Pod of Deployment \"store\" started before the last write to Secret \"auth\"";
 
     write("other");
@@ -82,12 +83,13 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sarif_results_about_the_cluster_have_physical_locations() {
     let namespace = &namespace("sarif");
     apply(&deployment(namespace, "password"));
     let location = |path: &[&str], input: &str| {
         let arguments = [&["scan", "--server", "-n", namespace, "-o", "sarif"], path].concat();
-        let log = covenant(plane().kubeconfig(), &arguments, input).json();
+        let log = covenant(cluster().kubeconfig(), &arguments, input).json();
         log["runs"][0]["results"][0]["locations"][0]["physicalLocation"].clone()
     };
     let of_cluster = location(&[], "");

@@ -4,8 +4,8 @@
 use serde_json::{Value, json};
 
 use super::contracts::{contract, secret, simple};
-use super::{Controller, condition, install_definitions};
-use crate::support::{Finished as _, OwnControlPlane, eventually};
+use super::{Controller, condition};
+use crate::support::{Finished as _, cluster, eventually};
 
 /// The invalid contracts. Each has a name, a spec, and the expected Ready condition: status, reason and part of the message.
 fn cases() -> Vec<(&'static str, Value, [&'static str; 3])> {
@@ -66,9 +66,7 @@ fn deep(levels: usize) -> Value {
 #[test]
 #[ignore = "slow"]
 fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
-    let own = OwnControlPlane::start();
-    let plane = own.as_static();
-    install_definitions(plane);
+    let plane = cluster();
     let run = |arguments: &[&str], input: Option<&str>| {
         plane.kubectl(arguments, input).expect("kubectl runs").success()
     };

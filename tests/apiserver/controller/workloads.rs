@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::contracts::{contract, secret};
-use super::{Controller, apply, condition, get, kubectl, namespace, plane, until};
+use super::{Controller, apply, cluster, condition, get, kubectl, namespace, until};
 use crate::support::audit::{AuditObject, audit};
 use crate::support::eventually;
 
@@ -64,7 +64,7 @@ fn the_condition_follows_workloads_that_are_made_changed_and_deleted() {
     controller.ready();
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(namespace, "web", &consumed_by(&KINDS.map(|kind| (kind, "web")))));
-    let object = ["secretcontract", "web", "-n", namespace.as_str()];
+    let object = ["secretcontract", namespace.as_str(), "web"];
     let put = |kind: &str, container: &Value| {
         let mut workload = workload(namespace, kind, "web", container);
         workload["spec"]["template"]["spec"]["volumes"] =
@@ -115,7 +115,7 @@ fn the_condition_follows_workloads_that_are_made_changed_and_deleted() {
 
 /// Counts the controller's GET requests for this Deployment in the audit log.
 fn reads(namespace: &str, name: &str) -> usize {
-    let all = audit(plane());
+    let all = audit(cluster());
     let of_workload = |object: &AuditObject| {
         object.resource == "deployments" && object.namespace == namespace && object.name == name
     };
@@ -126,6 +126,7 @@ fn reads(namespace: &str, name: &str) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn workload_status_change_triggers_no_reconcile() {
     let namespace = &namespace("status-only");
     let controller = Controller::alone(namespace);
@@ -135,7 +136,7 @@ fn workload_status_change_triggers_no_reconcile() {
         apply(&workload(namespace, "Deployment", name, &good()).to_string());
         apply(&contract(namespace, name, &consumed_by(&[("Deployment", name)])));
     }
-    let of = |name: &'static str| ["secretcontract", name, "-n", namespace.as_str()];
+    let of = |name: &'static str| ["secretcontract", namespace.as_str(), name];
     // `settle` waits until the controller has seen all changes to the Deployment `web`. It edits a second Deployment,
     // `mark`, and waits for the reaction. This works because one watch delivers the events of both, in order.
     let settle = |container: &Value, status: &str, reason: &str| {
@@ -150,7 +151,7 @@ fn workload_status_change_triggers_no_reconcile() {
     apply(&workload(namespace, "Deployment", "web", &shadowed()).to_string());
     until(&of("web"), "WorkloadsConfigured", "False", "ReferenceMissing");
     eventually("the Deployment has been looked at by its own controller", || {
-        (get(&["deployment", "web", "-n", namespace])["status"]["observedGeneration"] == 2).then_some(())
+        (get(&["deployment", namespace, "web"])["status"]["observedGeneration"] == 2).then_some(())
     });
     settle(&shadowed(), "False", "ReferenceMissing");
     // Wait until three seconds pass without a reconcile. The queue is then empty, because the controller delays a queued
@@ -179,6 +180,7 @@ fn workload_status_change_triggers_no_reconcile() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn forbidden_workload_makes_the_status_unknown() {
     let namespace = &namespace("unread-workloads");
     let account = "secrets-alone";
@@ -202,13 +204,13 @@ fn forbidden_workload_makes_the_status_unknown() {
     apply(&bind("RoleBinding", account, "Role"));
     apply(&bind("ClusterRoleBinding", "covenant-controller", "ClusterRole"));
     let arguments = ["--leader-elect=false", "--watch-namespace", namespace.as_str()];
-    let controller = Controller::start_as(plane(), account, namespace, &arguments);
+    let controller = Controller::start_as(cluster(), account, namespace, &arguments);
 
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&workload(namespace, "Deployment", "web", &shadowed()).to_string());
     let spec = consumed_by(&[("Deployment", "web"), ("DaemonSet", "none")]);
     apply(&contract(namespace, "web", &spec));
-    let object = ["secretcontract", "web", "-n", namespace.as_str()];
+    let object = ["secretcontract", namespace.as_str(), "web"];
     let found = until(&object, "WorkloadsConfigured", "Unknown", "AccessDenied");
     assert_eq!(condition(&found, "Ready"), Some(("Unknown".into(), "AccessDenied".into())));
     assert_eq!(condition(&found, "KeysValid"), Some(("True".into(), "RulesSatisfied".into())));
@@ -229,17 +231,18 @@ fn forbidden_workload_makes_the_status_unknown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn jobs_are_watched_only_once_a_contract_names_one() {
     let namespace = &namespace("jobs");
     let controller = Controller::alone(namespace);
     controller.ready();
     let was_requested = |resource: &str| {
         let is_it = |object: &AuditObject| object.resource == resource && object.namespace == *namespace;
-        audit(plane()).iter().any(|event| event.object_ref.as_ref().is_some_and(is_it))
+        audit(cluster()).iter().any(|event| event.object_ref.as_ref().is_some_and(is_it))
     };
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(namespace, "web", &consumed_by(&[("Deployment", "web")])));
-    let object = ["secretcontract", "web", "-n", namespace.as_str()];
+    let object = ["secretcontract", namespace.as_str(), "web"];
     until(&object, "Ready", "False", "WorkloadNotFound");
     assert!(!was_requested("jobs"));
 

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::world::{World, majors, new_database, store};
 use crate::binding::lab::{DATABASE, GROUP, INSTANCE, TENANT, message, uid};
 use crate::support::running::Running;
-use crate::support::{Finished as _, eventually, wait_for_definitions};
+use crate::support::{Finished as _, eventually};
 
 pub(super) const CREDENTIALS: &str = "covenant-credentials";
 const HAND_BACK: &str = "database.ayatori.ddupan.top/hand-back";
@@ -323,7 +323,7 @@ impl Drop for Reinstall<'_> {
         let lab = &self.0.lab;
         self.0.kill();
         lab.kubectl(&["apply", "-k", concat!(env!("CARGO_MANIFEST_DIR"), "/manifests/crds")], None);
-        wait_for_definitions(lab.plane());
+        lab.plane().wait_for_definitions();
     }
 }
 
@@ -389,6 +389,7 @@ fn an_import_that_was_restored_from_a_dump_is_confirmed_with_one_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn former_uid_cannot_take_over_an_existing_database() {
     let world = world("owner");
     let lab = &world.lab;

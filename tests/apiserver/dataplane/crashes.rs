@@ -76,9 +76,7 @@ fn run_lifecycle(world: &World, case: &str, restart: &dyn Fn()) {
     let left = "SELECT count(*) FROM pg_roles WHERE rolname LIKE 'shop%' OR rolname LIKE 'covenant-drop%'";
     assert_eq!((world.count("shop"), world.sql("postgres", left).as_str()), ((0, 0), "0"), "{case}");
     assert_eq!(world.sql("postgres", neighbours), before, "{case}");
-    let credential =
-        ["get", "secret", &uid, "-n", "covenant-credentials", "--ignore-not-found", "-o", "name"];
-    assert_eq!(world.lab.kubectl(&credential, None), "", "{case}");
+    assert!(world.lab.plane().find("secret", "covenant-credentials", &uid).is_none(), "{case}");
 }
 
 /// Creates a test environment whose controllers reach PostgreSQL through the fault-injecting proxy `Wire`.

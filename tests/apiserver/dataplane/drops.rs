@@ -6,12 +6,12 @@ use std::sync::Arc;
 use covenant::api::names::DATABASE_OID_ANNOTATION;
 use serde_json::json;
 
-use super::statements::statements;
 use super::team::rotating_database;
 use super::world::{World, majors, new_database};
 use crate::binding::lab::{DATABASE, TENANT, message, uid};
 use crate::fault::{Fault, Write};
 use crate::support::eventually;
+use crate::support::statements::statements;
 
 fn world(id: &str) -> World {
     World::new(id, *majors().last().unwrap())

@@ -30,8 +30,6 @@ mod scale;
 mod settings;
 mod slips;
 mod standby;
-#[path = "../../support/statements.rs"]
-mod statements;
 mod states;
 pub mod team;
 mod upgrade;

@@ -1,7 +1,6 @@
 //! Tests that one team's activity on a shared server does not harm other teams, and that the status names whatever blocks a
 //! drop.
 
-use covenant::controlplane::postgresql::{Options, PostgreSql};
 use serde_json::json;
 
 use super::rules::import;
@@ -63,8 +62,7 @@ fn an_import_that_is_open_to_all_roles_has_a_note() {
 #[ignore = "slow"]
 fn a_blocked_drop_names_the_prepared_transaction_or_the_slot() {
     let settings = "wal_level = logical\nmax_prepared_transactions = 5".to_owned();
-    let server =
-        PostgreSql::start(*majors().last().unwrap(), Options { settings, ..Options::default() }).unwrap();
+    let server = crate::support::postgresql::start(*majors().last().unwrap(), &settings);
     let world = World::without_instance("blocked-drop", server);
     world.instance("main", &world.server);
     world.tenant("cdc", &new_database());

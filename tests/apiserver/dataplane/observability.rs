@@ -124,6 +124,7 @@ fn ca_expiry_and_pending_revocation_have_gauges() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failed_reconcile_is_counted_and_retried() {
     let measured = Measured::new("failures");
     let lab = &measured.world.lab;

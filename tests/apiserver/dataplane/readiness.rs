@@ -7,11 +7,11 @@ use jiff::SignedDuration;
 use serde_json::json;
 
 use super::rules::import;
-use super::statements::statements;
 use super::team::rotating_database;
 use super::world::{World, majors, new_database};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use crate::fault::{Fault, Write};
+use crate::support::statements::statements;
 
 fn world(id: &str) -> World {
     let world = World::inspected_often(id, *majors().last().unwrap());

@@ -6,10 +6,10 @@ use std::process::{Command, Output};
 use base64::Engine as _;
 use serde_json::{Value, json};
 
-use super::statements::statements;
 use super::team::rotating_database;
 use super::world::{World, on_each, server};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message};
+use crate::support::statements::statements;
 
 const PAGE: &str = include_str!("../../../docs/postgresql-recipes.md");
 /// Part of the message of a Tenant that may not connect to its `spec.delivery.database`.

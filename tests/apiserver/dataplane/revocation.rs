@@ -23,7 +23,6 @@ fn is_marked_as_revoked(world: &World) -> bool {
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_revocation_closes_both_logins_and_ends_all_sessions() {
     on_each("revoke", |world| {
         world.tenant("shop", &rotating_database());

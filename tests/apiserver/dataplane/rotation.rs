@@ -13,6 +13,7 @@ use crate::fault::{Fault, Write};
 use crate::support::{COVENANT, eventually, program::run};
 
 #[test]
+#[ignore = "slow"]
 fn a_rotation_at_the_connection_limit_is_delivered() {
     let world = World::new("full", *majors().last().unwrap());
     let before = world.tenant("shop", &new_database());
@@ -93,6 +94,7 @@ fn a_rotation_that_is_not_done_says_why() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
     let world = World::new("misplaced", *majors().last().unwrap());
     let (lab, secret) = (&world.lab, world.tenant("shop", &new_database()));

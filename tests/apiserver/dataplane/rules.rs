@@ -14,6 +14,7 @@ fn annotate(name: &str, value: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_attempt_is_recorded_before_any_write() {
     on_each("attempt-first", |world| {
         world.sql("postgres", "CREATE ROLE taken LOGIN; CREATE DATABASE taken OWNER taken;");
@@ -79,6 +80,7 @@ fn lost_database_is_not_recreated() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn drop_spares_a_new_database_of_the_same_name() {
     on_each("successor", |world| {
         world.tenant("shop", &new_database());

@@ -143,6 +143,7 @@ fn pgx_logs_in_with_the_uri_alone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn unresolvable_host_is_reported() {
     let world = World::new("unresolved", *majors().last().unwrap());
     let edit =

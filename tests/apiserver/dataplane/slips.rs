@@ -9,6 +9,7 @@ use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message};
 use crate::support::eventually;
 
 #[test]
+#[ignore = "slow"]
 fn a_taken_secret_name_can_be_corrected_before_anything_is_created() {
     let world = world("secret-name");
     let lab = &world.lab;
@@ -27,6 +28,7 @@ fn a_taken_secret_name_can_be_corrected_before_anything_is_created() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_edit_of_the_secret_is_undone_with_an_event() {
     let world = world("edited");
     let lab = &world.lab;

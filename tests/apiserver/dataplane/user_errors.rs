@@ -94,6 +94,7 @@ fn a_server_that_cannot_be_used_says_why() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn foreign_secret_with_the_same_name_is_left_alone() {
     let world = World::new("taken", *majors().last().unwrap());
     let namespace = world.lab.namespace.clone();

@@ -10,13 +10,13 @@ use covenant::controller::Flags;
 use covenant::controller::database::DatabaseController;
 use covenant::controller::database::backend::PostgresBackend;
 use covenant::controller::database::credentials::CredentialStore;
-use covenant::controlplane::postgresql::{Options, PostgreSql};
+use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::{Value, json};
 
 use crate::binding::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers};
 pub use crate::support::postgresql::majors;
 use crate::support::running::Running;
-use crate::support::{Finished as _, eventually};
+use crate::support::{Finished as _, eventually, postgresql};
 
 /// Runs `scenario` in a new test environment for each PostgreSQL major version under test.
 #[expect(clippy::print_stdout, reason = "shown when it fails")]
@@ -29,13 +29,12 @@ pub fn on_each(id: &str, scenario: impl Fn(&World)) {
 
 /// Starts a PostgreSQL server with TLS that logs every statement and connection.
 pub fn server(major: u32) -> PostgreSql {
-    let settings = "log_statement = all\nlog_connections = on".to_owned();
-    PostgreSql::start(major, Options { settings, ..Options::default() }).expect("a PostgreSQL server")
+    postgresql::start(major, "log_statement = all\nlog_connections = on")
 }
 
 /// Starts a PostgreSQL server without TLS, so that a proxy can read the traffic.
 pub fn plain_server(major: u32) -> PostgreSql {
-    PostgreSql::start(major, Options { tls: false, ..Options::default() }).expect("a PostgreSQL server")
+    postgresql::start_without_tls(major, "")
 }
 
 /// Builds the credential store that the controller would use with these command-line flags.
@@ -135,7 +134,7 @@ impl World {
     pub fn admin_secret(&self, name: &str, data: &Value) {
         let secret = json!({"apiVersion": "v1", "kind": "Secret", "stringData": data,
             "metadata": {"name": name, "namespace": "covenant-system"}});
-        self.lab.kubectl(&["apply", "-f", "-"], Some(&secret.to_string()));
+        self.lab.plane().apply(&secret);
     }
 
     /// Creates an Instance for `server`, and the Secret with its administrator's credential.
@@ -165,8 +164,7 @@ impl World {
     pub fn find_secret(&self, tenant: &str) -> Option<Value> {
         let tenant = self.lab.get(TENANT, tenant);
         let name = tenant["status"]["secretName"].as_str().expect("a Secret's name");
-        let get = ["get", "secret", name, "-n", &self.lab.namespace, "--ignore-not-found", "-o", "json"];
-        let secret: Value = serde_json::from_str(&self.lab.kubectl(&get, None)).ok()?;
+        let secret = self.lab.plane().find("secret", &self.lab.namespace, name)?;
         let decoded = secret["data"].as_object().unwrap().iter().map(|(key, value)| {
             use base64::Engine as _;
             let bytes = base64::engine::general_purpose::STANDARD.decode(value.as_str().unwrap()).unwrap();

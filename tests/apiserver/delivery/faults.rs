@@ -9,13 +9,14 @@ use serde_json::json;
 use super::{Delivered, Team, credential};
 use crate::fault::{Fault, Write};
 use crate::shipped::User;
-use crate::support::{Finished as _, eventually, kubectl, kubectl_with_input};
+use crate::support::{Finished as _, cluster, eventually, kubectl};
 
 fn creates(write: &Write) -> bool {
     write.method == "POST" && write.resource() == ["secrets"]
 }
 
 #[test]
+#[ignore = "slow"]
 fn transient_errors_are_distinguished_from_permanent_ones() {
     let team = Team::new("undelivered");
     let login = credential("first");
@@ -44,6 +45,7 @@ fn transient_errors_are_distinguished_from_permanent_ones() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lost_answer_does_no_harm() {
     let team = Team::new("lost-answer");
     let login = credential("first");
@@ -54,14 +56,14 @@ fn a_lost_answer_does_no_harm() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn concurrently_created_secret_is_not_overwritten() {
     let team = Team::new("faster");
     let login = credential("first");
     let namespace = team.namespace.clone();
     let theirs = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": super::SECRET, "namespace": namespace}});
-    let create = Arc::new(move || {
-        kubectl_with_input(&["create", "-f", "-"], &theirs.to_string()).success();
-    });
+    let cluster = cluster();
+    let create = Arc::new(move || drop(cluster.create(&theirs)));
     team.rig.on(1, Fault::First(create), creates);
     let error = team.deliver(&login).unwrap_err();
     assert!(matches!(error, DeliveryError::Unavailable(_)), "{error:?}");
@@ -71,6 +73,7 @@ fn concurrently_created_secret_is_not_overwritten() {
 
 /// With a service account that has no role bindings, the errors must name the ClusterRole to bind.
 #[test]
+#[ignore = "slow"]
 fn missing_permissions_name_the_role_to_bind() {
     let team = Team::new("unbound");
     let client = team.account("covenant-controller");

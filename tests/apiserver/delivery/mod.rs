@@ -22,8 +22,7 @@ use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
 use crate::fault::Rig;
-use crate::shipped::install;
-use crate::support::{Finished as _, control_plane, eventually, kubectl, kubectl_with_input, namespace};
+use crate::support::{Finished as _, cluster, eventually, kubectl, namespace};
 
 const SECRET: &str = "main-orders-postgresql";
 
@@ -55,9 +54,8 @@ struct Team {
 
 impl Team {
     fn new(name: &str) -> Self {
-        install();
         let namespace = namespace(name);
-        let rig = Rig::start(control_plane(), "covenant-controller", &namespace);
+        let rig = Rig::start(cluster(), "covenant-controller", &namespace);
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
         let client = runtime.block_on(client::connect(Some(&rig.kubeconfig), "covenant-controller")).unwrap();
@@ -95,23 +93,18 @@ impl Team {
     /// Creates a service account in the team's namespace, and returns a client for it.
     fn account(&self, name: &str) -> Client {
         kubectl(&["create", "serviceaccount", name, "--namespace", &self.namespace]).success();
-        let kubeconfig = control_plane().kubeconfig_for_service_account(&self.namespace, name).unwrap();
+        let kubeconfig = cluster().kubeconfig_for_service_account(&self.namespace, name).unwrap();
         self.runtime.block_on(client::connect(Some(&kubeconfig), "covenant-controller")).unwrap()
     }
 
     /// Reads the Tenant's Secret from the API server.
     fn secret(&self) -> Value {
-        let text =
-            kubectl(&["get", "secret", SECRET, "--namespace", &self.namespace, "-o", "json"]).success();
-        serde_json::from_str(&text).unwrap()
+        cluster().get("secret", &self.namespace, SECRET)
     }
 
     /// Applies a merge patch to the Tenant's Secret, as a user would.
     fn edit(&self, edit: &Value) {
-        let namespace = self.namespace.as_str();
-        let edit = edit.to_string();
-        kubectl(&["patch", "secret", SECRET, "--namespace", namespace, "--type=merge", "--patch", &edit])
-            .success();
+        cluster().patch("secret", &self.namespace, SECRET, edit);
     }
 }
 
@@ -121,8 +114,7 @@ fn tenant(namespace: &str, name: &str) -> String {
         "apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
         "metadata": {"name": name, "namespace": namespace}, "spec": {"provision": {"instanceRef": {"name": "main"}}},
     });
-    kubectl_with_input(&["create", "-f", "-", "-o", "jsonpath={.metadata.uid}"], &tenant.to_string())
-        .success()
+    cluster().create(&tenant)["metadata"]["uid"].as_str().unwrap().to_owned()
 }
 
 pub fn credential(password: &str) -> Credential {

@@ -2,30 +2,29 @@
 //! manifests. There is no node, so the webhook and the controller run as local processes under their service accounts.
 
 use std::process::Command;
-use std::sync::LazyLock;
 use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::controlplane::postgresql::PostgreSql;
-use covenant::controlplane::{ControlPlane, Output, Processes, Signal};
+use covenant::controlplane::{Output, Signal, binaries};
 use serde_json::{Value, json};
 
 use super::{DATABASE_API, SYSTEM};
 use crate::dataplane::world::{instance_spec, majors, server};
 use crate::support::health::free_port;
-use crate::support::installation::shipped;
-use crate::support::{Finished as _, eventually, eventually_or, kubectl_on, start_control_plane};
+use crate::support::installation::{shipped, wait_for_webhook};
+use crate::support::{ClusterGuard, Finished as _, eventually, eventually_or, kubectl_on};
 
-pub struct Cluster {
-    pub plane: ControlPlane,
+pub struct GitOpsCluster {
+    pub plane: ClusterGuard,
     server: PostgreSql,
     webhook_port: u16,
 }
 
-impl Cluster {
+impl GitOpsCluster {
     pub fn start() -> Self {
-        let (plane, server) = (start_control_plane().unwrap(), server(*majors().last().unwrap()));
+        let (plane, server) = (ClusterGuard::empty(), server(*majors().last().unwrap()));
         Self { plane, server, webhook_port: free_port() }
     }
 
@@ -101,13 +100,8 @@ impl Cluster {
         self.plane.processes().stop("controller", Signal::KILL, Duration::from_secs(10)).unwrap();
     }
 
-    /// Waits until the webhook is reachable, by submitting an invalid contract until the webhook's error comes back.
     pub fn wait_for_webhook(&self) {
-        let invalid = shipped("samples/refused/contract-five-faults.yaml");
-        let create =
-            || self.plane.kubectl(&["create", "--dry-run=server", "-f", &invalid], None).unwrap().stderr;
-        let is_answered = || create().contains("spec.requiredKeys[0].envName").then_some(());
-        eventually_or("the webhook answers", is_answered, create);
+        wait_for_webhook(&self.plane);
     }
 
     /// Runs `kubectl` with `line` split at spaces as its arguments, and returns its output. Panics if it fails.
@@ -138,12 +132,7 @@ impl Cluster {
 
     /// Runs Helm 4. The version matters, because its `--wait` uses kstatus to decide when custom resources are ready.
     pub fn helm(&self, arguments: &[&str]) -> Output {
-        static FOLDER: LazyLock<String> = LazyLock::new(|| {
-            let mut fetch = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fetch"));
-            fetch.arg("kubernetes-helm=4");
-            Processes::new().unwrap().output(fetch, "").unwrap().success()
-        });
-        let mut helm = Command::new(format!("{}/helm", FOLDER.trim()));
+        let mut helm = Command::new(binaries::helm(4).unwrap());
         helm.args(arguments);
         self.run(helm, "")
     }

@@ -5,11 +5,10 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::{Cluster, DATABASE_API, REVOKE, SYSTEM, contract, deployment, namespace};
+use super::{DATABASE_API, GitOpsCluster, REVOKE, SYSTEM, contract, deployment, namespace};
 use crate::openbao::operator::install_stand_in;
 use crate::openbao::vault::{IN_MEMORY, Vault};
 use crate::support::audit::audit;
-use crate::support::wait_for_definitions;
 
 const MANAGER: &str = "neighbour";
 const FINALIZER: &str = "example.com/hold";
@@ -17,7 +16,7 @@ const DELIVERED: &str = "main-orders-postgresql";
 
 /// Acts as another field manager, such as a GitOps tool, and remembers the objects that it has applied.
 struct Neighbour<'a> {
-    cluster: &'a Cluster,
+    cluster: &'a GitOpsCluster,
     applied: Vec<Value>,
 }
 
@@ -100,7 +99,7 @@ fn permitted_writes(installation: &[Value]) -> BTreeSet<String> {
 }
 
 /// Lists the controller's writes in the audit log, as strings such as `patch secrets`.
-fn audited_writes(cluster: &Cluster) -> BTreeSet<String> {
+fn audited_writes(cluster: &GitOpsCluster) -> BTreeSet<String> {
     let events = audit(&cluster.plane).into_iter();
     let writes =
         events.filter(|event| event.is_write() && event.user.username.ends_with(":covenant-controller"));
@@ -112,7 +111,7 @@ fn audited_writes(cluster: &Cluster) -> BTreeSet<String> {
         .collect()
 }
 
-fn team(cluster: &Cluster) -> Vec<Value> {
+fn team(cluster: &GitOpsCluster) -> Vec<Value> {
     let mut contract = contract("shop", DELIVERED);
     contract["spec"]["rotation"] = json!({"restartOnChange": true});
     let mut objects = vec![
@@ -136,13 +135,13 @@ fn team(cluster: &Cluster) -> Vec<Value> {
 #[test]
 #[ignore = "slow"]
 fn every_kind_of_write_leaves_other_managers_their_fields() {
-    let cluster = Cluster::start();
+    let cluster = GitOpsCluster::start();
     let mut neighbour = Neighbour { cluster: &cluster, applied: Vec::new() };
     install_stand_in(&cluster.plane);
     let mut installation = cluster.kustomize(&["overlays/openbao", "injection", "restarts"], &[]);
     installation.retain(|object| object["kind"] != "ClusterSecretStore");
     neighbour.apply(installation.clone());
-    wait_for_definitions(&cluster.plane);
+    cluster.plane.wait_for_definitions();
     neighbour.apply(team(&cluster));
 
     // Let the controller write the certificates, the leader Lease, finalizers, the Database's `tenantRef` and every status.

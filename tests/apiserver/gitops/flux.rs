@@ -8,11 +8,11 @@ use std::sync::LazyLock;
 use covenant::controlplane::Output;
 use serde_json::{Value, json};
 
-use super::{Cluster, REVOKE, SYSTEM, contract, deployment, namespace, shared_cluster, tenant};
+use super::{GitOpsCluster, REVOKE, SYSTEM, contract, deployment, installed_by_flux, namespace, tenant};
 use crate::support::{Finished as _, eventually, go};
 
 /// Applies `objects` as the Flux Kustomization `name`, and waits up to `wait` for them to become healthy.
-fn reconcile(cluster: &Cluster, name: &str, objects: &[Value], wait: &str) -> Output {
+fn reconcile(cluster: &GitOpsCluster, name: &str, objects: &[Value], wait: &str) -> Output {
     static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| go::build("flux"));
     let mut flux = Command::new(&*PROGRAM);
     flux.args(["-name", name, "-wait", wait, "-inventory"]);
@@ -22,20 +22,20 @@ fn reconcile(cluster: &Cluster, name: &str, objects: &[Value], wait: &str) -> Ou
 
 /// Applies and prunes without waiting for health. Returns Flux's report lines, except those for unchanged objects.
 #[track_caller]
-pub fn sync(cluster: &Cluster, name: &str, objects: &[Value]) -> Vec<String> {
+pub fn sync(cluster: &GitOpsCluster, name: &str, objects: &[Value]) -> Vec<String> {
     let report = reconcile(cluster, name, objects, "0").success();
     assert!(report.lines().count() >= objects.len(), "{report}");
     report.lines().filter(|line| !line.ends_with(" unchanged")).map(str::to_owned).collect()
 }
 
 #[track_caller]
-fn sync_until_healthy(cluster: &Cluster, name: &str, objects: &[Value]) {
+fn sync_until_healthy(cluster: &GitOpsCluster, name: &str, objects: &[Value]) {
     reconcile(cluster, name, objects, "2m").success();
 }
 
 /// Asserts that Flux's health check times out and reports the `expected` objects as InProgress.
 #[track_caller]
-fn assert_in_progress(cluster: &Cluster, name: &str, objects: &[Value], expected: &[&str]) {
+fn assert_in_progress(cluster: &GitOpsCluster, name: &str, objects: &[Value], expected: &[&str]) {
     // Retry, because on a busy machine the two-second wait can expire before Flux has read every object.
     eventually("Flux reports the objects as in progress", || {
         let error = reconcile(cluster, name, objects, "2s").failure();
@@ -48,14 +48,14 @@ const NO_CHANGES: [&str; 0] = [];
 #[test]
 #[ignore = "slow"]
 fn a_second_sync_of_the_chart_changes_nothing() {
-    let cluster = shared_cluster();
+    let cluster = installed_by_flux();
     assert_eq!(sync(&cluster, "covenant", &[vec![namespace(SYSTEM)], cluster.chart()].concat()), NO_CHANGES);
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_overlay_does_not_drift_and_its_namespace_is_not_pruned_by_a_switch_to_the_chart() {
-    let cluster = Cluster::start();
+    let cluster = GitOpsCluster::start();
     let overlay = cluster.kustomize(&["overlays/self-managed"], &["gitops"]);
     sync(&cluster, "covenant", &overlay);
     cluster.start_webhook();
@@ -74,7 +74,7 @@ fn the_overlay_does_not_drift_and_its_namespace_is_not_pruned_by_a_switch_to_the
 #[test]
 #[ignore = "slow"]
 fn a_folder_is_healthy_only_once_its_secret_logs_in() {
-    let cluster = shared_cluster();
+    let cluster = installed_by_flux();
     let [_, mut instance] = cluster.instance();
     instance["metadata"]["name"] = json!("late");
     let secret = "late-orders-postgresql";
@@ -103,7 +103,7 @@ fn a_folder_is_healthy_only_once_its_secret_logs_in() {
 #[test]
 #[ignore = "slow"]
 fn every_kind_is_in_progress_and_not_ready_until_the_controller_reports() {
-    let cluster = shared_cluster();
+    let cluster = installed_by_flux();
     let [_, mut instance] = cluster.instance();
     instance["metadata"]["name"] = json!("unseen");
     let database = json!({"apiVersion": instance["apiVersion"], "kind": "PostgreSQLDatabase", "metadata": {"name": "unseen"},
@@ -129,7 +129,7 @@ fn every_kind_is_in_progress_and_not_ready_until_the_controller_reports() {
 #[test]
 #[ignore = "slow"]
 fn metadata_and_objects_that_leave_git_leave_the_cluster() {
-    let cluster = shared_cluster();
+    let cluster = installed_by_flux();
     let secret = "main-removed-postgresql";
     let plain = [
         namespace("removal"),
@@ -158,7 +158,7 @@ fn metadata_and_objects_that_leave_git_leave_the_cluster() {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_requested_as_in_the_manual_survives_a_sync() {
-    let cluster = shared_cluster();
+    let cluster = installed_by_flux();
     let folder = [namespace("leak"), tenant("leak", "leaked", "main")];
     sync_until_healthy(&cluster, "leak", &folder);
     let secret = || cluster.get("secret/main-leaked-postgresql -n leak");

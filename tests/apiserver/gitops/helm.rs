@@ -2,11 +2,11 @@
 
 use covenant::controlplane::Output;
 
-use super::{Cluster, shared_cluster, tenant};
+use super::{GitOpsCluster, installed_by_flux, tenant};
 use crate::support::Finished as _;
 
 /// Installs a chart with one Tenant. The Helm release, the namespace and the Tenant are all called `name`.
-fn install(cluster: &Cluster, name: &str, instance: &str, timeout: &str) -> Output {
+fn install(cluster: &GitOpsCluster, name: &str, instance: &str, timeout: &str) -> Output {
     let chart = cluster.plane.folder().join(name);
     std::fs::create_dir_all(chart.join("templates")).unwrap();
     std::fs::write(chart.join("Chart.yaml"), "{apiVersion: v2, name: shop, version: 1.0.0}").unwrap();
@@ -19,7 +19,7 @@ fn install(cluster: &Cluster, name: &str, instance: &str, timeout: &str) -> Outp
 #[test]
 #[ignore = "slow"]
 fn wait_returns_when_the_tenant_is_ready() {
-    let cluster = shared_cluster();
+    let cluster = installed_by_flux();
     cluster.stop_controller();
     std::thread::scope(|scope| {
         let helm = scope.spawn(|| install(&cluster, "ready", "main", "2m"));
@@ -34,6 +34,6 @@ fn wait_returns_when_the_tenant_is_ready() {
 #[test]
 #[ignore = "slow"]
 fn wait_times_out_for_an_instance_that_does_not_exist() {
-    let error = install(&shared_cluster(), "mistyped", "mian", "10s").failure();
+    let error = install(&installed_by_flux(), "mistyped", "mian", "10s").failure();
     assert!(error.contains("InProgress") && error.contains("deadline exceeded"), "{error}");
 }

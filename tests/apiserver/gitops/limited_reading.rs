@@ -4,9 +4,9 @@ use std::process::Command;
 
 use covenant::controlplane::Output;
 
-use super::{Cluster, SYSTEM, contract, namespace, tenant};
+use super::{GitOpsCluster, SYSTEM, contract, namespace, tenant};
 use crate::support::installation::shipped;
-use crate::support::{Finished as _, eventually, wait_for_definitions};
+use crate::support::{Finished as _, eventually};
 
 /// The shell commands of the manual's section.
 struct Manual {
@@ -25,20 +25,20 @@ impl Manual {
     }
 }
 
-fn shell(cluster: &Cluster, script: &str) -> Output {
+fn shell(cluster: &GitOpsCluster, script: &str) -> Output {
     let kubectl = cluster.plane.kubectl_binary();
     let mut shell = Command::new("sh");
     shell.args(["-ec", &format!("kubectl() {{ '{}' \"$@\"; }}\n{script}", kubectl.display())]);
     cluster.run(shell, "")
 }
 
-fn wait_for_answer(cluster: &Cluster, manual: &Manual, answer: &str) {
+fn wait_for_answer(cluster: &GitOpsCluster, manual: &Manual, answer: &str) {
     let is_answered = || (shell(cluster, &manual.check).stdout.trim() == answer).then_some(());
     eventually(&format!("kubectl auth can-i says {answer}"), is_answered);
 }
 
 /// Follows the manual from step 2, and checks that a Tenant and a contract work in the namespace `team`.
-fn assert_limited_to(cluster: &Cluster, manual: &Manual, team: &str) {
+fn assert_limited_to(cluster: &GitOpsCluster, manual: &Manual, team: &str) {
     // No webhook runs in this test.
     cluster.kubectl("delete validatingwebhookconfiguration covenant");
     cluster.kubectl_with("apply", &[namespace(team)]);
@@ -57,12 +57,12 @@ fn assert_limited_to(cluster: &Cluster, manual: &Manual, team: &str) {
 #[test]
 #[ignore = "slow"]
 fn controller_reads_only_the_chosen_namespaces() {
-    let cluster = Cluster::start();
+    let cluster = GitOpsCluster::start();
     let manual = Manual::read();
 
     let chart = shipped("chart");
     cluster.helm(&["install", "covenant", &chart, "-n", SYSTEM, "--create-namespace"]).success();
-    wait_for_definitions(&cluster.plane);
+    cluster.plane.wait_for_definitions();
     wait_for_answer(&cluster, &manual, "yes");
     cluster.helm(&["upgrade", "covenant", &chart, "-n", SYSTEM, "--set=rbac.clusterWide=false"]).success();
     assert_limited_to(&cluster, &manual, "shop");

@@ -9,30 +9,20 @@ mod replace;
 
 use serde_json::{Value, json};
 
-use crate::support::pool::{Pool, Taken};
-use cluster::Cluster;
+use cluster::GitOpsCluster;
 
 const SYSTEM: &str = "covenant-system";
 const DATABASE_API: &str = "database.ayatori.ddupan.top/v1alpha1";
 const REVOKE: &str = "database.ayatori.ddupan.top/revoke";
 
-/// Locks and returns the shared cluster, in which Flux has installed the chart and the Instance `main`. The caller has
-/// exclusive use of the cluster, and may stop the controller.
-fn shared_cluster() -> Taken<Cluster> {
-    static POOL: Pool<Cluster> = Pool::new(1);
-    let cluster = POOL.take(|| {
-        let cluster = Cluster::start();
-        flux::sync(&cluster, "covenant", &[vec![namespace(SYSTEM)], cluster.chart()].concat());
-        cluster.start_webhook();
-        cluster.start_controller(&[]);
-        cluster.wait_for_webhook();
-        flux::sync(&cluster, "platform", &cluster.instance());
-        cluster
-    });
-    // Restart the controller if the previous test left it stopped.
-    if cluster.plane.processes().exited("controller").is_some() {
-        cluster.start_controller(&[]);
-    }
+/// Starts a cluster in which Flux has installed the chart and the Instance `main`.
+fn installed_by_flux() -> GitOpsCluster {
+    let cluster = GitOpsCluster::start();
+    flux::sync(&cluster, "covenant", &[vec![namespace(SYSTEM)], cluster.chart()].concat());
+    cluster.start_webhook();
+    cluster.start_controller(&[]);
+    cluster.wait_for_webhook();
+    flux::sync(&cluster, "platform", &cluster.instance());
     cluster
 }
 

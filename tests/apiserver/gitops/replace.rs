@@ -3,12 +3,12 @@
 
 use serde_json::{Value, json};
 
-use super::{SYSTEM, contract, deployment, flux, namespace, shared_cluster};
+use super::{SYSTEM, contract, deployment, flux, installed_by_flux, namespace};
 
 #[test]
 #[ignore = "slow"]
 fn the_certificates_and_the_fingerprint_key_recover_from_a_replace() {
-    let cluster = shared_cluster();
+    let cluster = installed_by_flux();
     // Make the controller load the key that it uses to fingerprint Secrets. It loads the key on first use, so create a
     // contract with a Secret and a workload.
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": "replace", "name": "db"},

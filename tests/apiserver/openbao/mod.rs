@@ -49,10 +49,7 @@ impl Platform {
 
     /// Reads an object from the test's namespace. Returns JSON null if it does not exist.
     fn object(&self, kind: &str, name: &str) -> Value {
-        let lab = &self.world.lab;
-        let text =
-            lab.kubectl(&["get", kind, name, "-n", &lab.namespace, "--ignore-not-found", "-o", "json"], None);
-        serde_json::from_str(&text).unwrap_or_default()
+        self.world.lab.plane().find(kind, &self.world.lab.namespace, name).unwrap_or_default()
     }
 
     fn database_uid(&self, tenant: &str) -> String {
@@ -61,28 +58,14 @@ impl Platform {
 
     /// Lists the credential stores (`cluster`, `openbao`) that have an entry for the Database with this UID.
     fn places(&self, uid: &str) -> Vec<&'static str> {
-        let secret = self
-            .world
-            .lab
-            .kubectl(&["get", "secret", uid, "-n", "covenant-credentials", "--ignore-not-found"], None);
+        let secret = self.world.lab.plane().find("secret", "covenant-credentials", uid);
         let entry = self.vault.get(&format!("secret/metadata/covenant/{uid}"));
-        let places = [(!secret.is_empty()).then_some("cluster"), (!entry.is_null()).then_some("openbao")];
+        let places = [secret.map(|_| "cluster"), (!entry.is_null()).then_some("openbao")];
         places.into_iter().flatten().collect()
     }
 
     fn ask_for_rotation(&self, database: &str, request: &str) {
         let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
         self.world.lab.patch(DATABASE, database, &edit).unwrap();
-    }
-}
-
-impl Drop for Platform {
-    /// Revokes the controller's extra permissions for OpenBao, because the next test reuses this control plane.
-    fn drop(&mut self) {
-        let _ = self
-            .world
-            .lab
-            .plane()
-            .kubectl(&["delete", "clusterrolebinding", "covenant-controller-openbao"], None);
     }
 }

@@ -8,7 +8,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use covenant::cluster::objects;
-use covenant::controlplane::{ControlPlane, Processes};
+use covenant::controlplane::Processes;
 use covenant::format::uri::escape;
 use kube::Client;
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ use super::vault::Vault;
 use crate::binding::lab::Lab;
 use crate::controller::external_secrets::definition;
 use crate::installation::shipped;
-use crate::support::{admin_client, eventually, kubectl_on, wait_for_definitions};
+use crate::support::{Cluster, admin_client, eventually, kubectl_on};
 
 fn real() -> Option<PathBuf> {
     std::env::var_os("COVENANT_TEST_ESO").map(|folder| std::path::absolute(folder).unwrap())
@@ -31,7 +31,7 @@ pub fn install(lab: &Lab, vault: &Vault) {
         return;
     };
     lab.kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()], None);
-    wait_for_definitions(lab.plane());
+    lab.plane().wait_for_definitions();
     let server = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"ca.crt": vault.authority},
         "metadata": {"name": "covenant-openbao", "namespace": "covenant-system"}});
     let mut store: Value =
@@ -41,7 +41,7 @@ pub fn install(lab: &Lab, vault: &Vault) {
 }
 
 /// Installs minimal CRDs for the fake operator, and a stub ClusterSecretStore that is marked Ready.
-pub fn install_stand_in(plane: &ControlPlane) {
+pub fn install_stand_in(plane: &Cluster) {
     kubectl_on(plane, &["apply", "-f", "-"], Some(&definition([true, true])));
     let stores = json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
         "metadata": {"name": "clustersecretstores.external-secrets.io"},
@@ -50,7 +50,7 @@ pub fn install_stand_in(plane: &ControlPlane) {
             "versions": [{"name": "v1", "served": true, "storage": true,
                 "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}});
     kubectl_on(plane, &["apply", "-f", "-"], Some(&stores.to_string()));
-    wait_for_definitions(plane);
+    plane.wait_for_definitions();
     let store = json!({"apiVersion": "external-secrets.io/v1", "kind": "ClusterSecretStore", "metadata": {"name": "covenant"},
         "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
     let apply = || plane.kubectl(&["apply", "-f", "-"], Some(&store.to_string())).unwrap();

@@ -14,7 +14,7 @@ use super::proxy::Proxy;
 use super::vault::{IN_MEMORY, Vault};
 use crate::dataplane::world::store;
 use crate::delivery::credential;
-use crate::support::{Finished as _, admin_client, control_plane, eventually, kubectl};
+use crate::support::{Finished as _, admin_client, cluster, eventually, kubectl};
 
 const OWNER: Owner<'static> = Owner { name: "orders", uid: "in-vault" };
 const DATA: &str = "secret/data/covenant/in-vault";
@@ -26,12 +26,11 @@ struct Bench {
 
 impl Bench {
     fn new(storage: &str) -> Self {
-        crate::shipped::install();
-        Self { vault: Vault::start(control_plane(), storage), runtime: Runtime::new().unwrap() }
+        Self { vault: Vault::start(cluster(), storage), runtime: Runtime::new().unwrap() }
     }
 
     fn store(&self, flags: &[&str]) -> CredentialStore {
-        store(&self.runtime.block_on(admin_client(control_plane())), &self.vault.flags(flags))
+        store(&self.runtime.block_on(admin_client(cluster())), &self.vault.flags(flags))
     }
 
     fn read(&self, store: &CredentialStore) -> Result<Option<Credential>, StoreError> {
@@ -56,6 +55,7 @@ fn unavailable(result: Result<impl Debug, StoreError>, part: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stale_writes_conflict_and_foreign_entries_are_protected() {
     let bench = Bench::new(IN_MEMORY);
     let (vault, store) = (&bench.vault, bench.store(&[]));
@@ -106,6 +106,7 @@ fn stale_writes_conflict_and_foreign_entries_are_protected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn errors_are_not_mistaken_for_a_missing_entry_or_success() {
     let bench = Bench::new(IN_MEMORY);
     let vault = &bench.vault;
@@ -121,7 +122,7 @@ fn errors_are_not_mistaken_for_a_missing_entry_or_success() {
     )
     .unwrap();
     refused(read_with(&format!("--openbao-token-file={other}")), "login failed (403 invalid audience");
-    std::fs::write(&other, control_plane().authority_pem()).unwrap();
+    std::fs::write(&other, cluster().authority_pem()).unwrap();
     unavailable(read_with(&format!("--openbao-ca-file={other}")), "UnknownIssuer");
 
     vault.policy("more", r#"path "+/data/*" { capabilities = ["create", "read", "update"] }"#);
@@ -194,6 +195,7 @@ fn standby_forwards_requests_or_the_error_says_it_does_not() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_entries_that_3bbf7ba_stored_are_read_whole() {
     let released: serde_json::Value = serde_json::from_str(include_str!("3bbf7ba.json")).unwrap();
     let bench = Bench::new(IN_MEMORY);

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::shipped::{User, grant, install};
+use crate::shipped::{User, grant};
 use crate::support::{Finished, kubectl, kubectl_with_input, namespace};
 
 const POLICY: &str = "ValidatingAdmissionPolicy 'covenant-contract-author' with binding 'covenant-contract-author' denied request: ";
@@ -91,8 +91,8 @@ fn full_refusal(user: &str, contract: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn largest_contract_is_allowed_with_get_on_each_object() {
-    install();
     let namespace = namespace("author-all");
     let author = User::new("author-all").with_rules(&namespace, &rules(None));
     author.kubectl(&["create", "-f", "-"], &contract(&namespace, "mine", &full_spec()).to_string()).success();
@@ -120,7 +120,6 @@ fn largest_contract_is_allowed_with_get_on_each_object() {
 
 #[test]
 fn one_missing_permission_is_denied_with_the_full_list() {
-    install();
     let namespace = namespace("author-one");
     let names: Vec<String> = (0..18).map(|index| format!("author-without-{index}")).collect();
     let users: Vec<(&str, Value)> =
@@ -135,8 +134,8 @@ fn one_missing_permission_is_denied_with_the_full_list() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_answer_is_the_same_whether_or_not_the_secret_exists() {
-    install();
     let namespace = namespace("author-oracle");
     let author = User::new("author-oracle").with_rules(&namespace, &json!([contracts_rule()]));
     let spec = json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "token", "pattern": "^a"}]});
@@ -169,8 +168,8 @@ fn patch(user: &User, namespace: &str, edit: &Value) -> covenant::controlplane::
 }
 
 #[test]
+#[ignore = "slow"]
 fn update_checks_only_the_changed_references() {
-    install();
     let namespace = namespace("author-edit");
     let author = User::new("author-edit").with_rules(&namespace, &json!([contracts_rule()]));
     let stored = json!({
@@ -242,8 +241,8 @@ fn update_checks_only_the_changed_references() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn status_update_needs_no_extra_permission() {
-    install();
     let namespace = namespace("author-status");
     kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "stored", &full_spec()).to_string())
         .success();
@@ -269,8 +268,8 @@ fn status_update_needs_no_extra_permission() {
 /// Long names can push the denial message over the API server's length limit. The policy then falls back to a fixed message,
 /// and must still deny the request.
 #[test]
+#[ignore = "slow"]
 fn names_of_any_length_are_refused_with_a_text() {
-    install();
     let namespace = namespace("author-long");
     let author = User::new("author-long").with_rules(&namespace, &json!([contracts_rule()]));
     let long = |letter: usize| {
@@ -297,7 +296,6 @@ fn names_of_any_length_are_refused_with_a_text() {
 
 #[test]
 fn restarting_contract_needs_patch_on_each_workload() {
-    install();
     let namespace = namespace("author-restarts");
     let user = |name: &str, patched: usize| {
         let names: Vec<_> = workloads().into_iter().take(patched).map(|(_, name)| name).collect();
@@ -326,7 +324,6 @@ fn restarting_contract_needs_patch_on_each_workload() {
 #[test]
 #[ignore = "slow"]
 fn injecting_contract_needs_patch_on_each_workload() {
-    install();
     let namespace = namespace("author-injects");
     let user = |name: &str, groups: &[&str]| {
         let mut rules = rules(None);

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::shipped::{User, install};
+use crate::shipped::User;
 use crate::support::{Finished, eventually, kubectl, kubectl_with_input};
 
 const GROUP: &str = "database.ayatori.ddupan.top";
@@ -84,7 +84,6 @@ fn bound(name: &str) {
 
 #[test]
 fn creating_a_bound_or_reserved_database_requires_bind() {
-    install();
     let admin = resource_admin("bind-create");
     let refused = |object: &Value, name: &str, why: &str| {
         let answer = create(&admin, object).failure();
@@ -115,7 +114,6 @@ fn creating_a_bound_or_reserved_database_requires_bind() {
 
 #[test]
 fn setting_tenant_ref_requires_bind() {
-    install();
     let admin = resource_admin("bind-update");
     create(&admin, &database("bind-update-1", None)).success();
     let edit = json!({"spec": {"tenantRef": tenant_ref()}});
@@ -144,7 +142,6 @@ fn setting_tenant_ref_requires_bind() {
 
 #[test]
 fn removing_tenant_ref_requires_reopen() {
-    install();
     bound("reopen-1");
     bound("reopen-2");
     let repair = User::new("reopen-repair").with_cluster_role("covenant-database-repair");
@@ -165,7 +162,6 @@ fn removing_tenant_ref_requires_reopen() {
 
 #[test]
 fn takeover_and_abandon_require_reopen() {
-    install();
     let repair = User::new("annotate-repair").with_cluster_role("covenant-database-repair");
     let admin = resource_admin("annotate-admin");
     create(&admin, &database("annotate-1", None)).success();
@@ -196,8 +192,8 @@ fn takeover_and_abandon_require_reopen() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nobody_reopens_a_database_that_is_being_released_or_deleted() {
-    install();
     let edit = json!({"spec": {"tenantRef": null}});
     let admin = resource_admin("reopen-when");
     bound("reopen-releasing");
@@ -227,7 +223,6 @@ fn nobody_reopens_a_database_that_is_being_released_or_deleted() {
 
 #[test]
 fn the_reclaim_policy_is_frozen_from_the_release_or_the_deletion_on() {
-    install();
     let admin = resource_admin("policy-admin");
     let to_delete = json!({"spec": {"reclaimPolicy": "Delete"}});
     bound("policy-1");
@@ -268,7 +263,6 @@ fn the_reclaim_policy_is_frozen_from_the_release_or_the_deletion_on() {
 
 #[test]
 fn a_resource_admin_writes_no_status_and_a_tenant_editor_no_database() {
-    install();
     let admin = resource_admin("roles-admin");
     let databases = format!("postgresqldatabases.{GROUP}");
     for (verb, resource, expected) in [

@@ -11,7 +11,7 @@ use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};
 
 use crate::shipped::folder;
-use crate::support::{Finished as _, OwnControlPlane, admin_client, eventually, wait_for_definitions};
+use crate::support::{Finished as _, admin_client, cluster, eventually};
 
 fn apply(plane: &ControlPlane, object: &Value, flags: &[&str]) -> Output {
     let arguments = [&["apply", "--server-side", "-f", "-"], flags].concat();
@@ -28,14 +28,10 @@ fn contract(name: &str) -> Value {
             "requiredKeys": [{"name": "user"}, {"name": "password"}, {"name": "ca.crt", "required": false}]}})
 }
 
-/// Starts a control plane, installs the CRDs and creates the contract `web`.
-fn start() -> OwnControlPlane {
-    let own = OwnControlPlane::start();
-    let plane = own.as_static();
-    plane.kubectl(&["apply", "--server-side", "-k", &folder("crds")], None).unwrap().success();
-    wait_for_definitions(plane);
-    apply(plane, &contract("web"), &[]).success();
-    own
+/// Returns the test's cluster with the contract `web`.
+fn start() -> &'static ControlPlane {
+    cluster().create(&contract("web"));
+    cluster()
 }
 
 fn install_policy(plane: &ControlPlane) {
@@ -48,8 +44,7 @@ fn install_policy(plane: &ControlPlane) {
 
 #[test]
 fn a_secret_without_a_required_key_is_written_with_a_warning() {
-    let own = start();
-    let plane = own.as_static();
+    let plane = start();
     install_policy(plane);
     let warning = |object: &Value, flags: &[&str]| {
         let output = apply(plane, object, flags);
@@ -78,8 +73,7 @@ fn a_secret_without_a_required_key_is_written_with_a_warning() {
 #[ignore = "slow"]
 #[expect(clippy::print_stderr, reason = "the figures are for a person to read")]
 fn the_warning_arrives_among_500_contracts() {
-    let own = start();
-    let plane = own.as_static();
+    let plane = start();
     let contracts: Vec<Value> = (1..500).map(|number| contract(&format!("contract-{number}"))).collect();
     apply(plane, &json!({"apiVersion": "v1", "kind": "List", "items": contracts}), &[]).success();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();

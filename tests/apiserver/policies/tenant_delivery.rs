@@ -3,12 +3,11 @@
 
 use serde_json::{Value, json};
 
-use crate::shipped::{User, install};
+use crate::shipped::User;
 use crate::support::{eventually, kubectl};
 
 #[test]
 fn labels_need_get_and_patch_on_the_delivered_secret() {
-    install();
     let user = User::new("labeller").with_cluster_role("covenant-tenant-editor");
     let create = |name: &str, delivery: Value| {
         let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",

@@ -5,12 +5,11 @@
 use serde_json::{Value, json};
 
 use crate::shipped::folder;
-use crate::support::{Finished as _, OwnControlPlane, eventually, wait_for_definitions};
+use crate::support::{Finished as _, cluster, eventually};
 
 #[test]
 fn a_namespace_needs_the_verb_use_on_what_its_tenants_name() {
-    let own = OwnControlPlane::start();
-    let plane = own.as_static();
+    let plane = cluster();
     let kubectl = |arguments: &[&str], input: Option<&str>| plane.kubectl(arguments, input).unwrap();
     let apply = |name: &str, spec: &Value, flags: &[&str]| {
         let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
@@ -19,8 +18,6 @@ fn a_namespace_needs_the_verb_use_on_what_its_tenants_name() {
     };
     let on = |instance: &str| json!({"provision": {"instanceRef": {"name": instance}}});
     let refusal = |name: &str, spec: &Value| apply(name, spec, &["--dry-run=server"]).stderr;
-    kubectl(&["apply", "--server-side", "-k", &folder("crds")], None).success();
-    wait_for_definitions(plane);
     apply("early", &on("main"), &[]).success();
     kubectl(&["apply", "-k", &folder("use-policy")], None).success();
 

@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::api::names;
-use covenant::controlplane::ControlPlane;
 use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::{Value, json};
 
@@ -17,18 +16,18 @@ use crate::controller::Controller;
 use crate::dataplane::world::{instance_spec, majors, server};
 use crate::support::audit::audit;
 use crate::support::installation::shipped;
-use crate::support::{Finished as _, OwnControlPlane, eventually};
+use crate::support::{ClusterGuard, Finished as _, eventually};
 use store::Row;
 
 /// A control plane whose etcd was loaded with the objects that an earlier Covenant version stored.
 struct Cluster {
-    own: OwnControlPlane,
+    own: ClusterGuard,
     rows: Vec<Row>,
 }
 
 impl Cluster {
     fn start(rows: &str) -> Self {
-        let cluster = Self { own: OwnControlPlane::start(), rows: store::read(rows) };
+        let cluster = Self { own: ClusterGuard::take().disposable(), rows: store::read(rows) };
         store::replace(cluster.plane(), &cluster.rows);
         for part in ["crds", "namespace", "rbac", "policies", "restarts"] {
             cluster.kubectl(&["apply", "-k", &shipped(part)]);
@@ -36,7 +35,7 @@ impl Cluster {
         cluster
     }
 
-    fn plane(&self) -> &'static ControlPlane {
+    fn plane(&self) -> &'static crate::support::Cluster {
         self.own.as_static()
     }
 
@@ -143,6 +142,7 @@ fn assert_unchanged(stored: &Value, now: &Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn state_stored_by_597d864_loads_and_reconciles() {
     let cluster = Cluster::start(include_str!("597d864.jsonl"));
     for (stored, now) in cluster.objects() {

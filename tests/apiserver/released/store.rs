@@ -76,7 +76,7 @@ fn fill(plane: &ControlPlane, rows: &[Row]) {
     const FILLED: &str = "etcd-filled";
     let port = free_port();
     let url = format!("http://127.0.0.1:{port}");
-    let mut etcd = Command::new(binaries().expect("the binaries").etcd);
+    let mut etcd = Command::new(binaries().etcd);
     etcd.args([
         format!("--data-dir={}", plane.folder().join(ETCD).display()),
         format!("--listen-client-urls={url}"),

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use covenant::api::{Kind, names};
-use covenant::controlplane::postgresql::{Options, PostgreSql, newest};
+use covenant::controlplane::postgresql::PostgreSql;
 use futures::future::join_all;
 use serde_json::json;
 
@@ -14,6 +14,7 @@ use crate::figures::cpu;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::support::health::ask;
+use crate::support::postgresql;
 use crate::support::{Finished as _, eventually_within};
 
 pub(super) fn rows() -> Vec<Row> {
@@ -126,10 +127,7 @@ fn cpu_times(cluster: &Cluster) -> [Duration; 2] {
 }
 
 fn many(_: &Rig) -> Outcome {
-    let server = match PostgreSql::start(newest(), Options::default()) {
-        Ok(server) => server,
-        Err(why) => return Outcome::skip(format!("no PostgreSQL: {why}")),
-    };
+    let server = postgresql::start(*postgresql::majors().last().unwrap(), "");
     on_own_cluster(&[], |cluster| {
         for namespace in ["few", "many", "neighbour"] {
             cluster.namespace(namespace);

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::certificates::{Lab, drift, emergency};
+use crate::support::certificates::{CertificateSetup, drift, emergency};
 
 /// How long to watch the idle controller, to check that it makes no further writes.
 const REST: Duration = Duration::from_secs(10);
@@ -29,32 +29,21 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// Starts a control plane for certificate tests. Returns a skip outcome if the Kubernetes binaries are not available.
-fn lab() -> Result<Lab, Outcome> {
-    match crate::support::binaries() {
-        Ok(_) => Ok(Lab::new()),
-        Err(why) => Err(Outcome::skip(format!("no control plane: {}", why.replace(['\n', '\t'], " ")))),
-    }
-}
-
 fn edits(_: &Rig) -> Outcome {
-    let lab = match lab() {
-        Ok(lab) => lab,
-        Err(skipped) => return skipped,
-    };
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
-    lab.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
-    lab.until_ready();
-    lab.until_strict();
-    let before = drift::writes(&lab);
-    let mut repairs = drift::hundred(&lab);
+    let setup = CertificateSetup::new();
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
+    setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
+    setup.until_ready();
+    setup.until_strict();
+    let before = drift::writes(&setup);
+    let mut repairs = drift::hundred(&setup);
     repairs.sort_unstable();
     // Wait for the controller to finish reverting the last edit before counting its writes.
     std::thread::sleep(Duration::from_secs(2));
-    let written = drift::writes(&lab) - before;
+    let written = drift::writes(&setup) - before;
     std::thread::sleep(REST);
-    let at_rest = drift::writes(&lab) - before - written;
+    let at_rest = drift::writes(&setup) - before - written;
     let (median, slowest) = (repairs[repairs.len() / 2], repairs[repairs.len() - 1]);
     let in_time = cfg!(debug_assertions) || slowest <= Duration::from_secs(5);
     Outcome::of(
@@ -69,11 +58,8 @@ fn edits(_: &Rig) -> Outcome {
 }
 
 fn recipe(_: &Rig) -> Outcome {
-    let lab = match lab() {
-        Ok(lab) => lab,
-        Err(skipped) => return skipped,
-    };
-    emergency::works(&lab);
+    let setup = CertificateSetup::new();
+    emergency::works(&setup);
     Outcome::of(
         true,
         "refused while dead, let pass by the recipe, not undone by the controller, strict again by the overlay",

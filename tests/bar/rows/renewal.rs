@@ -13,7 +13,7 @@ use jiff::SignedDuration;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::support::certificates::steady::Steady;
-use crate::support::certificates::{LEAF, Lab, SYSTEM, authority, tls};
+use crate::support::certificates::{CertificateSetup, LEAF, SYSTEM, authority, tls};
 use crate::support::eventually;
 
 /// The argument that makes this program run only the certificate issuer: `authority KUBECONFIG`. The issuer exits when its
@@ -62,8 +62,8 @@ pub(crate) fn main(arguments: &[&str]) -> ExitCode {
 struct Issuer(Child);
 
 impl Issuer {
-    fn start(lab: &Lab) -> Self {
-        let kubeconfig = lab.plane.kubeconfig_for_service_account(SYSTEM, "covenant-controller").unwrap();
+    fn start(setup: &CertificateSetup) -> Self {
+        let kubeconfig = setup.plane.kubeconfig_for_service_account(SYSTEM, "covenant-controller").unwrap();
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.arg(MARK).arg(kubeconfig).stdin(Stdio::piped());
         Self(command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
@@ -90,59 +90,56 @@ struct Asked {
 }
 
 impl Asked {
-    fn add(&mut self, lab: &Lab, callers: Vec<Steady>) {
+    fn add(&mut self, setup: &CertificateSetup, callers: Vec<Steady>) {
         for caller in callers {
-            let (count, wrong) = caller.stop(lab);
+            let (count, wrong) = caller.stop(setup);
             self.count += count;
             self.wrong.extend(wrong);
         }
     }
 }
 
-fn callers(lab: &Lab) -> Vec<Steady> {
-    (0..CALLERS).map(|_| Steady::start(lab)).collect()
+fn callers(setup: &CertificateSetup) -> Vec<Steady> {
+    (0..CALLERS).map(|_| Steady::start(setup)).collect()
 }
 
 fn check(_: &Rig) -> Outcome {
-    if let Err(why) = crate::support::binaries() {
-        return Outcome::skip(format!("no control plane: {}", why.replace(['\n', '\t'], " ")));
-    }
-    let lab = Lab::new();
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
-    let issuer = Issuer::start(&lab);
-    lab.until_ready();
-    lab.until_strict();
-    let (mut asked, mut running) = (Asked::default(), callers(&lab));
+    let setup = CertificateSetup::new();
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
+    let issuer = Issuer::start(&setup);
+    setup.until_ready();
+    setup.until_strict();
+    let (mut asked, mut running) = (Asked::default(), callers(&setup));
     let (mut used, mut behind) = (Vec::new(), 0);
     for number in 0..RENEWALS {
-        let former = lab.value(LEAF, "tls.crt");
+        let former = setup.value(LEAF, "tls.crt");
         let mut since = None;
         match number {
             CA_SLEEPS => since = Some(while_ca_sleeps(&issuer)),
             WEBHOOK_SLEEPS => {
-                asked.add(&lab, std::mem::take(&mut running));
-                since = Some(while_webhook_sleeps(&lab));
+                asked.add(&setup, std::mem::take(&mut running));
+                since = Some(while_webhook_sleeps(&setup));
             }
             _ => {}
         }
         let next = eventually(&format!("renewal {number}"), || {
-            let leaf = lab.value(LEAF, "tls.crt");
+            let leaf = setup.value(LEAF, "tls.crt");
             (leaf != former).then_some(leaf)
         });
         let since = since.unwrap_or_else(Instant::now);
-        let bundle = lab.value(LEAF, "ca.crt");
+        let bundle = setup.value(LEAF, "ca.crt");
         eventually("the webhook shows the new leaf", || {
-            lab.shown(&bundle).is_ok_and(|shown| shown == tls::der(&next)).then_some(())
+            setup.shown(&bundle).is_ok_and(|shown| shown == tls::der(&next)).then_some(())
         });
         used.push(since.elapsed());
-        let client = lab.wait(tls::connect_behind(lab.port, &bundle, BEHIND));
+        let client = setup.wait(tls::connect_behind(setup.port, &bundle, BEHIND));
         behind += usize::from(client.is_ok());
         if running.is_empty() {
-            running = callers(&lab);
+            running = callers(&setup);
         }
     }
-    asked.add(&lab, running);
+    asked.add(&setup, running);
     let slowest = used.iter().max().copied().unwrap_or_default();
     let holds = asked.wrong.is_empty()
         && asked.count > 1_000
@@ -172,10 +169,10 @@ fn while_ca_sleeps(issuer: &Issuer) -> Instant {
 
 /// Suspends the webhook from before a renewal is due until its certificate has expired. The caller must send no requests
 /// meanwhile. Returns the time at which the webhook was resumed.
-fn while_webhook_sleeps(lab: &Lab) -> Instant {
+fn while_webhook_sleeps(setup: &CertificateSetup) -> Instant {
     std::thread::sleep(LIFE / 2);
-    lab.plane.processes().signal("webhook", Signal::STOP);
+    setup.plane.processes().signal("webhook", Signal::STOP);
     std::thread::sleep(LIFE * 2 / 3);
-    lab.plane.processes().signal("webhook", Signal::CONT);
+    setup.plane.processes().signal("webhook", Signal::CONT);
     Instant::now()
 }

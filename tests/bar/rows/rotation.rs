@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::support::certificates::steady::Steady;
-use crate::support::certificates::{AUTHORITY, LEAF, Lab};
+use crate::support::certificates::{AUTHORITY, CertificateSetup, LEAF};
 use crate::support::eventually;
 
 /// The number of concurrent callers. Each sends up to about 30 requests a second.
@@ -32,35 +32,35 @@ pub(super) fn rows() -> Vec<Row> {
 }
 
 fn rotations(_: &Rig) -> Outcome {
-    let lab = Lab::new();
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
+    let setup = CertificateSetup::new();
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
     let seen_after = SignedDuration::from_secs(3);
-    let running = lab.start_authority(Lifetimes { seen_after, ..Lifetimes::default() });
-    lab.until_ready();
-    lab.until_strict();
-    let callers: Vec<Steady> = (0..CALLERS).map(|_| Steady::start(&lab)).collect();
+    let running = setup.start_authority(Lifetimes { seen_after, ..Lifetimes::default() });
+    setup.until_ready();
+    setup.until_strict();
+    let callers: Vec<Steady> = (0..CALLERS).map(|_| Steady::start(&setup)).collect();
     let begun = Instant::now();
     let mut both = 0;
     for number in 1..=ROTATIONS {
-        let former = lab.value(AUTHORITY, "tls.crt");
+        let former = setup.value(AUTHORITY, "tls.crt");
         let asked = |callers: &[Steady]| callers.iter().map(Steady::asked).sum::<usize>();
         let before = asked(&callers);
         // Force a CA rotation by deleting the CA's private key. At this point, the webhook still serves a certificate that
         // the old CA signed.
-        lab.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
+        setup.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
         let next = eventually(&format!("authority {number} signs the leaf"), || {
-            let signing = lab.value(AUTHORITY, "tls.crt");
-            (signing != former && lab.value(LEAF, "ca.crt") == signing).then_some(signing)
+            let signing = setup.value(AUTHORITY, "tls.crt");
+            (signing != former && setup.value(LEAF, "ca.crt") == signing).then_some(signing)
         });
-        both += usize::from(lab.entries()[0].0.contains(&former));
-        eventually("the webhook shows a leaf of it", || lab.shown(&next).ok());
+        both += usize::from(setup.entries()[0].0.contains(&former));
+        eventually("the webhook shows a leaf of it", || setup.shown(&next).ok());
         eventually("there were enough requests", || (asked(&callers) >= before + AT_LEAST).then_some(()));
     }
     let length = begun.elapsed();
     let (mut asked, mut wrong) = (0, Vec::new());
     for caller in callers {
-        let (count, failures) = caller.stop(&lab);
+        let (count, failures) = caller.stop(&setup);
         asked += count;
         wrong.extend(failures);
     }

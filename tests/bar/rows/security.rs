@@ -313,9 +313,6 @@ fn restricted(_: &Rig) -> Outcome {
 }
 
 fn client_authority(_: &Rig) -> Outcome {
-    if let Err(why) = crate::support::binaries() {
-        return Outcome::skip(format!("no control plane: {}", why.replace(['\n', '\t'], " ")));
-    }
     clients::only_those_of_the_authority_get_in();
     Outcome::of(true, "3 kinds of strangers refused and counted, a new authority counted without a restart")
 }

@@ -3,7 +3,7 @@
 use covenant::pki::{Authority, LeafRequest, Pair};
 use jiff::SignedDuration;
 
-use super::Lab;
+use super::CertificateSetup;
 use super::tls::{authority, connect, good};
 use crate::support::eventually;
 
@@ -20,16 +20,16 @@ fn client(authority: &Authority, minutes: i64) -> Pair {
 /// certificate.
 #[track_caller]
 pub fn only_those_of_the_authority_get_in() {
-    let lab = Lab::new();
+    let setup = CertificateSetup::new();
     let (ours, clients, others) = (authority(), authority(), authority());
-    let file = lab.plane.folder().join("client-ca.crt");
+    let file = setup.plane.folder().join("client-ca.crt");
     std::fs::write(&file, clients.cert_pem()).unwrap();
-    lab.put_pair(&good(&ours));
-    lab.start_webhook(&[format!("--client-ca-file={}", file.display())]);
-    lab.until_ready();
+    setup.put_pair(&good(&ours));
+    setup.start_webhook(&[format!("--client-ca-file={}", file.display())]);
+    setup.until_ready();
     let bundle = ours.cert_pem();
-    let comes_in = |client: Option<&Pair>| lab.wait(connect(lab.port, &bundle, client));
-    let refused = || lab.metric("covenant_tls_handshakes_total{result=\"client-refused\"}");
+    let comes_in = |client: Option<&Pair>| setup.wait(connect(setup.port, &bundle, client));
+    let refused = || setup.metric("covenant_tls_handshakes_total{result=\"client-refused\"}");
 
     let (right, wrong) = (client(&clients, 30), client(&others, 30));
     comes_in(Some(&right)).unwrap();
@@ -38,12 +38,12 @@ pub fn only_those_of_the_authority_get_in() {
         eventually("it is counted", || (refused() > count - 0.5).then_some(()));
         assert!((refused() - count).abs() < 0.1);
     }
-    assert_eq!(lab.health("/readyz").unwrap().0, 200);
+    assert_eq!(setup.health("/readyz").unwrap().0, 200);
 
     // An invalid CA file is ignored. The next valid one is loaded without a restart.
     std::fs::write(&file, "no certificate").unwrap();
     eventually("the fault is told", || {
-        lab.log("webhook").contains("keeping the client CAs in use").then_some(())
+        setup.log("webhook").contains("keeping the client CAs in use").then_some(())
     });
     comes_in(Some(&right)).unwrap();
     std::fs::write(&file, others.cert_pem()).unwrap();

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use super::tls::authority;
-use super::{CONFIGURATION, Lab};
+use super::{CONFIGURATION, CertificateSetup};
 
 /// The number of times that [`hundred`] edits the webhook configuration.
 pub const EDITS: usize = 100;
@@ -54,8 +54,8 @@ pub fn edits() -> Vec<(Value, &'static str)> {
 }
 
 /// Returns the `webhooks` list of the live webhook configuration, sorted by name.
-pub fn entries(lab: &Lab) -> Vec<Value> {
-    let mut entries = lab.configuration()["webhooks"].as_array().unwrap().clone();
+pub fn entries(setup: &CertificateSetup) -> Vec<Value> {
+    let mut entries = setup.configuration()["webhooks"].as_array().unwrap().clone();
     entries.sort_by_key(|entry| entry["name"].to_string());
     entries
 }
@@ -64,9 +64,9 @@ pub fn entries(lab: &Lab) -> Vec<Value> {
 ///
 /// In `patch`, a path such as `/webhooks/0` means the first webhook in `manifests/`. This function finds that webhook in the
 /// live list. The live order can differ after the controller restores a deleted webhook.
-pub fn edit(lab: &Lab, patch: &Value) {
-    let shipped = lab.shipped_configuration();
-    let found = lab.configuration();
+pub fn edit(setup: &CertificateSetup, patch: &Value) {
+    let shipped = setup.shipped_configuration();
+    let found = setup.configuration();
     let live_index = |name: &Value| {
         found["webhooks"].as_array().unwrap().iter().position(|entry| entry["name"] == *name).unwrap()
     };
@@ -84,33 +84,33 @@ pub fn edit(lab: &Lab, patch: &Value) {
         .header("content-type", "application/json-patch+json")
         .body(patch.to_string().into_bytes())
         .unwrap();
-    lab.wait(lab.admin.request::<Value>(request)).unwrap_or_else(|error| panic!("{patch}: {error}"));
+    setup.wait(setup.admin.request::<Value>(request)).unwrap_or_else(|error| panic!("{patch}: {error}"));
 }
 
 /// Returns how many times the controller has written the webhook configuration so far.
-pub fn writes(lab: &Lab) -> usize {
-    lab.writes().get("validatingwebhookconfigurations/covenant").copied().unwrap_or_default()
+pub fn writes(setup: &CertificateSetup) -> usize {
+    setup.writes().get("validatingwebhookconfigurations/covenant").copied().unwrap_or_default()
 }
 
 /// Edits the webhook configuration 100 times, and returns how long the controller took to revert each edit. Panics if an
 /// edit is not reverted.
-pub fn hundred(lab: &Lab) -> Vec<Duration> {
-    let (right, edits) = (entries(lab), edits());
+pub fn hundred(setup: &CertificateSetup) -> Vec<Duration> {
+    let (right, edits) = (entries(setup), edits());
     let rounds = edits.iter().cycle().take(EDITS).enumerate();
     rounds
         .map(|(round, (patch, _))| {
-            edit(lab, patch);
-            put_right(lab, &right, &format!("edit {round}: {patch}"))
+            edit(setup, patch);
+            put_right(setup, &right, &format!("edit {round}: {patch}"))
         })
         .collect()
 }
 
 /// Waits until the configuration's `webhooks` list equals `right`, and returns how long that took.
 #[track_caller]
-pub fn put_right(lab: &Lab, right: &[Value], what: &str) -> Duration {
+pub fn put_right(setup: &CertificateSetup, right: &[Value], what: &str) -> Duration {
     let begun = Instant::now();
     loop {
-        let found = entries(lab);
+        let found = entries(setup);
         if found == right {
             return begun.elapsed();
         }

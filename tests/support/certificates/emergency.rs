@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::Lab;
+use super::CertificateSetup;
 use crate::support::installation::shipped;
 use crate::support::{Finished as _, eventually};
 
@@ -20,20 +20,20 @@ fn commands() -> Vec<String> {
 }
 
 /// Runs one `kubectl` command line from the documentation. Panics if it fails.
-fn run(lab: &Lab, command: &str) -> String {
+fn run(setup: &CertificateSetup, command: &str) -> String {
     let words: Vec<&str> = command.split_whitespace().collect();
     let ["kubectl", arguments @ ..] = words.as_slice() else { panic!("no command of kubectl: {command}") };
-    lab.kubectl(arguments).success()
+    setup.kubectl(arguments).success()
 }
 
 /// Returns the webhook configuration of the self-managed overlay, with the port of this test's webhook.
-fn overlay_configuration(lab: &Lab) -> String {
-    let built = lab.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
+fn overlay_configuration(setup: &CertificateSetup) -> String {
+    let built = setup.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
     let objects = serde_saphyr::from_multiple::<Value>(&built).unwrap();
     let is_it = |object: &&Value| object["kind"] == "ValidatingWebhookConfiguration";
     let mut configuration = objects.iter().find(is_it).expect("the overlay holds it").clone();
     for entry in configuration["webhooks"].as_array_mut().unwrap() {
-        entry["clientConfig"]["service"]["port"] = json!(lab.port);
+        entry["clientConfig"]["service"]["port"] = json!(setup.port);
     }
     configuration.to_string()
 }
@@ -47,50 +47,51 @@ fn contract(name: &str) -> String {
 /// Asserts that the emergency procedure unblocks writes while the webhook is down, and that the controller does not undo it.
 /// Then asserts that applying the overlay again restores validation.
 #[track_caller]
-pub fn works(lab: &Lab) {
-    lab.apply_configuration();
-    lab.start_webhook(&[]);
-    lab.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
-    lab.until_strict();
-    lab.kill("webhook");
-    let apply = |name: &str| lab.kubectl_with_input(&["apply", "-f", "-"], &contract(name));
+pub fn works(setup: &CertificateSetup) {
+    setup.apply_configuration();
+    setup.start_webhook(&[]);
+    setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
+    setup.until_strict();
+    setup.kill("webhook");
+    let apply = |name: &str| setup.kubectl_with_input(&["apply", "-f", "-"], &contract(name));
     let stderr = apply("emergency").failure();
     assert!(stderr.contains("failed calling webhook"), "{stderr}");
 
     for command in commands() {
-        run(lab, &command);
+        run(setup, &command);
     }
     eventually("a new contract passes", || apply("emergency").is_success().then_some(()));
-    lab.kubectl(&[
-        "patch",
-        "sctr",
-        "emergency",
-        "--type=merge",
-        "-p",
-        "{\"spec\":{\"secretRef\":{\"name\":\"t\"}}}",
-    ])
-    .success();
-    lab.kubectl(&["delete", "sctr", "emergency"]).success();
+    setup
+        .kubectl(&[
+            "patch",
+            "sctr",
+            "emergency",
+            "--type=merge",
+            "-p",
+            "{\"spec\":{\"secretRef\":{\"name\":\"t\"}}}",
+        ])
+        .success();
+    setup.kubectl(&["delete", "sctr", "emergency"]).success();
     // The running controller must not recreate the deleted webhook configuration.
     std::thread::sleep(Duration::from_secs(6));
-    lab.kubectl(&["get", "validatingwebhookconfiguration", "covenant"]).failure();
+    setup.kubectl(&["get", "validatingwebhookconfiguration", "covenant"]).failure();
     eventually("the controller says so", || {
-        let log = lab.log("controller");
+        let log = setup.log("controller");
         log.contains("ValidatingWebhookConfiguration \\\"covenant\\\" does not exist").then_some(())
     });
 
     // Re-applying the configuration must not block writes while the webhook is still down.
-    lab.kubectl_with_input(&["apply", "-f", "-"], &overlay_configuration(lab)).success();
+    setup.kubectl_with_input(&["apply", "-f", "-"], &overlay_configuration(setup)).success();
     eventually("the bundle is back", || {
-        lab.entries().iter().all(|(bundle, _)| !bundle.is_empty()).then_some(())
+        setup.entries().iter().all(|(bundle, _)| !bundle.is_empty()).then_some(())
     });
     apply("emergency").success();
-    assert!(!lab.is_strict(), "nobody has answered yet");
-    lab.start_webhook(&[]);
-    lab.until_strict();
-    lab.create_faulty().failure();
-    lab.kubectl(&["delete", "sctr", "emergency"]).success();
-    lab.kill("webhook");
-    lab.kill("controller");
-    lab.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
+    assert!(!setup.is_strict(), "nobody has answered yet");
+    setup.start_webhook(&[]);
+    setup.until_strict();
+    setup.create_faulty().failure();
+    setup.kubectl(&["delete", "sctr", "emergency"]).success();
+    setup.kill("webhook");
+    setup.kill("controller");
+    setup.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
 }

@@ -10,15 +10,14 @@ pub mod tls;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::authority::Lifetimes;
-use covenant::cli::demo;
 use covenant::controller::{Certificates, CertificatesProcess};
-use covenant::controlplane::{ControlPlane, Output, Signal};
+use covenant::controlplane::{Output, Signal};
 use covenant::pki::Pair;
 use kube::Client;
 use rustls::pki_types::CertificateDer;
@@ -28,10 +27,9 @@ use tokio::runtime::Runtime;
 use crate::support::audit::audit;
 use crate::support::fault::Rig;
 use crate::support::health::{ask, free_port, metric};
-use crate::support::installation::shipped;
-use crate::support::pool::{Pool, Taken};
+use crate::support::installation::{serve_locally, shipped};
 use crate::support::running::Running;
-use crate::support::{Finished as _, admin_client, eventually, start_control_plane, wait_for_definitions};
+use crate::support::{Cluster, ClusterGuard, Finished as _, admin_client, eventually};
 
 pub const SYSTEM: &str = "covenant-system";
 pub const AUTHORITY: &str = "covenant-webhook-ca";
@@ -41,54 +39,28 @@ pub const CONFIGURATION: &str =
     "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/covenant";
 const CONTROLLER_USER: &str = "system:serviceaccount:covenant-system:covenant-controller";
 
-/// A pooled control plane, with the ports reserved for its webhook's HTTPS and health listeners.
-struct Shared {
-    plane: ControlPlane,
-    port: u16,
-    health_port: u16,
-}
-
-impl Shared {
-    fn start() -> Self {
-        let plane = start_control_plane().expect("a control plane");
-        let port = free_port();
-        demo::install(&plane, port).expect("what is shipped is installed");
-        wait_for_definitions(&plane);
-        Self { plane, port, health_port: free_port() }
-    }
-}
-
 /// The environment of one certificate test. It starts with empty CA and TLS Secrets, no webhook configuration, and neither
 /// the webhook nor the controller running.
-pub struct Lab {
-    pub plane: &'static ControlPlane,
+pub struct CertificateSetup {
+    pub plane: &'static Cluster,
     /// The webhook's HTTPS port.
     pub port: u16,
     health_port: u16,
     runtime: Runtime,
     pub admin: Client,
-    processes: Mutex<Vec<&'static str>>,
-    _shared: Taken<Shared>,
+    _guard: ClusterGuard,
 }
 
-impl Lab {
+impl CertificateSetup {
     pub fn new() -> Self {
-        static POOL: Pool<Shared> = Pool::new(2);
-        let taken = POOL.take(Shared::start);
-        let shared = taken.as_static();
+        let guard = ClusterGuard::take();
+        let plane = guard.as_static();
+        serve_locally(plane);
+        plane.apply_folder("rbac/certificates");
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-        let admin = runtime.block_on(admin_client(&shared.plane));
-        let (port, health_port) = (shared.port, shared.health_port);
-        let processes = Mutex::default();
-        let lab = Self { plane: &shared.plane, port, health_port, runtime, admin, processes, _shared: taken };
-        lab.kubectl(&["delete", "validatingwebhookconfiguration", "covenant", "--ignore-not-found"])
-            .success();
-        lab.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
-        for name in [AUTHORITY, LEAF] {
-            lab.patch_secret(name, &json!({"data": null}));
-        }
-        lab
+        let admin = runtime.block_on(admin_client(plane));
+        Self { plane, port: free_port(), health_port: free_port(), runtime, admin, _guard: guard }
     }
 
     pub fn wait<T>(&self, future: impl Future<Output = T>) -> T {
@@ -110,8 +82,7 @@ impl Lab {
     // Helpers for the CA Secret and the TLS Secret.
 
     pub fn patch_secret(&self, name: &str, patch: &Value) {
-        let patch = patch.to_string();
-        self.kubectl(&["-n", SYSTEM, "patch", "secret", name, "--type=merge", "-p", &patch]).success();
+        self.plane.patch("secret", SYSTEM, name, patch);
     }
 
     /// Sets `tls.crt` and `tls.key` in the webhook's TLS Secret. `None` removes the entry.
@@ -127,8 +98,7 @@ impl Lab {
 
     /// Returns the decoded value of `key` in a Secret, or an empty string if the key is missing.
     pub fn value(&self, secret: &str, key: &str) -> String {
-        let secret = self.kubectl(&["-n", SYSTEM, "get", "secret", secret, "-o", "json"]).success();
-        let secret: Value = serde_json::from_str(&secret).unwrap();
+        let secret = self.plane.get("secret", SYSTEM, secret);
         let value = secret["data"][key].as_str().unwrap_or_default();
         String::from_utf8(STANDARD.decode(value).unwrap()).unwrap()
     }
@@ -192,7 +162,6 @@ impl Lab {
                 (lives || ended).then_some(lives && !ended)
             });
             if lives {
-                self.processes.lock().unwrap().push(name);
                 return;
             }
             std::thread::sleep(Duration::from_millis(500));
@@ -230,12 +199,7 @@ impl Lab {
     }
 
     pub fn kill(&self, name: &'static str) {
-        let mut processes = self.processes.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(at) = processes.iter().position(|running| *running == name) {
-            processes.remove(at);
-            self.plane.processes().signal(name, Signal::KILL);
-            let _ = self.plane.processes().wait(name, Duration::from_secs(10));
-        }
+        let _ = self.plane.processes().stop(name, Signal::KILL, Duration::ZERO);
     }
 
     pub fn log(&self, name: &str) -> String {
@@ -288,16 +252,6 @@ impl Lab {
     pub fn create_faulty(&self) -> Output {
         let file = shipped("samples/refused/contract-five-faults.yaml");
         self.kubectl(&["create", "--dry-run=server", "-f", &file])
-    }
-}
-
-impl Drop for Lab {
-    fn drop(&mut self) {
-        let running = std::mem::take(&mut *self.processes.lock().unwrap_or_else(PoisonError::into_inner));
-        for name in running {
-            self.plane.processes().signal(name, Signal::KILL);
-            let _ = self.plane.processes().wait(name, Duration::from_secs(10));
-        }
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::Lab;
+use super::CertificateSetup;
 
 /// A background task that dry-run creates an invalid contract in a loop, to detect webhook outages. Any response other than
 /// the webhook's denial is recorded as unexpected.
@@ -20,13 +20,13 @@ pub struct Steady {
 
 impl Steady {
     /// Starts sending requests. The webhook configuration must already have `failurePolicy: Fail`.
-    pub fn start(lab: &Lab) -> Self {
+    pub fn start(setup: &CertificateSetup) -> Self {
         let (stop, asked) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
         let wrong = Arc::new(Mutex::new(Vec::new()));
         let task = {
             let (client, stop, asked, wrong) =
-                (lab.admin.clone(), stop.clone(), asked.clone(), wrong.clone());
-            lab.spawn(async move {
+                (setup.admin.clone(), stop.clone(), asked.clone(), wrong.clone());
+            setup.spawn(async move {
                 while !stop.load(Ordering::Relaxed) {
                     let response = ask(&client).await;
                     asked.fetch_add(1, Ordering::Relaxed);
@@ -46,17 +46,17 @@ impl Steady {
     }
 
     /// Stops sending. Returns the number of requests and the unexpected responses.
-    pub fn stop(self, lab: &Lab) -> (usize, Vec<String>) {
+    pub fn stop(self, setup: &CertificateSetup) -> (usize, Vec<String>) {
         self.stop.store(true, Ordering::Relaxed);
-        lab.wait(self.task).unwrap();
+        setup.wait(self.task).unwrap();
         let wrong = self.wrong.lock().unwrap().clone();
         (self.asked.load(Ordering::Relaxed), wrong)
     }
 
     /// Stops sending, and fails the test unless the webhook denied every request.
     #[track_caller]
-    pub fn check(self, lab: &Lab) {
-        let (asked, wrong) = self.stop(lab);
+    pub fn check(self, setup: &CertificateSetup) {
+        let (asked, wrong) = self.stop(setup);
         assert!(asked > 50, "asked only {asked} times");
         assert_eq!(wrong, Vec::<String>::new(), "of {asked}");
     }

@@ -1,13 +1,11 @@
 //! Helpers that change the API server's configuration: they register an unreachable webhook, or remove validation rules from
-//! a CRD. Each returns a guard that undoes the change on drop, because the next test reuses the control plane.
-
-use std::time::Duration;
+//! a CRD. Each returns a guard that undoes the change on drop.
 
 use serde_json::{Value, json};
 
-use super::plane::MANIFESTS;
 use super::{GROUP, INSTANCE, Lab, TENANT};
-use crate::support::{Finished as _, PATIENCE, eventually};
+use crate::installation::shipped;
+use crate::support::{Finished as _, eventually};
 
 impl Lab {
     /// Runs `kubectl` as the cluster administrator and returns its output. Panics if the command fails.
@@ -21,15 +19,9 @@ impl Lab {
         self.plane.kubectl(arguments, None).expect("kubectl runs").code != Some(0)
     }
 
-    /// Waits until `holds` returns true. Panics on timeout, unless the test is already panicking.
+    /// Waits until `holds` returns true, unless the test has already failed.
     fn settle(&self, holds: impl Fn(&Self) -> bool) {
-        let pause = Duration::from_millis(100);
-        let tries = PATIENCE.as_millis() / pause.as_millis();
-        let is_settled = (0..tries).any(|_| {
-            std::thread::sleep(pause);
-            holds(self)
-        });
-        assert!(is_settled || std::thread::panicking(), "the API is not what it was");
+        eventually("the change is undone", || (std::thread::panicking() || holds(self)).then_some(()));
     }
 
     /// Simulates a webhook outage: registers Covenant's webhooks with an unreachable URL, so that creations are rejected.
@@ -79,7 +71,7 @@ pub struct AdmissionAway<'a>(&'a Lab);
 impl AdmissionAway<'_> {
     /// Changes which writes are sent to the webhooks.
     pub fn asks(&self, narrowing: Narrowing) {
-        let file = format!("{MANIFESTS}/webhook/validating-webhook-configuration.yaml");
+        let file = shipped("webhook/validating-webhook-configuration.yaml");
         let text = self.0.kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file], None);
         let mut configuration: Value = serde_json::from_str(&text).unwrap();
         for webhook in configuration["webhooks"].as_array_mut().unwrap() {
@@ -110,7 +102,7 @@ pub struct RulesAway<'a>(&'a Lab);
 
 impl Drop for RulesAway<'_> {
     fn drop(&mut self) {
-        let file = format!("{MANIFESTS}/crds/postgresqltenants.yaml");
+        let file = shipped("crds/postgresqltenants.yaml");
         let _ = self.0.plane.kubectl(&["replace", "-f", &file], None);
         self.0.settle(|lab| !lab.accepts_invalid_tenant());
     }

@@ -1,34 +1,29 @@
 //! The environment of the tests that bind Tenants to Databases. A [`Lab`] has a control plane, in-process controllers, and a
 //! proxy between the two that records requests and injects faults (the "rig").
 //!
-//! `plane` pools the control planes, `controllers` starts the controllers, `objects` reads and writes objects, `waiting`
+//! `controllers` starts the controllers, `objects` reads and writes objects, `waiting`
 //! polls for conditions, and `definitions` changes CRDs and webhooks.
 
 pub mod controllers;
 mod definitions;
 pub mod fake;
 mod objects;
-mod plane;
 mod waiting;
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use covenant::controlplane::ControlPlane;
 use kube::Client;
-use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
-use serde_json::json;
 use tokio::runtime::Runtime;
 
 use super::history::History;
 use super::invariants;
 use crate::fault::{Fault, Rig};
 use crate::support::running::Running;
-use crate::support::{admin_client, eventually};
+use crate::support::{Cluster, ClusterGuard, admin_client, eventually};
 use controllers::Observer;
 pub use definitions::{AdmissionAway, Narrowing};
-use plane::Plane;
 pub use waiting::{message, ready, uid};
 
 pub const GROUP: &str = "database.ayatori.ddupan.top";
@@ -45,22 +40,23 @@ pub struct Lab {
     running: Mutex<Option<Running>>,
     admin: Client,
     runtime: Runtime,
-    plane: Plane,
+    plane: ClusterGuard,
 }
 
 impl Lab {
     /// Creates a test environment without starting its controllers. `id` is the prefix of its namespace's name.
     pub fn new(id: &str) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);
-        // Add a counter to the name, because an earlier test's namespace with the same prefix may still be terminating.
+        // Add a counter to the name, because files such as the proxy's kubeconfig are named after it.
         let namespace = format!("{}-{}", id.to_lowercase(), COUNT.fetch_add(1, Ordering::Relaxed));
-        let plane = plane::take();
+        let plane = ClusterGuard::take();
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         let rig = Rig::start(plane.as_static(), "covenant-controller", &namespace);
         let admin = runtime.block_on(admin_client(&plane));
         let history = History::follow(&runtime, admin.clone());
-        let lab = Self {
+        plane.create_namespace(&namespace);
+        Self {
             namespace,
             rig,
             observer: Arc::default(),
@@ -69,11 +65,7 @@ impl Lab {
             admin,
             runtime,
             plane,
-        };
-        let name = lab.namespace.clone();
-        let made = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
-        lab.post("", "v1", "Namespace", None, &made);
-        lab
+        }
     }
 
     /// Creates a test environment with an Instance named `main`, and starts its controllers.
@@ -147,7 +139,7 @@ impl Lab {
         self.until_reason(DATABASE, database, "ServerNotObserved");
     }
 
-    pub fn plane(&self) -> &'static ControlPlane {
+    pub fn plane(&self) -> &'static Cluster {
         self.plane.as_static()
     }
 
@@ -160,11 +152,12 @@ impl Lab {
     pub fn quiet(&self) {
         // Watching only the writes is not enough: on a busy machine, a reconcile can run for 700 ms without writing.
         let requests = || self.rig.writes().len() + self.rig.reads();
-        let mut before = requests();
+        let (mut seen, mut since) = (requests(), Instant::now());
         eventually("nothing is written any more", || {
-            std::thread::sleep(Duration::from_millis(700));
-            let now = requests();
-            (std::mem::replace(&mut before, now) == now && self.rig.is_answered()).then_some(())
+            if requests() != seen {
+                (seen, since) = (requests(), Instant::now());
+            }
+            (since.elapsed() >= Duration::from_millis(700) && self.rig.is_answered()).then_some(())
         });
     }
 
@@ -216,25 +209,6 @@ impl Drop for Lab {
     fn drop(&mut self) {
         self.kill();
         self.history.stop();
-        // Remove finalizers and delete everything, so that the next test starts clean. Do it twice, because a
-        // write of the killed controllers may still be in flight.
-        for kind in [TENANT, DATABASE, INSTANCE].repeat(2) {
-            let everywhere = self.api(GROUP, "v1alpha1", kind, None);
-            let Ok(list) = self.wait(everywhere.list(&ListParams::default())) else { continue };
-            for object in list {
-                let namespace = object.metadata.namespace.clone();
-                let api = self.api(GROUP, "v1alpha1", kind, namespace.as_deref());
-                let name = object.metadata.name.unwrap_or_default();
-                let off = json!({"metadata": {"finalizers": null}});
-                let _ = self.wait(api.patch(&name, &PatchParams::default(), &Patch::Merge(&off)));
-                let _ = self.wait(api.delete(&name, &DeleteParams::default()));
-            }
-        }
-        let leases = self.api("coordination.k8s.io", "v1", "Lease", Some("covenant-system"));
-        let _ = self.wait(leases.delete_collection(&DeleteParams::default(), &ListParams::default()));
-        let namespaces = self.api("", "v1", "Namespace", None);
-        let _ = self.wait(namespaces.delete(&self.namespace, &DeleteParams::default()));
-        assert!(std::thread::panicking() || self.plane.folder().exists());
     }
 }
 

@@ -6,7 +6,7 @@ use kube::core::{ApiResource, GroupVersionKind};
 use serde_json::{Value, json};
 
 use super::{DATABASE, GROUP, INSTANCE, Lab, TENANT};
-use crate::support::{Finished as _, eventually};
+use crate::support::eventually;
 
 impl Lab {
     pub(super) fn api(
@@ -38,8 +38,7 @@ impl Lab {
 
     /// Creates a namespace in addition to the test's own.
     pub fn another_namespace(&self, name: &str) {
-        let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
-        self.post("", "v1", "Namespace", None, &object);
+        self.plane.create_namespace(name);
     }
 
     pub fn post(
@@ -218,10 +217,9 @@ impl Lab {
         let binding = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",
             "metadata": {"name": user}, "subjects": [{"kind": "User", "name": user}],
             "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role}});
-        let text = binding.to_string();
-        self.plane.kubectl(&["apply", "-f", "-"], Some(&text)).expect("kubectl runs").success();
-        let may = ["auth", "can-i", "patch", "postgresqldatabases", "--as", user];
-        eventually("the role is in force", || (!self.is_refused(&may)).then_some(()));
+        self.plane.apply(&binding);
+        let patch = json!({"verb": "patch", "group": GROUP, "resource": "postgresqldatabases"});
+        eventually("the role is in force", || self.plane.allows(user, &patch).then_some(()));
     }
 
     /// Grants the ClusterRole `role` to `user`, then applies a JSON patch to a Database or Instance as that user.

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
-use covenant::controlplane::{ControlPlane, Output, Signal};
+use covenant::controlplane::{Output, Signal};
 use serde_json::{Value, json};
 
 use crate::cluster::{collection, faulty_contract, good_contract, object};
@@ -17,7 +17,7 @@ use crate::rows::security::SYSTEM;
 use crate::support::health::free_port;
 use crate::support::installation::shipped;
 use crate::support::rest::Rest;
-use crate::support::{Finished as _, eventually_within, start_control_plane};
+use crate::support::{ClusterGuard, Finished as _, eventually_within};
 
 const ROUNDS: usize = 20;
 
@@ -55,8 +55,8 @@ const ORDERS: [[Part; 3]; 6] = [
 ];
 
 /// A control plane on which Covenant is not installed yet.
-struct Fixture {
-    plane: ControlPlane,
+struct Installer {
+    plane: ClusterGuard,
     rest: Rest,
     runtime: tokio::runtime::Runtime,
     /// The objects of `overlays/self-managed`. The Service is changed to point at localhost, because this control plane runs
@@ -78,11 +78,8 @@ struct Round {
 }
 
 pub(super) fn check(_: &Rig) -> Outcome {
-    let fixture = match start_control_plane() {
-        Ok(plane) => Fixture::new(plane),
-        Err(why) => return Outcome::skip(format!("no control plane: {}", why.replace(['\n', '\t'], " "))),
-    };
-    let rounds: Vec<Round> = (0..ROUNDS).map(|number| fixture.round(number)).collect();
+    let installer = Installer::new(ClusterGuard::empty());
+    let rounds: Vec<Round> = (0..ROUNDS).map(|number| installer.round(number)).collect();
     let slowest = |of: fn(&Round) -> Duration| rounds.iter().map(of).max().unwrap_or_default();
     let (strict, gone) = (slowest(|round| round.strict_after), slowest(|round| round.gone_after));
     let asked: usize = rounds.iter().map(|round| round.asked).sum();
@@ -102,8 +99,8 @@ pub(super) fn check(_: &Rig) -> Outcome {
     )
 }
 
-impl Fixture {
-    fn new(plane: ControlPlane) -> Self {
+impl Installer {
+    fn new(plane: ClusterGuard) -> Self {
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         let rest = runtime.block_on(Rest::to(&plane));
