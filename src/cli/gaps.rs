@@ -112,10 +112,9 @@ impl Gaps {
                 Effect::Broken => {
                     (ScanReason::RootBroken, format!("{roots} cannot be built, so nothing there is scanned"))
                 }
-                Effect::NotFollowed if problems.values().all(Vec::is_empty) => (
-                    ScanReason::NotFollowed,
-                    "not everything that Flux or Argo CD deploys is read".to_owned(),
-                ),
+                Effect::NotFollowed if problems.values().all(Vec::is_empty) => {
+                    (ScanReason::NotFollowed, "not everything that the repository deploys is read".to_owned())
+                }
                 Effect::NotFollowed => {
                     let lowered =
                         if is_lowered { ", so errors that they could change are only warnings" } else { "" };

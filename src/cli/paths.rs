@@ -11,7 +11,6 @@ use super::helm::Helm;
 use super::input::{source, yaml};
 use super::repository::{self, Exclude, Files, Location, Renderer, Repository, WorkTree, git};
 use crate::go::quote::quote_bounded;
-use crate::rules::scan::makers::api_versions;
 use crate::rules::scan::roots::Inventory;
 use crate::rules::text::first_of;
 
@@ -116,6 +115,13 @@ impl Folder {
         left_out.filter(|path| self.scans(path)).map(|path| self.location.display(path))
     }
 
+    /// The submodules in this folder that are not checked out, formatted for output.
+    pub fn empty_submodules(&self) -> impl Iterator<Item = String> {
+        let all = self.work_tree.checkout().into_iter().flat_map(|checkout| &checkout.empty_submodules);
+        let is_excluded = |path: &str| self.excludes.iter().any(|it| it.covers(path, &self.location.folder));
+        all.filter(move |path| self.scans(path) && !is_excluded(path)).map(|path| self.location.display(path))
+    }
+
     /// Like [`read`](Self::read), but reads from `files`, such as the files of a Git revision.
     pub fn read_from(&self, files: &dyn Files) -> Repository {
         repository::read_with(files, &self.location, &self.excludes, self.renderer.clone())
@@ -156,7 +162,7 @@ pub fn renderer(
     Ok(Some(Rc::new(Renderer {
         helm: Helm::find()?,
         namespace: namespace.to_owned(),
-        api_versions: api_versions(),
+        api_versions: repository::assumed_apis(),
     })))
 }
 

@@ -28,6 +28,8 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
         _ => finding.problem(),
     };
     Finding {
+        other_end: None,
+        changed_at: None,
         severity: finding.severity,
         reason: finding.fault.cause(),
         field: Some(field),

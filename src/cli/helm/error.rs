@@ -36,9 +36,11 @@ pub enum Cause {
 
 /// Phrases in the errors of Helm 3 and 4. The first that occurs decides. Those that are followed by the chart's own words
 /// come first.
-const PHRASES: [(&str, Cause); 12] = [
+const PHRASES: [(&str, Cause); 13] = [
     ("execution error at (", Cause::Refused),
     ("YAML parse error on ", Cause::InvalidYaml),
+    // The text that `tpl` parses comes from the values.
+    ("cannot parse template", Cause::Other),
     ("parse error at (", Cause::TemplateSyntax),
     (": function \"", Cause::TemplateSyntax),
     ("no template \"", Cause::MissingTemplate),

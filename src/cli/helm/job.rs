@@ -15,6 +15,8 @@ pub struct Job {
     /// The values that override the chart's own, as JSON. Helm never gets the name of a values file, which could be a URL
     /// or start a plugin.
     pub values: String,
+    /// The values that must be integers, by their names for `--set`. Helm reads every number in `values` as a float.
+    pub integers: Vec<(String, i64)>,
     /// What `.Capabilities.APIVersions` has in addition to Kubernetes' own.
     pub api_versions: Vec<String>,
     pub kube_version: Option<String>,
@@ -43,6 +45,7 @@ impl Job {
             "--values=-".to_owned(),
             format!("--namespace={}", self.namespace),
         ];
+        flags.extend(self.integers.iter().map(|(name, number)| format!("--set={name}={number}")));
         flags.extend(self.api_versions.iter().map(|version| format!("--api-versions={version}")));
         flags.extend(self.kube_version.iter().map(|version| format!("--kube-version={version}")));
         flags

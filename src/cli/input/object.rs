@@ -188,7 +188,9 @@ impl Part {
 pub(crate) fn split(tree: Tree, visit: &mut impl FnMut(Part)) {
     let Tree { node, repeated } = &tree;
     let has_text = |item: &Node, key| item.get(key).and_then(Node::text).is_some();
-    if let Some(key) = repeated.iter().find(|key| key.is_type_field) {
+    if let Some(key) = repeated.iter().find(|key| key.is_type_field)
+        && !repeated.iter().all(|key| key.is_harmless)
+    {
         visit(Part::Broken(key.line, repeated_keys(repeated)));
     } else if node.is_map() {
         unpack(tree, 0, visit);

@@ -24,8 +24,9 @@ pub fn render(entries: &[Entry], files: &FileNames) -> String {
 
 fn command(entry: &Entry, finding: &Finding, files: &FileNames) -> String {
     let level = if finding.severity == Severity::Note { "notice" } else { finding.severity.as_str() };
-    let place = match files.name(entry.file_of(finding)) {
-        Some(file) => format!("file={},line={},", property(&file), entry.line_of(finding)),
+    let (file, line) = entry.place_in_diff(finding);
+    let place = match files.name(file) {
+        Some(file) => format!("file={},line={line},", property(&file)),
         None => String::new(),
     };
     let title = match &entry.kind {
@@ -37,7 +38,7 @@ fn command(entry: &Entry, finding: &Finding, files: &FileNames) -> String {
 
 fn message(entry: &Entry, finding: &Finding) -> String {
     let mut lines = vec![finding.sentence()];
-    lines.extend(entry.hints(finding));
+    lines.extend(entry.hints_in_diff(finding));
     for related in finding.related() {
         lines.push(if entry.file_at(related) == entry.file_of(finding) {
             format!("line {}: {}", entry.line_at(related), related.message)

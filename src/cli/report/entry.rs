@@ -158,6 +158,12 @@ pub struct Finding {
     /// An extra hint to print below the message, such as a likely typo.
     #[serde(skip)]
     pub hint: Option<String>,
+    /// The position of the other object that the finding is about, such as the Secret that lacks a key.
+    #[serde(skip)]
+    pub other_end: Option<Place>,
+    /// The changed line that caused the finding, if that is not its own line. A pull request shows only changed lines.
+    #[serde(skip)]
+    pub changed_at: Option<Place>,
 }
 
 /// One of the problems that make up a finding, with its position.
@@ -248,6 +254,20 @@ impl Entry {
         finding.parts.first().map_or(&self.file, |first| self.file_at(first))
     }
 
+    /// The file and line at which a pull request should show a finding.
+    pub fn place_in_diff<'a>(&'a self, finding: &'a Finding) -> (&'a str, u32) {
+        match &finding.changed_at {
+            Some(place) => (&place.file, place.line),
+            None => (self.file_of(finding), self.line_of(finding)),
+        }
+    }
+
+    /// Like [`hints`](Self::hints), but also names the finding's own line if it is shown at another.
+    pub fn hints_in_diff(&self, finding: &Finding) -> impl Iterator<Item = String> {
+        let own = || format!("this affects {}:{}", self.file_of(finding), self.line_of(finding));
+        finding.changed_at.is_some().then(own).into_iter().chain(self.hints(finding))
+    }
+
     /// The file of `part`, or the entry's own file if `part` has none.
     pub fn file_at<'a>(&'a self, part: &'a Part) -> &'a str {
         part.file.as_deref().unwrap_or(&self.file)
@@ -301,6 +321,8 @@ impl Finding {
             place: None,
             parts: vec![part],
             hint: None,
+            other_end: None,
+            changed_at: None,
         }
     }
 

@@ -88,7 +88,7 @@ fn result(
     fingerprints: &mut HashMap<u128, usize>,
 ) -> BTreeMap<&'static str, Value> {
     let id = finding.identifier();
-    let hint = entry.hints(finding).flat_map(|hint| ["\n".to_owned(), hint]).collect::<String>();
+    let hint = entry.hints_in_diff(finding).flat_map(|hint| ["\n".to_owned(), hint]).collect::<String>();
     let location = json!({"logicalLocations": [logical(entry, finding)], "physicalLocation": locate(entry, finding, files)});
     let fingerprint = fingerprint(entry, finding, files, fingerprints);
     let mut prints = BTreeMap::from([(FINGERPRINT, &fingerprint)]);
@@ -119,7 +119,8 @@ fn result(
 /// cluster need one too. They get the position of the manifest that causes the finding, or else a made-up path.
 fn locate(entry: &Entry, finding: &Finding, files: &FileNames) -> Value {
     if entry.has_position() {
-        return physical(entry.file_of(finding), entry.line_of(finding), files);
+        let (file, line) = entry.place_in_diff(finding);
+        return physical(file, line, files);
     }
     if let Some(cause) = &entry.cause {
         return physical(&cause.file, cause.line, files);

@@ -1,5 +1,5 @@
-//! Asks Git how the files on disk differ from the repository's content: which paths Git ignores, and which a sparse
-//! checkout leaves out.
+//! Asks Git how the files on disk differ from the repository's content: which paths Git ignores, and which are not
+//! checked out.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -15,6 +15,8 @@ pub struct Checkout {
     pub ignored: BTreeSet<String>,
     /// The outermost files and folders that a sparse checkout leaves out.
     pub left_out: BTreeSet<String>,
+    /// The submodules that are not checked out. Git leaves an empty folder for each.
+    pub empty_submodules: BTreeSet<String>,
 }
 
 impl Checkout {
@@ -33,7 +35,7 @@ impl Checkout {
         if covers(&ignored, &location.folder) {
             return None;
         }
-        Some(Self { left_out: left_out(&top)?, top, ignored })
+        Some(Self { left_out: left_out(&top)?, empty_submodules: empty_submodules(&top)?, top, ignored })
     }
 
     /// Whether Git ignores `path` and does not track it. The path need not exist.
@@ -49,9 +51,9 @@ impl Checkout {
         answer.is_ok_and(|answer| answer.status.success())
     }
 
-    /// Whether a sparse checkout leaves out `path` or one of its parent folders.
+    /// Whether `path` or one of its parent folders is not checked out.
     pub fn leaves_out(&self, path: &str) -> bool {
-        covers(&self.left_out, path)
+        covers(&self.left_out, path) || covers(&self.empty_submodules, path)
     }
 }
 
@@ -70,4 +72,16 @@ fn left_out(top: &Path) -> Option<BTreeSet<String>> {
         }
     }
     Some(left_out)
+}
+
+fn empty_submodules(top: &Path) -> Option<BTreeSet<String>> {
+    if !top.join(".gitmodules").exists() {
+        return Some(BTreeSet::new());
+    }
+    let entries = git::paths(top, &["ls-files", "-z", "--stage"])?;
+    // Each entry starts with a mode, and has a tab before its path.
+    let submodules =
+        entries.iter().filter_map(|entry| Some(entry.strip_prefix("160000 ")?.split_once('\t')?.1));
+    let is_empty = |path: &&str| top.join(path).read_dir().is_ok_and(|mut files| files.next().is_none());
+    Some(submodules.filter(is_empty).map(str::to_owned).collect())
 }

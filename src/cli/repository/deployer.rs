@@ -83,7 +83,7 @@ impl Deployer {
     pub fn read(self, loader: &mut Loader<'_>, origins: &Origins, holder: &mut Build) -> Deployment {
         let Self { object, by, position, skipped } = self;
         let deployment = Deployment { by, skipped, ..Deployment::default() };
-        let mut reader = Reader { loader, origins, holder, deployment };
+        let mut reader = Reader { loader, origins, holder, is_generated: position.is_none(), deployment };
         let rewritten = if argo::is_application(&object) {
             argo::read(&mut reader, &object)
         } else {

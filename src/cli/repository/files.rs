@@ -40,7 +40,7 @@ pub trait Files {
     fn is_ignored(&self, _path: &str) -> bool {
         false
     }
-    /// Whether a sparse checkout leaves out `path`.
+    /// Whether `path` is left out by a sparse checkout, or is in a submodule that is not checked out.
     fn is_outside_checkout(&self, _path: &str) -> bool {
         false
     }
@@ -75,6 +75,11 @@ impl WorkTree {
         self.skipped.take()
     }
 
+    /// The folder of such a submodule counts as absent, so that it is not taken for one without manifests.
+    fn is_empty_submodule(&self, path: &str) -> bool {
+        self.checkout().is_some_and(|checkout| checkout.empty_submodules.contains(path))
+    }
+
     fn skips(&self, folder: &str, name: &str, kind: FileKind) -> bool {
         let Some(checkout) = &self.checkout else { return false };
         let path = join(folder, name);
@@ -93,6 +98,9 @@ impl WorkTree {
 
 impl Files for WorkTree {
     fn kind(&self, path: &str) -> Option<FileKind> {
+        if self.is_empty_submodule(path) {
+            return None;
+        }
         fs::symlink_metadata(self.location.top.join(path)).ok().map(|found| kind_of(found.file_type()))
     }
 
@@ -103,6 +111,9 @@ impl Files for WorkTree {
         };
         let mut entries: Vec<_> =
             fs::read_dir(self.location.top.join(folder))?.map(entry).collect::<io::Result<_>>()?;
+        entries.retain(|(name, kind)| {
+            *kind != FileKind::Folder || !self.is_empty_submodule(&join(folder, name))
+        });
         entries.retain(|(name, kind)| {
             let is_skipped = self.skips(folder, name, *kind);
             if is_skipped {

@@ -109,7 +109,7 @@ impl Exclude {
     ///
     /// `scanned` is the folder named on the command line. It is always read, so a match on `scanned` or above it does not
     /// count.
-    pub(super) fn covers(&self, folder: &str, scanned: &str) -> bool {
+    pub(crate) fn covers(&self, folder: &str, scanned: &str) -> bool {
         ancestors(folder).any(|folder| below(scanned, folder).is_none() && self.matches(folder, true))
     }
 

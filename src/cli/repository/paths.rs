@@ -126,6 +126,11 @@ impl<'a> Paths<'a> {
         names
     }
 
+    /// The paths that are known to exist so far, in any order.
+    pub fn seen(&self) -> impl Iterator<Item = &str> {
+        self.kinds.iter().filter(|(_, kind)| kind.is_some()).map(|(path, _)| path.as_str())
+    }
+
     /// Finds the manifests and kustomizations in and below `top`. Skips the paths for which `admit(path, is_folder)` is
     /// false. Each folder is entered only once, so a cycle of symbolic links is harmless.
     pub fn walk(&mut self, top: &str, mut admit: impl FnMut(&str, bool) -> bool) -> Vec<Found> {

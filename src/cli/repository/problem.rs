@@ -20,7 +20,7 @@ pub enum ProblemKind {
     Plugin,
     /// A kustomization's `replacements`, which Covenant does not apply.
     Replacements,
-    /// The content of a file is not available here: git-crypt has encrypted it, or a sparse checkout leaves it out.
+    /// The content of a file is not available here: git-crypt has encrypted it, or it is not checked out.
     Encrypted,
     /// A patch does not apply. Kustomize would fail, but Covenant skips the patch and continues.
     Patch,
@@ -43,10 +43,14 @@ pub enum ProblemKind {
     NotRendered,
     /// All objects of a chart are read, except those of the dependencies that are not in the repository.
     Dependency,
-    /// A deployed release needs values or named templates that Covenant cannot get.
+    /// A deployed release needs something that Covenant cannot get, such as values, a dependency or the cluster.
     ChartInput,
-    /// A deployed release fails to render.
+    /// A deployed release fails to render, or a chart has a syntax error.
     Render,
+    /// Some keys in a rendered template depend on an input that Covenant lacks. They are marked as unknown.
+    GuessedKeys,
+    /// It depends on such an input which Secrets a rendered template makes or uses.
+    GuessedSecrets,
 }
 
 impl ProblemKind {
@@ -56,7 +60,9 @@ impl ProblemKind {
             Self::Chart => &[Unknown::Chart],
             Self::Remote => &[Unknown::Objects],
             Self::NotRendered => &[Unknown::Templates],
-            Self::Dependency => &[],
+            Self::Dependency => &[Unknown::Dependency],
+            Self::GuessedKeys => &[],
+            Self::GuessedSecrets => &[Unknown::Secrets],
             Self::ChartInput => &[Unknown::File, Unknown::Fields],
             Self::Plugin => &[Unknown::Objects, Unknown::Fields],
             Self::Patch => &[Unknown::Fields],
@@ -87,7 +93,15 @@ impl ProblemKind {
 
     /// Whether a chart of the repository is not fully rendered.
     pub(crate) const fn is_of_chart(self) -> bool {
-        matches!(self, Self::NotRendered | Self::Dependency | Self::ChartInput | Self::Render)
+        matches!(
+            self,
+            Self::NotRendered
+                | Self::Dependency
+                | Self::ChartInput
+                | Self::Render
+                | Self::GuessedKeys
+                | Self::GuessedSecrets
+        )
     }
 
     /// Whether a kustomization with this problem counts as broken.
@@ -153,3 +167,7 @@ pub(super) const PATH_OUTSIDE: Message =
     Message::new("the path leads out of the repository and is not read", "");
 pub(super) const PATH_MISSING: Message =
     Message::new("the file or folder on this line does not exist", "fix the path, or remove the entry");
+pub(super) const NOT_CHECKED_OUT: Message = Message::new(
+    "the path on this line is not checked out",
+    "get it with git sparse-checkout add, or with git submodule update --init",
+);

@@ -57,6 +57,8 @@ pub struct Resource {
     pub node: Node,
     /// Whether the object is generated, and gets a hash suffix on its name at the end of the build.
     pub needs_hash: bool,
+    /// Whether a chart put the object outside its release's namespace. Since version 5.8, kustomize leaves it there.
+    pub keeps_namespace: bool,
     pub history: Rc<History>,
     pub repeated: Vec<RepeatedKey>,
     pub handling: Handling,
@@ -70,6 +72,7 @@ impl Resource {
         Self {
             node,
             needs_hash: false,
+            keeps_namespace: false,
             history: Rc::default(),
             repeated,
             handling: Handling::default(),
@@ -156,6 +159,18 @@ impl Resource {
         let path = ["metadata", "name"];
         self.remember_id();
         self.node = self.node.with_field(&path, self.node.nearest(path).with_text(name));
+    }
+
+    /// Turns annotations that are numbers or booleans into strings, as kustomize does with every object.
+    pub fn quote_annotations(&mut self) {
+        let path = ["metadata", "annotations"];
+        let quote = |value: &Node| {
+            if value.text().is_some() { None } else { Some(value.with_text(&value.scalar()?)) }
+        };
+        if let Some(quoted) = self.node.field(&path).and_then(|annotations| annotations.with_children(quote))
+        {
+            self.node = self.node.with_field(&path, quoted);
+        }
     }
 
     /// Formats the kind and name for a message, as in `Deployment web`.

@@ -10,7 +10,7 @@ use super::problem::Problem;
 use super::resource::Resource;
 use crate::cli::exit::Failure;
 use crate::cli::input::object::Object;
-use crate::rules::scan::handling::{Handling, Substitution};
+use crate::rules::scan::handling::{Handling, Installer, Substitution};
 use crate::rules::scan::roots::Deployer;
 use crate::rules::scan::unknown::Unknowns;
 
@@ -70,6 +70,7 @@ pub struct Root {
     /// The ids of the topmost roots that deploy this one. A topmost root that deploys others lists itself.
     pub(crate) entries: Vec<String>,
     pub(crate) deployers: BTreeSet<Deployer>,
+    pub(crate) installer: Installer,
     /// Whether a Flux Kustomization applies the objects.
     pub(super) is_applied_by_flux: bool,
     pub(super) lineage: Lineage,

@@ -8,10 +8,16 @@ use super::files::FileKind;
 use super::glob::Exclude;
 use super::graph::sources_first;
 use super::kustomize::{Builder, Kustomization};
-use super::paths::Found;
+use super::paths::{Found, Paths};
+use super::problem::{Problem, ProblemKind};
 use super::segments::{ancestors, below, file_name};
 use super::{chart, plain};
+use crate::api::Message;
 use crate::cli::input::source::has_manifest_ending;
+
+const HELMFILES: [&str; 4] = ["helmfile.yaml", "helmfile.yml", "helmfile.yaml.gotmpl", "helmfile.d"];
+const HELMFILE: Message =
+    Message::new("a helmfile is not followed", "scan its releases with helmfile template | covenant scan -");
 
 pub struct Survey {
     /// The kustomizations that no other kustomization includes. If some kustomizations are included only by each other, in a
@@ -34,6 +40,7 @@ pub fn survey(builder: &mut Builder<'_>, excludes: &[Exclude]) -> Survey {
             matching.map(|exclude| unused.remove(exclude.written.as_str())).count() == 0
         });
     }
+    report_helmfiles(&mut builder.loader.paths, excludes);
     let mut seen = HashSet::new();
     found.retain(|found| seen.insert((found.folder.clone(), found.file.clone())));
     // Templates are not loaded, so they do not count towards the limit.
@@ -63,6 +70,17 @@ pub fn survey(builder: &mut Builder<'_>, excludes: &[Exclude]) -> Survey {
     let charts = chart::top_level(&mut builder.loader, charts.map(|found| found.folder.clone()).collect());
     found.retain(|found| !named.contains(&found.file) && has_manifest_ending(found.file.as_ref()));
     Survey { tops, loose: found, charts, unused_excludes: unused.into_iter().map(str::to_owned).collect() }
+}
+
+/// Adds a problem for each helmfile that the walk has passed. Without one, a chart's defaults would pass for its releases.
+fn report_helmfiles(paths: &mut Paths<'_>, excludes: &[Exclude]) {
+    let is_excluded =
+        |path: &str| excludes.iter().any(|it| it.matches(path, file_name(path) == "helmfile.d"));
+    let helmfiles = paths.seen().filter(|path| HELMFILES.contains(&file_name(path)) && !is_excluded(path));
+    let places: Vec<_> = helmfiles.map(|path| paths.place(path, 1)).collect();
+    for place in places {
+        paths.problems.insert(Problem { kind: ProblemKind::Plugin, place, message: HELMFILE });
+    }
 }
 
 /// Returns the kustomizations in `all` that no other one includes, and the set of files that any kustomization refers to.

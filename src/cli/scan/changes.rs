@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
 
+use super::diff::Diff;
 use super::revision::Revision;
 use crate::cli::exit::Failure;
 use crate::cli::input::source::{KUSTOMIZATION_NAMES, has_manifest_ending};
@@ -31,6 +32,8 @@ const OTHER_TOOLS: [&str; 10] = [
 pub struct Changes {
     /// The added, edited and deleted files in the scanned folders.
     pub files: Vec<ChangedFile>,
+    /// Whether the revision has commits that `HEAD` lacks. What they added then seems removed.
+    pub has_diverged: bool,
     untracked: HashSet<PathBuf>,
     ignored: HashSet<PathBuf>,
 }
@@ -39,6 +42,7 @@ pub struct ChangedFile {
     pub path: String,
     pub is_deleted: bool,
     pub content: Content,
+    pub diff: Diff,
 }
 
 /// What a file probably holds, according to its path and text.
@@ -61,6 +65,7 @@ impl Changes {
             let what = format!("--base: git cannot list the changes in {}", location.top.display());
             return Err(Failure::new(what, "see what git status says there"));
         };
+        self.has_diverged |= revision.has_diverged(&location.top);
         let shown = |path: &String| PathBuf::from(location.display(path));
         self.untracked.extend(untracked.iter().map(shown));
         if let Some(checkout) = work_tree.checkout() {
@@ -74,9 +79,11 @@ impl Changes {
             }
             let is_deleted = new.is_none();
             let files: &dyn Files = if is_deleted { revision } else { work_tree };
-            let bytes = new.or(old).unwrap_or_default();
-            let content = content(files, Path::new(path), str::from_utf8(&bytes).unwrap_or_default());
-            self.files.push(ChangedFile { path: location.display(path), is_deleted, content });
+            let [old, new] =
+                [old, new].map(|bytes| String::from_utf8(bytes.unwrap_or_default()).unwrap_or_default());
+            let content = content(files, Path::new(path), if is_deleted { &old } else { &new });
+            let diff = Diff::new(&old, &new);
+            self.files.push(ChangedFile { path: location.display(path), is_deleted, content, diff });
         }
         Ok(())
     }

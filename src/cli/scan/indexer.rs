@@ -13,7 +13,7 @@ use crate::cli::report::{Entry, Finding};
 use crate::cli::secret;
 use crate::rules::facts::SecretFacts;
 use crate::rules::scan::collect::Facts;
-use crate::rules::scan::handling::Deployment;
+use crate::rules::scan::handling::{Deployment, Installer};
 use crate::rules::scan::makers::Maker;
 use crate::rules::scan::roots::Unlisted;
 use crate::rules::scan::{self, Estate, ObjectRef, SecretName, Settings, Use};
@@ -73,6 +73,11 @@ impl Indexer {
             }
             Item::Patch(..) | Item::Template(..) | Item::Other => self.skipped += 1,
         }
+    }
+
+    /// Says that `installer` applies the objects that are added from now on.
+    pub fn begin_installation(&mut self, installer: Installer) {
+        self.estate.facts.order.begin(self.last_id + 1, installer);
     }
 
     /// Assigns the next ID to `object`, and returns a reference to it.
@@ -157,7 +162,7 @@ impl Indexer {
 
     fn add_secret(&mut self, object: &Object, reference: &ObjectRef) {
         let errors = secret::errors(object);
-        if let Some(first) = object.repeated.first() {
+        if let Some(first) = object.repeated.iter().find(|key| !key.is_harmless) {
             let problem = repeated_keys(&object.repeated);
             self.report(object, vec![Finding::unreadable(first.line, &problem.summary, &problem.remedy)]);
         } else if !errors.is_empty() {

@@ -11,6 +11,7 @@ mod changes;
 mod cluster;
 mod collect;
 mod contracts;
+mod diff;
 mod indexer;
 mod kinds;
 mod markdown;

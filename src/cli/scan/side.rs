@@ -18,7 +18,7 @@ use crate::cli::repository::{self, Problem, ProblemKind, Repository};
 use crate::cli::secret;
 use crate::go::quote::visible;
 use crate::rules::finding::Severity;
-use crate::rules::scan::handling::Deployment;
+use crate::rules::scan::handling::{Deployment, Installer};
 use crate::rules::scan::roots::{Deployer, Inventory, Role, Root, Roots};
 use crate::rules::scan::unknown::Unknowns;
 use crate::rules::scan::{Estate, Settings};
@@ -40,6 +40,8 @@ pub struct Side {
     pub ignored: usize,
     /// The paths that a sparse checkout leaves out.
     pub outside_checkout: BTreeSet<String>,
+    /// The submodules that are not checked out.
+    pub empty_submodules: BTreeSet<String>,
     /// For the `--base` revision, how the work tree differs from it.
     pub changes: Changes,
 }
@@ -122,6 +124,7 @@ impl<'a> SideReader<'a> {
                     repository.require_within_limit()?;
                     self.side.ignored += ignored;
                     self.side.outside_checkout.extend(folder.outside_checkout());
+                    self.side.empty_submodules.extend(folder.empty_submodules());
                     if Folder::is_empty(&repository) {
                         self.indexer.add(input::empty_path(&folder.path));
                         self.side.entries.append(&mut self.indexer.entries);
@@ -172,6 +175,7 @@ impl<'a> SideReader<'a> {
         mut self,
         complete: impl FnOnce(&mut Indexer) -> Result<(), Failure>,
     ) -> Result<(Roots, Side), Failure> {
+        self.indexer.begin_installation(Installer::Unordered);
         complete(self.indexer)?;
         self.side.entries.append(&mut self.indexer.entries);
         let mut unknowns = Unknowns::default();
@@ -205,6 +209,7 @@ impl<'a> SideReader<'a> {
         self.side.roots.push(Built::new(id.clone(), &root, self.settings.is_complete));
         // Assume that `${NAME}` gets substituted. Flux or a deploy script may do that without any sign in the repository.
         self.open(true);
+        self.indexer.begin_installation(root.installer);
         let mut inventory = Inventory::default();
         root.variant_of.iter().for_each(|chart| inventory.insert_variant_of(chart));
         let mut unbuilt = None;
@@ -252,6 +257,7 @@ impl<'a> SideReader<'a> {
     fn files(&mut self, files: &[&Path]) -> Result<(), Failure> {
         let (mut input, mut inventory) = (Input::default(), Inventory::default());
         self.open(false);
+        self.indexer.begin_installation(Installer::Unknown);
         let has_roots = !self.roots.is_empty();
         for file in files {
             input.each(file, |item| {

@@ -58,8 +58,8 @@ closed_words! {
         NotReadable,
         /// The input has no Pod template, so no workload was checked. With --complete, this is an error.
         NoPodTemplate,
-        /// A Helm chart in the input is not rendered, or only in part: --helm is not given, the render fails, or a dependency or
-        /// some values are not in the repository.
+        /// A Helm chart in the input is not rendered, or only in part: --helm is not given, the render fails, or it depends on
+        /// the cluster or on something that is not in the repository.
         ChartNotRendered,
         /// A root, such as a kustomize overlay, cannot be built, so it is not scanned. With --base, this is an error if the
         /// change broke the build.
@@ -101,6 +101,13 @@ closed_words! {
         UsernameNotTaken,
         /// No source of a Flux Kustomization defines a variable that has no default, and one of its Secrets has a similar key.
         VariableNotDefined,
+        /// Helm or Argo CD waits for a workload before it applies the object that creates the workload's Secret, so a first
+        /// install cannot finish.
+        MakerTooLate,
+        /// A Secret is created by a hook that is deleted on success, but a workload needs it afterwards.
+        MakerDeleted,
+        /// The --base revision has commits that HEAD lacks, so the scan takes what they added as removed.
+        BaseNotAncestor,
     }
 }
 

@@ -1,4 +1,4 @@
-//! Describes how Flux treats an object when it applies it.
+//! Describes which tool applies an object, and how.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -15,6 +15,22 @@ pub(crate) struct Handling {
     pub(crate) lacks_decryption: bool,
     /// The Kustomization's `postBuild` takes a placeholder in a Tenant's `delivery.keys` for its own variable.
     pub(crate) loses_placeholders: bool,
+}
+
+/// The tool that applies a root. It decides what hooks and waves mean.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Installer {
+    /// Hooks and waves mean nothing, as in a Flux Kustomization.
+    #[default]
+    Unordered,
+    Helm,
+    ArgoCd,
+    /// Nothing deploys the chart. Helm is assumed, except for objects with annotations of Argo CD.
+    AnyForChart,
+    /// Nothing deploys the folder. Only annotations of Argo CD count.
+    AnyForFolder,
+    /// Like `AnyForChart`, for files from the command line. They may hold several releases.
+    Unknown,
 }
 
 /// How one manifest reaches the cluster.

@@ -14,6 +14,9 @@ use super::SecretName;
 /// The key that stands for all further keys of a Secret, such as those of a file that was not read.
 pub const UNLISTED_KEYS: &str = "${keys}";
 
+/// The key of a reference in a chart, if it depends on something that Helm did not get.
+pub const GUESSED_KEY: &str = "${key}";
+
 /// A text of which nothing is known. `what` tells it from other unknown texts.
 pub fn placeholder(what: &str) -> String {
     format!("${{{what}}}")
@@ -79,6 +82,11 @@ pub enum Unknown {
     Fields,
     /// The fields of the objects that were read, including their names and namespaces.
     Names,
+    /// The makers that a rendered chart may have besides, and the names of its Secrets. Their keys are not affected.
+    Secrets,
+    /// The objects of a chart's dependency. The Secrets that it probably makes are presumed, so this matters only if one
+    /// revision has the dependency and the other lacks it.
+    Dependency,
 }
 
 impl Unknown {
@@ -121,6 +129,11 @@ impl Unknowns {
         self.0.is_empty()
     }
 
+    /// Whether any entry matters within one revision.
+    pub(super) fn affect_findings(&self) -> bool {
+        self.0.iter().any(|(unknown, _)| *unknown != Unknown::Dependency)
+    }
+
     /// Whether any entry is of one of these kinds.
     pub(super) fn has(&self, kinds: &[Unknown]) -> bool {
         kinds.iter().any(|kind| self.0.range((*kind, 0)..=(*kind, u64::MAX)).next().is_some())
@@ -138,7 +151,7 @@ impl Unknowns {
 
     /// Whether the root may make a Secret although no maker was seen.
     pub(super) fn may_hide_makers(&self) -> bool {
-        self.has(&[Unknown::Objects, Unknown::Templates, Unknown::File, Unknown::Names])
+        self.has(&[Unknown::Objects, Unknown::Templates, Unknown::File, Unknown::Names, Unknown::Secrets])
     }
 }
 

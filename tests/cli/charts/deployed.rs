@@ -1,8 +1,6 @@
 //! Charts that Argo CD, Flux or kustomize name.
 
-use std::process::Command;
-
-use super::{HELMS, REMOTE_DEPENDENCY, Repository, application, external, pod, secret};
+use super::{REMOTE_DEPENDENCY, Repository, application, external, pod, secret};
 
 #[test]
 fn a_finding_points_at_the_values_file_and_names_the_release() {
@@ -97,7 +95,7 @@ spec:
 }
 
 /// A HelmRelease of the chart `web`. `chart` is added to `spec.chart.spec`, and `more` to `spec`.
-fn helm_release(name: &str, chart: &str, more: &str) -> String {
+pub fn helm_release(name: &str, chart: &str, more: &str) -> String {
     format!(
         "apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
@@ -188,11 +186,7 @@ fn dependencies_come_from_folders_and_archives() {
         .file(".gitignore", "charts/\n")
         .chart("../outside/cache", "")
         .file("../outside/cache/templates/secret.yaml", &secret("web-cache", "token: s3cr3t-one"));
-    let mut package = Command::new(HELMS[1].join("helm"));
-    package
-        .args(["package", "../outside/cache", "--destination=web/charts"])
-        .current_dir(repository.path(""));
-    assert!(package.output().unwrap().status.success());
+    repository.package("../outside/cache", "web/charts");
     assert_eq!(repository.scan(&[]).assert(1, &["error KeyNotMade web/values.yaml:1"]).note(), "");
     // The base revision has no archive, but the error is not new.
     repository.commit().scan(&["--base", "HEAD"]).assert(0, &[]);

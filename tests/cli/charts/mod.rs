@@ -3,8 +3,12 @@
 mod base;
 mod deployed;
 mod guards;
+mod guesses;
+mod order;
 mod process;
+mod property;
 mod sets;
+mod tools;
 mod undeployed;
 
 use std::path::{Path, PathBuf};
@@ -68,6 +72,22 @@ impl Repository {
     fn deploy(&self, helm: &str) -> &Self {
         self.file("apps/web.yaml", &application("web", helm))
             .file("apps/mail.yaml", &external("mail", "token"))
+    }
+
+    /// Like `deploy`, but with Flux. `more` is added to the HelmRelease's `spec`.
+    fn deploy_with_flux(&self, more: &str) -> &Self {
+        self.deploy("{}").file("apps/web.yaml", &deployed::helm_release("web", "", more))
+    }
+
+    /// Packages the chart in `folder` into the folder `destination`.
+    fn package(&self, folder: &str, destination: &str) -> &Self {
+        let mut helm = Command::new(HELMS[1].join("helm"));
+        let run = program::run(
+            helm.args(["package", folder, "--destination", destination]).current_dir(self.path("")),
+            "",
+        );
+        assert_eq!(run.code, 0, "{}", run.err);
+        self
     }
 
     fn git(&self, arguments: &[&str]) {

@@ -64,7 +64,7 @@ fn the_defaults_do_not_lend_a_secret_to_other_values() {
 }
 
 #[test]
-fn a_failed_render_is_always_a_note() {
+fn a_missing_value_is_always_a_note() {
     let repository = Repository::with_chart("required");
     repository.file("web/templates/secret.yaml", &secret("mail", "token: s3cr3t-one")).commit();
     repository
@@ -75,7 +75,7 @@ fn a_failed_render_is_always_a_note() {
         report
             .assert(0, &[])
             .assert_note("pod.yaml:11: the chart cannot be rendered: the chart requires a value");
-        report.assert_note("helm template release-name ./other");
+        report.assert_note("helm template release-name ./other").assert_note("ci/NAME-values.yaml");
     }
 }
 
@@ -120,4 +120,13 @@ fn two_charts_share_only_the_secrets_with_a_fixed_name() {
             .file("db/templates/secret.yaml", &secret(name, "admin: s3cr3t-one"));
         assert_eq!(repository.scan(&[]).findings(), findings);
     }
+}
+
+#[test]
+fn a_syntax_error_in_the_defaults_breaks_the_chart() {
+    let repository = Repository::with_chart("values-syntax");
+    repository.commit().file("web/values.yaml", "auth:\n  name: mail\n\tkey: token\n");
+    repository.scan(&[]).assert(0, &[]).assert_note("values.yaml:3: a tab");
+    repository.scan(&["--base", "HEAD"]).assert(1, &["error RootBroken web/values.yaml:3"]);
+    repository.scan(&["--complete"]).assert(2, &["error InputUnreadable web/values.yaml:3"]);
 }

@@ -39,6 +39,11 @@ fn findings() {
             page.block(&format!("Only `--server` reports it. {remedy}"));
             continue;
         }
+        // An example has only one commit.
+        if *reason == ScanReason::BaseNotAncestor {
+            page.block("Pass `--base \"$(git merge-base origin/main HEAD)\"`, or rebase your branch.");
+            continue;
+        }
         let example = read(format!("tests/cli/reference/examples/{reason}.diff"));
         let (severity, message) = run_example(*reason, &example);
         page.block(&format!("```diff\n{example}```\n\n```text\n{severity}: {message}\n```"));

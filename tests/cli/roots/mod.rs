@@ -16,6 +16,7 @@ mod hints;
 mod makers;
 mod property;
 mod scan;
+mod tools;
 mod unknown;
 
 use std::process::Command;

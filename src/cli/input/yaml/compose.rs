@@ -7,6 +7,7 @@ use std::sync::Arc;
 use granit_parser::{Event, Options, Parser, ScalarStyle, Span, StrInput, StructureStyle};
 use serde_json::Value;
 
+use super::lenient::corrected_document;
 use super::node::{Entry, Node, Origin};
 use super::problem::{self, RepeatedKey, Unreadable, line_of};
 use super::resolve::{self, Dialect};
@@ -37,41 +38,36 @@ pub(super) fn trees(
     dialect: Dialect,
     mut origin: impl FnMut() -> Option<Arc<Origin>>,
 ) -> impl Iterator<Item = Result<Tree, Unreadable>> {
-    let mut options = Options::default();
-    options.set_emit_comments(false);
-    let mut remaining = Some(Parser::new_from_str_with_options(text, options));
+    let mut remaining = Some(parser_of(text));
     let mut texts = HashSet::new();
     std::iter::from_fn(move || {
         let parser = remaining.as_mut()?;
         let origin = origin();
-        let root = loop {
-            match parser.next_event()? {
-                Ok((Event::DocumentStart(..), _)) => {
-                    let (anchors, repeated, texts) = (HashMap::new(), Vec::new(), &mut texts);
-                    break Composer {
-                        parser,
-                        text,
-                        first_line,
-                        dialect,
-                        origin,
-                        anchors,
-                        alias_weight: 0,
-                        repeated,
-                        texts,
-                    }
-                    .root();
-                }
-                Ok((Event::StreamEnd, _)) => return None,
-                Ok(_) => {}
-                Err(error) => break Err(Unreadable::scan(&error, text, first_line)),
-            }
-        };
+        let error =
+            match Composer::new(parser, text, first_line, dialect, origin.clone(), &mut texts).document()? {
+                Ok(tree) => return Some(Ok(tree)),
+                Err(error) => error,
+            };
         // Skip the rest of a broken document, up to the next `---`.
-        if root.is_err() && !matches!(parser.proceed_next_document(), Ok(true)) {
+        if !matches!(parser.proceed_next_document(), Ok(true)) {
             remaining = None;
         }
-        Some(root.map_err(|error| error.explained(text, first_line)))
+        let mut retried = None;
+        if [problem::QUOTES, problem::ADJACENT_COMMENT, problem::LONE_DASH].contains(&error.problem)
+            && let Some((offset, corrected)) = corrected_document(text, error.line.saturating_sub(first_line))
+        {
+            let parser = &mut parser_of(&corrected);
+            retried = Composer::new(parser, &corrected, first_line + offset, dialect, origin, &mut texts)
+                .document();
+        }
+        Some(retried.unwrap_or(Err(error)).map_err(|error| error.explained(text, first_line)))
     })
+}
+
+fn parser_of(text: &str) -> Parser<'_, StrInput<'_>> {
+    let mut options = Options::default();
+    options.set_emit_comments(false);
+    Parser::new_from_str_with_options(text, options)
 }
 
 /// Builds the node tree of one YAML document from parser events.
@@ -89,7 +85,41 @@ struct Composer<'p, 'a> {
     texts: &'p mut HashSet<Arc<str>>,
 }
 
-impl<'a> Composer<'_, 'a> {
+impl<'p, 'a> Composer<'p, 'a> {
+    fn new(
+        parser: &'p mut Parser<'a, StrInput<'a>>,
+        text: &'a str,
+        first_line: u32,
+        dialect: Dialect,
+        origin: Option<Arc<Origin>>,
+        texts: &'p mut HashSet<Arc<str>>,
+    ) -> Self {
+        Self {
+            parser,
+            text,
+            first_line,
+            dialect,
+            origin,
+            anchors: HashMap::new(),
+            alias_weight: 0,
+            repeated: Vec::new(),
+
+            texts,
+        }
+    }
+
+    /// Reads the next document. Returns `None` at the end of the text.
+    fn document(self) -> Option<Result<Tree, Unreadable>> {
+        loop {
+            match self.parser.next_event()? {
+                Ok((Event::DocumentStart(..), _)) => return Some(self.root()),
+                Ok((Event::StreamEnd, _)) => return None,
+                Ok(_) => {}
+                Err(error) => return Some(Err(Unreadable::scan(&error, self.text, self.first_line))),
+            }
+        }
+    }
+
     /// Reads the document whose start event was just consumed, through its end event.
     fn root(mut self) -> Result<Tree, Unreadable> {
         let first = self.next()?;
@@ -242,8 +272,14 @@ impl<'a> Composer<'_, 'a> {
             if let [((key, first), false), ((next, again), false)] = pair
                 && key == next
             {
+                let is_harmless = self.dialect == Dialect::Kubectl && first == again;
                 let is_type_field = depth == 0 && matches!(&**key, "apiVersion" | "kind");
-                self.repeated.push(RepeatedKey { first: first.line, line: again.line, is_type_field });
+                self.repeated.push(RepeatedKey {
+                    first: first.line,
+                    line: again.line,
+                    is_type_field,
+                    is_harmless,
+                });
             }
         }
         Ok(entries.into_iter().map(|(entry, _)| entry).collect())

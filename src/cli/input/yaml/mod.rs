@@ -6,6 +6,7 @@
 //! - A document may hold a Secret, so messages never quote it, and [`Document`] does not implement `Debug`.
 
 mod compose;
+mod lenient;
 mod node;
 mod problem;
 mod resolve;

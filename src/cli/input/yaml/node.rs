@@ -197,6 +197,11 @@ impl Node {
         }
     }
 
+    /// The items of a list, or the values of a map.
+    pub(crate) fn children(&self) -> impl Iterator<Item = &Self> {
+        self.items().iter().chain(self.entries().iter().map(|(_, value)| value))
+    }
+
     /// Looks up `key` if this node is a map.
     pub(crate) fn get(&self, key: &str) -> Option<&Self> {
         let entries = self.entries();
@@ -356,8 +361,7 @@ impl Node {
 
     /// Replaces each child for which `change` returns `Some`. Returns `None` if no child was replaced.
     pub(crate) fn with_children(&self, mut change: impl FnMut(&Self) -> Option<Self>) -> Option<Self> {
-        let children = self.items().iter().chain(self.entries().iter().map(|(_, value)| value));
-        let changed = children.enumerate().filter_map(|(index, child)| Some((index, change(child)?)));
+        let changed = self.children().enumerate().filter_map(|(index, child)| Some((index, change(child)?)));
         let mut changed = changed.collect::<Vec<_>>().into_iter().peekable();
         changed.peek()?;
         let mut pick = |index: usize, old: &Self| {

@@ -18,7 +18,13 @@ pub struct Unreadable {
 pub const SYNTAX: Message = Message::new("is not valid YAML or JSON here", "");
 pub const TAB: Message = Message::new("a tab is used where YAML requires spaces", "indent with spaces");
 pub const INDENTATION: Message = Message::new("the indentation does not match any line above", "");
-pub const QUOTES: Message = Message::new("a quoted string is not closed, or contains an invalid escape", "");
+pub const QUOTES: Message = Message::new(
+    "a quoted string is not closed, or contains an invalid escape",
+    "close it, and write a backslash as \\\\",
+);
+pub const ADJACENT_COMMENT: Message =
+    Message::new("a comment follows a value directly", "put a space before the #");
+pub const LONE_DASH: Message = Message::new("a dash stands alone in brackets or braces", "put it in quotes");
 pub const BRACKETS: Message = Message::new("a bracket, brace or comma is missing or misplaced", "");
 pub const COLON: Message = Message::new("a colon is missing or misplaced", "quote strings that contain one");
 /// The error for a missing space after a colon, as in `kind:Secret`.
@@ -84,6 +90,8 @@ pub struct RepeatedKey {
     pub line: u32,
     /// Whether the duplicate key is the top-level `apiVersion` or `kind`, which makes the document's type ambiguous.
     pub is_type_field: bool,
+    /// Whether both values are equal, and the tool that reads the file accepts that. kubectl does, and kustomize does not.
+    pub is_harmless: bool,
 }
 
 /// The error message for duplicate keys.
@@ -228,6 +236,8 @@ const fn problem_of(kind: &ErrorKind) -> Message {
         | K::InvalidMappingValueWhitespace
         | K::InvalidColonPlacement
         | K::MappingValueNotAllowed => COLON,
+        K::CommentNotSeparated => ADJACENT_COMMENT,
+        K::PlainScalarStartsWithDashFlowIndicator => LONE_DASH,
         K::BomInsideDocument => BYTE_ORDER_MARK,
         K::UnexpectedCharacter { .. } => CHARACTER,
         K::UndeclaredTagHandle

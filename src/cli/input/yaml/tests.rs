@@ -214,3 +214,16 @@ fn yaml_that_begins_like_json_is_read_with_a_warning() {
         assert_eq!(portability_warning(text).is_some(), is_warned, "{text:?}");
     }
 }
+
+#[test]
+fn what_only_go_accepts_is_read_and_keeps_its_lines() {
+    let text = "é: 'b'# c\n---\nd: [cat, -]\ne: \"it\\'s \\\\'\"# f\n---\ng: |\n  \"h\\'\"# [-]\ni: [-]\n---\nj: [-]\nk: \"\\q\"\n";
+    let expected = [
+        (1, Ok(json!({"é": "b"}))),
+        (2, Ok(json!({"d": ["cat", "-"], "e": "it's \\'"}))),
+        (3, Ok(json!({"g": "\"h\\'\"# [-]\n", "i": ["-"]}))),
+        (4, Err((11, problem::QUOTES))),
+    ];
+    assert_eq!(read(text), expected);
+    assert_eq!(one(&"- [-]\n".repeat(200)), Err(problem::LONE_DASH));
+}

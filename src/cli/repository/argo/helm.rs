@@ -37,6 +37,7 @@ pub fn release(reader: &Reader<'_, '_>, application: &Resource, source: &Node, f
         values: values(reader, application, &helm, Some(folder)),
         api_versions: helm.items_at(&["apiVersions"]).iter().filter_map(Node::scalar).collect(),
         kube_version: helm.get("kubeVersion").and_then(Node::scalar).filter(|version| !version.is_empty()),
+        is_generated: reader.is_generated,
         ..Release::default()
     }
 }

@@ -19,6 +19,7 @@ use super::kustomize::merge;
 use super::resource::Resource;
 use crate::cli::input::source::KUSTOMIZATION_NAMES;
 use crate::cli::input::yaml::Node;
+use crate::rules::scan::handling::Installer;
 
 const SPEC: &[&str] = &[
     "destination",
@@ -101,6 +102,7 @@ pub fn paths(application: &Resource) -> Vec<(Origin, String)> {
 /// Returns the Application with the values that the scan rules should see, if they differ.
 pub fn read(reader: &mut Reader<'_, '_>, application: &Resource) -> Option<Node> {
     let spec = application.node.get("spec")?;
+    reader.deployment.installer = Installer::ArgoCd;
     reader.skip_unknown(Some(spec), "spec", SPEC);
     let rewritten: Vec<_> =
         sources(spec).iter().map(|source| read_source(reader, application, source)).collect();

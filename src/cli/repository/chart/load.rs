@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use super::guard;
 use super::model::{Chart, Dependency, Source, VALUES};
 use super::values::merge;
+use super::{guard, version};
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::files::{FileKind, WorkTree};
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::paths::Paths;
 use crate::cli::repository::problem::{Problem, ProblemKind};
-use crate::cli::repository::segments::{file_name, join};
+use crate::cli::repository::segments::join;
 
 /// The limit on the files of a chart with its dependencies. Links and `file://` can multiply them.
 const MAX_FILES: usize = 20_000;
@@ -23,6 +23,7 @@ const CYCLE: Message =
     Message::new("charts depend on each other in a cycle, or more than 20 deep", "remove a dependency");
 /// The files that can declare dependencies. Charts for Helm 2 use the second.
 pub const DECLARATIONS: [&str; 2] = ["Chart.yaml", "requirements.yaml"];
+const LOCKS: [&str; 2] = ["Chart.lock", "requirements.lock"];
 
 pub fn is_chart(paths: &mut Paths<'_>, folder: &str) -> bool {
     matches!(guard::resolve(paths, folder, "Chart.yaml"), Ok((_, FileKind::File)))
@@ -105,26 +106,35 @@ fn list_files(paths: &mut Paths<'_>, top: &str) -> BTreeMap<String, String> {
     files
 }
 
-/// Finds each declared dependency at its `file://` address or in `charts`. Helm also renders whatever else is in `charts`.
+/// Finds each declared dependency in `charts` or at its `file://` address. Helm also renders whatever else is in `charts`.
 fn dependencies(loader: &mut Loader<'_>, chart: &Chart, depth: usize) -> Vec<Dependency> {
     let vendored = vendored(loader, &chart.folder, depth);
     let downloaded = downloaded(&loader.paths, &chart.folder);
+    let declared = entries(loader, chart, DECLARATIONS);
+    let locked = if downloaded.is_empty() { Vec::new() } else { entries(loader, chart, LOCKS) };
+    let committed = |entry: &Node| vendored.iter().find(|it| it.name == entry.text_at(&["name"]));
+    // Argo CD builds the dependencies only if one is missing. Until then, a committed archive wins over its source.
+    let is_built = declared.iter().any(|entry| committed(entry).is_none());
     let mut dependencies = Vec::new();
-    for declarations in DECLARATIONS {
-        for entry in document(loader, chart, declarations).items_at(&["dependencies"]) {
-            let name = entry.text_at(&["name"]);
-            let path = entry.text_at(&["repository"]).strip_prefix("file://");
-            let source = match path.map(|path| guard::resolve(&mut loader.paths, &chart.folder, path)) {
-                Some(Ok((folder, _))) if is_chart(&mut loader.paths, &folder) => {
+    for entry in &declared {
+        let path = entry.text_at(&["repository"]).strip_prefix("file://").filter(|_| is_built);
+        let source =
+            match (path.map(|path| guard::resolve(&mut loader.paths, &chart.folder, path)), committed(entry))
+            {
+                (Some(Ok((folder, _))), _) if is_chart(&mut loader.paths, &folder) => {
                     Source::Folder(nested_chart(loader, &folder, depth + 1))
                 }
+                (_, Some(dependency)) => dependency.source.clone(),
                 _ => {
-                    let found = vendored.iter().chain(&downloaded).find(|it| it.name == name);
-                    found.map_or(Source::Absent, |it| it.source.clone())
+                    let file = downloaded.iter().find(|file| version::is_archive_of(file, entry, &locked));
+                    file.cloned().map_or(Source::Absent, Source::Archive)
                 }
             };
-            dependencies.push(Dependency { name: name.to_owned(), entry: entry.clone(), source });
-        }
+        dependencies.push(Dependency {
+            name: entry.text_at(&["name"]).to_owned(),
+            entry: entry.clone(),
+            source,
+        });
     }
     for subchart in vendored {
         if dependencies.iter().all(|it| it.name != subchart.name) {
@@ -132,6 +142,10 @@ fn dependencies(loader: &mut Loader<'_>, chart: &Chart, depth: usize) -> Vec<Dep
         }
     }
     dependencies
+}
+
+fn entries(loader: &mut Loader<'_>, chart: &Chart, files: [&str; 2]) -> Vec<Node> {
+    files.iter().flat_map(|file| document(loader, chart, file).items_at(&["dependencies"]).to_vec()).collect()
 }
 
 /// Lists the subcharts that the repository has in a chart's `charts` folder.
@@ -156,8 +170,8 @@ fn vendored(loader: &mut Loader<'_>, chart: &str, depth: usize) -> Vec<Dependenc
 }
 
 /// Lists the archives that `helm dependency build` has put into `charts`, and that Git ignores. They are on disk only, so
-/// the base revision uses them too. Otherwise, all their objects would seem new.
-fn downloaded(paths: &Paths<'_>, chart: &str) -> Vec<Dependency> {
+/// the base revision uses them too, if it declares the same version.
+fn downloaded(paths: &Paths<'_>, chart: &str) -> Vec<String> {
     let disk = WorkTree::unfiltered(paths.location);
     let mut on_disk = Paths::new(&disk, paths.location);
     let folder = join(chart, "charts");
@@ -166,38 +180,10 @@ fn downloaded(paths: &Paths<'_>, chart: &str) -> Vec<Dependency> {
         return Vec::new();
     }
     let files = on_disk.list(&folder).into_iter().filter(|(_, kind)| *kind == FileKind::File);
-    let ignored = files.map(|(name, _)| join(&folder, &name)).filter(|file| paths.files.is_ignored(file));
-    ignored.filter_map(archive).collect()
+    files.map(|(name, _)| join(&folder, &name)).filter(|file| paths.files.is_ignored(file)).collect()
 }
 
 fn archive(file: String) -> Option<Dependency> {
-    let name = without_version(file_name(&file).strip_suffix(".tgz")?).to_owned();
+    let name = version::of_archive(&file)?.0.to_owned();
     Some(Dependency { name, entry: Node::default(), source: Source::Archive(file) })
-}
-
-/// Cuts the version from an archive's name, such as `cert-manager-v1.2.3-rc.1`.
-fn without_version(stem: &str) -> &str {
-    let is_version = |text: &str| {
-        text.trim_start_matches('v').split_once('.').is_some_and(|(major, _)| major.parse::<u64>().is_ok())
-    };
-    let mut splits =
-        stem.match_indices('-').filter_map(|(at, _)| Some((stem.get(..at)?, stem.get(at + 1..)?)));
-    splits.find(|(_, rest)| is_version(rest)).map_or(stem, |(name, _)| name)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_archive_is_named_after_its_chart() {
-        for (stem, name) in [
-            ("redis-1.2.3", "redis"),
-            ("cert-manager-v1.2.3-rc.1", "cert-manager"),
-            ("s3-2-sync-0.1.0-4.5", "s3-2-sync"),
-            ("redis", "redis"),
-        ] {
-            assert_eq!(without_version(stem), name);
-        }
-    }
 }

@@ -7,25 +7,34 @@
 //! |---|---|
 //! | `release`, `undeployed` | describes a release; makes up the releases of a chart that nothing deploys |
 //! | `guard`, `copy` | decides which files Helm may see; collects them |
-//! | `model`, `load`, `state` | lists a chart's files and dependencies, once for each chart |
+//! | `model`, `load`, `version`, `state` | lists a chart's files and dependencies, once for each chart |
 //! | `values`, `set` | merges values as Helm does |
+//! | `prepared`, `stand_ins`, `capabilities` | turns a release into a call of Helm |
 //! | `render`, `output`, `lines` | renders releases; parses the output; finds the line that each field comes from |
+//! | `guess`, `failure` | finds what rests on an input that Covenant lacks; describes a failed render |
 //! | `unrendered` | reads a release, or a dependency that is not in the repository, without Helm |
 
+mod capabilities;
 mod copy;
+mod failure;
 mod guard;
+mod guess;
 mod lines;
 mod load;
 mod model;
 mod output;
+mod prepared;
 mod release;
 mod render;
 mod set;
+mod stand_ins;
 pub mod state;
 mod undeployed;
 mod unrendered;
 mod values;
+mod version;
 
+pub use capabilities::assumed_apis;
 pub use load::is_chart;
 pub use release::{DEFAULTS, Release, Values};
 pub use render::{build, prefetch};

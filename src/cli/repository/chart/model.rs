@@ -40,7 +40,7 @@ pub enum Source {
     Folder(Rc<Chart>),
     /// Holds the path of the archive.
     Archive(String),
-    /// The dependency is not in the repository.
+    /// The dependency is not in the repository, and was not downloaded in the declared version.
     Absent,
 }
 
@@ -94,6 +94,28 @@ impl Chart {
         charts
     }
 
+    /// Like [`with_subcharts`](Self::with_subcharts), but only those that `values` enable, each with the path of its values.
+    pub fn enabled_charts(&self, values: &Node) -> Vec<(&Self, Vec<&str>)> {
+        let mut charts = Vec::new();
+        let mut pending = vec![(self, Vec::new())];
+        while let Some((chart, path)) = pending.pop() {
+            for dependency in chart.enabled_dependencies(values, &path) {
+                if let Source::Folder(subchart) = &dependency.source {
+                    pending.push((subchart, [path.as_slice(), &[dependency.key()]].concat()));
+                }
+            }
+            charts.push((chart, path));
+        }
+        charts
+    }
+
+    /// The direct dependencies that a release's `values` enable. `path` leads to the values of this chart.
+    pub fn enabled_dependencies(&self, values: &Node, path: &[&str]) -> Vec<&Dependency> {
+        let tags = values.get("tags").cloned().unwrap_or_default();
+        let own = values.field(path).cloned().unwrap_or_default();
+        self.dependencies.iter().filter(|it| it.is_enabled(&own, &tags)).collect()
+    }
+
     /// The dependencies that are archives, at any depth.
     pub fn archives(&self) -> impl Iterator<Item = &String> {
         let dependencies = self.with_subcharts().into_iter().flat_map(|chart| &chart.dependencies);
@@ -127,7 +149,7 @@ impl Dependency {
     }
 
     /// Evaluates `condition` and `tags`. `values` are those of the parent chart, and `tags` is the release's `tags` value.
-    pub fn is_enabled(&self, values: &Node, tags: &Node) -> bool {
+    fn is_enabled(&self, values: &Node, tags: &Node) -> bool {
         let flag = |node: Option<&Node>| node?.to_value().as_bool();
         let mut paths = self.entry.text_at(&["condition"]).split(',');
         if let Some(condition) =

@@ -4,62 +4,27 @@ use std::collections::BTreeMap;
 
 use super::lines::{Lines, Template};
 use super::model::Chart;
-use super::release::Release;
+use super::stand_ins::StandIns;
 use crate::api::Message;
 use crate::cli::input::object::{self, Part};
 use crate::cli::input::yaml::{self, Node, Tree};
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::problem::{Problem, ProblemKind};
-use crate::cli::repository::resource::Resource;
 use crate::cli::repository::segments::join;
-use crate::rules::scan::unknown::is_unknown;
 
 /// What Helm prints before each document, followed by the template's path.
 const HEADER: &str = "---\n# Source: ";
 const NO_MANIFEST: Message =
     Message::new("the template's output is not a valid manifest", "check it with helm lint");
-const UNKNOWN_NAME: &str = "unknown-release-name";
-const UNKNOWN_NAMESPACE: &str = "unknown-release-namespace";
 
-/// The name and namespace that Helm gets. A text with a placeholder, such as `{{cluster}}-web`, is valid for neither. Helm
-/// gets a stand-in for it, and the text is put back afterwards.
-pub struct StandIns {
-    name: String,
-    namespace: Option<String>,
-}
-
-impl StandIns {
-    pub fn new(release: &Release) -> Self {
-        Self { name: release.name.clone(), namespace: release.namespace.as_ref().and_then(Node::scalar) }
-    }
-
-    pub fn name(&self) -> &str {
-        if is_unknown(&self.name) { UNKNOWN_NAME } else { &self.name }
-    }
-
-    pub fn namespace(&self) -> Option<&str> {
-        self.namespace.as_deref().map(|it| if is_unknown(it) { UNKNOWN_NAMESPACE } else { it })
-    }
-
-    /// Returns `None` if `node` has no stand-in.
-    fn restore(&self, node: &Node) -> Option<Node> {
-        let Some(text) = node.text() else { return node.with_children(|child| self.restore(child)) };
-        if !text.contains(UNKNOWN_NAME) {
-            return None;
-        }
-        let text = text.replace(UNKNOWN_NAMESPACE, self.namespace.as_deref().unwrap_or_default());
-        Some(node.with_text(&text.replace(UNKNOWN_NAME, &self.name)))
-    }
-}
-
-/// Parses the output of `helm template`. `values` includes the chart's defaults.
+/// Parses the output of `helm template` into the objects of each template. `values` includes the chart's defaults.
 pub fn objects(
     loader: &mut Loader<'_>,
     text: &str,
     chart: &Chart,
     values: &Node,
     stand_ins: &StandIns,
-) -> Result<Vec<Resource>, Problem> {
+) -> Result<BTreeMap<String, Vec<Node>>, Problem> {
     let metadata = join(&chart.folder, "Chart.yaml");
     loader.keep(&metadata, text.len()).map_err(|it| Problem { kind: ProblemKind::ChartInput, ..it })?;
     let mut documents: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
@@ -72,14 +37,15 @@ pub fn objects(
         |file| Template::new(loader.paths.location.display(file), loader.text(file).unwrap_or_default());
     let helpers: Vec<_> = chart.with_subcharts().into_iter().flat_map(Chart::helpers).map(read).collect();
     let lines = Lines::new(&helpers, values);
-    let mut objects = Vec::new();
+    let mut objects = BTreeMap::new();
     for (file, documents) in documents {
         let template = read(file);
         let lines = lines.with_template(&template);
-        for node in parse(&documents, &template.start)? {
-            let node = lines.locate_object(&stand_ins.restore(&node).unwrap_or(node));
-            objects.push(Resource::generated(node));
-        }
+        let nodes = parse(&documents, &template.start)?.into_iter();
+        objects.insert(
+            file.to_owned(),
+            nodes.map(|node| lines.locate_object(&stand_ins.restore(node))).collect(),
+        );
     }
     Ok(objects)
 }

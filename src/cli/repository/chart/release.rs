@@ -22,6 +22,10 @@ pub struct Release {
     pub replaces_defaults: bool,
     pub api_versions: Vec<String>,
     pub kube_version: Option<String>,
+    /// Whether Helm has a connection to the cluster, so that `lookup` works. Under Argo CD and kustomize it has none.
+    pub can_look_up: bool,
+    /// Whether an ApplicationSet generates the release. It replaces each `{{…}}` in the values before Helm runs.
+    pub is_generated: bool,
     /// Set only if nothing deploys the chart: `defaults`, or the path of a values file in the chart.
     pub variant: Option<String>,
 }
@@ -46,8 +50,9 @@ impl Release {
     pub fn settings(&self) -> String {
         let values: Vec<Value> = self.values.iter().map(Values::settings).collect();
         let namespace = self.namespace.as_ref().map(Node::to_value);
-        let Self { name, replaces_defaults, api_versions, kube_version, variant, .. } = self;
-        json!([name, namespace, values, replaces_defaults, api_versions, kube_version, variant]).to_string()
+        let Self { name, api_versions, kube_version, variant, .. } = self;
+        let flags = [self.replaces_defaults, self.can_look_up, self.is_generated];
+        json!([name, namespace, values, flags, api_versions, kube_version, variant]).to_string()
     }
 }
 

@@ -56,6 +56,7 @@ pub fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
         name: DEFAULT_RELEASE.to_owned(),
         // A bootstrap chart may name this one, but with an environment that comes from outside the repository.
         namespace: loader.charts.used.get(folder).cloned().flatten(),
+        can_look_up: true,
         variant: Some(DEFAULTS.to_owned()),
         ..Release::default()
     };

@@ -21,19 +21,25 @@ pub struct Absent<'a> {
     path: Vec<&'a str>,
 }
 
+impl<'a> Absent<'a> {
+    /// The paths of the values for which the dependency may have defaults, including those that its parent imports.
+    pub fn paths_of_defaults(&self) -> Vec<Vec<&'a str>> {
+        let parent = self.path.split_last().map(|(_, parent)| parent).unwrap_or_default();
+        let imports = self.dependency.entry.items_at(&["import-values"]).iter().map(|import| {
+            let target = import.text_at(&["parent"]).split('.').filter(|key| !key.is_empty());
+            parent.iter().copied().chain(target).collect()
+        });
+        imports.chain([self.path.clone()]).collect()
+    }
+}
+
 /// Finds the enabled dependencies that are not in the repository, at any depth. `values` includes the chart's defaults.
 pub fn absent_dependencies<'a>(chart: &'a Chart, values: &Node) -> Vec<Absent<'a>> {
-    let tags = values.get("tags").cloned().unwrap_or_default();
     let mut absent = Vec::new();
-    let mut pending = vec![(chart, Vec::new())];
-    while let Some((chart, path)) = pending.pop() {
-        let own = values.field(&path).cloned().unwrap_or_default();
-        for dependency in chart.dependencies.iter().filter(|it| it.is_enabled(&own, &tags)) {
-            let path = [path.as_slice(), &[dependency.key()]].concat();
-            match &dependency.source {
-                Source::Folder(subchart) => pending.push((subchart, path)),
-                Source::Archive(_) => {}
-                Source::Absent => absent.push(Absent { dependency, path }),
+    for (chart, path) in chart.enabled_charts(values) {
+        for dependency in chart.enabled_dependencies(values, &path) {
+            if matches!(dependency.source, Source::Absent) {
+                absent.push(Absent { dependency, path: [path.as_slice(), &[dependency.key()]].concat() });
             }
         }
     }

@@ -25,11 +25,13 @@ pub struct Overrides {
     pub files: Vec<String>,
     /// Of kind `Render` if the deploying tool would fail too, and of kind `ChartInput` if only Covenant lacks the values.
     pub problems: Vec<Problem>,
+    /// The values that were set by name.
+    parameters: Vec<(String, Node)>,
 }
 
 /// Merges the values of a chart that is not in the repository. Values that cannot be read are a skipped step of `build`.
 pub fn merged_values(loader: &mut Loader<'_>, sources: &[Values], build: &mut Build) -> Node {
-    let Overrides { values, problems, files } = overrides(loader, sources);
+    let Overrides { values, problems, files, .. } = overrides(loader, sources);
     build
         .problems
         .extend(problems.into_iter().map(|problem| Problem { kind: ProblemKind::Chart, ..problem }));
@@ -41,7 +43,7 @@ pub fn merged_values(loader: &mut Loader<'_>, sources: &[Values], build: &mut Bu
 
 pub fn overrides(loader: &mut Loader<'_>, sources: &[Values]) -> Overrides {
     let values = Node::default().with_entries([]);
-    let mut overrides = Overrides { values, files: Vec::new(), problems: Vec::new() };
+    let mut overrides = Overrides { values, files: Vec::new(), problems: Vec::new(), parameters: Vec::new() };
     for source in sources {
         if let Err(problem) = overrides.add(loader, source) {
             overrides.problems.push(problem);
@@ -51,6 +53,17 @@ pub fn overrides(loader: &mut Loader<'_>, sources: &[Values]) -> Overrides {
 }
 
 impl Overrides {
+    /// The parameters that are integers, unless a later source overrides them.
+    pub fn integers(&self) -> Vec<(String, i64)> {
+        let integer = |(name, value): &(String, Node)| {
+            let number = value.to_value().as_i64()?;
+            let is_in_effect = set::apply(&self.values, name, value.clone())? == self.values;
+            // Helm would split the name at these characters.
+            (is_in_effect && !name.contains([',', '='])).then(|| (name.clone(), number))
+        };
+        self.parameters.iter().filter_map(integer).collect()
+    }
+
     fn add(&mut self, loader: &mut Loader<'_>, source: &Values) -> Result<(), Problem> {
         match source {
             Values::File { folder, path, is_optional } => match find(loader, folder, path) {
@@ -96,7 +109,8 @@ impl Overrides {
 
     fn set(&mut self, name: &str, value: Node) -> Result<(), Problem> {
         let problem = Problem::at(ProblemKind::Render, &value, NO_NAME);
-        self.values = set::apply(&self.values, name, value).ok_or(problem)?;
+        self.values = set::apply(&self.values, name, value.clone()).ok_or(problem)?;
+        self.parameters.push((name.to_owned(), value));
         Ok(())
     }
 }

@@ -32,6 +32,7 @@ impl Deployment {
         }
         let mut output = all.unwrap_or_default();
         output.is_applied_by_flux = self.sources.iter().any(|it| matches!(it.method, Method::Flux { .. }));
+        output.installer = Some(self.installer);
         let build = &mut output.build;
         build.problems.extend(self.skipped.iter().cloned());
         // Flux and Argo CD have only what is in Git, unless a plugin provides more.
@@ -62,7 +63,9 @@ impl Source {
     /// Returns `None` if the folder has no kustomization.
     fn build_kustomization(&self, builder: &mut Builder<'_>, edits: &Node) -> Option<Output> {
         let kustomization = builder.kustomization(&self.folder)?;
-        let build = if edits.entries().is_empty() {
+        // Flux adds a field to an empty kustomization, so that kustomize accepts it.
+        let is_filled = kustomization.is_empty() && matches!(self.method, Method::Flux { .. });
+        let build = if edits.entries().is_empty() && !is_filled {
             Build::clone(&builder.build(&kustomization))
         } else {
             builder.build_on(Build::default(), &kustomization.edited(edits))
@@ -104,6 +107,7 @@ impl Source {
             build.stop(stop);
         }
         if bases.is_empty() && edits.entries().is_empty() {
+            build.resources.iter_mut().for_each(Resource::quote_annotations);
             return Output { build, ..plain };
         }
         let generated =

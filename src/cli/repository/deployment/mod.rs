@@ -18,7 +18,7 @@ mod variables;
 
 pub use directory::Directory;
 pub use lookup::{describe, sibling, stated};
-pub use origins::{Origin, Origins};
+pub use origins::{Located, Origin, Origins};
 pub use output::Output;
 pub use reader::Reader;
 pub use source::{Deployment, Method, Source};

@@ -6,6 +6,7 @@ use crate::cli::input::yaml::Node;
 use crate::cli::repository::kustomize::{Build, Builder, finish};
 use crate::cli::repository::plain::{self, Plain};
 use crate::cli::repository::problem::Problem;
+use crate::rules::scan::handling::Installer;
 
 /// The result of building a folder.
 #[derive(Default)]
@@ -22,6 +23,8 @@ pub struct Output {
     pub is_kustomized: bool,
     /// Whether a Flux Kustomization applies the objects.
     pub is_applied_by_flux: bool,
+    /// `None` if nothing deploys the objects.
+    pub installer: Option<Installer>,
     /// Maps each generated name with a hash suffix to the name without the suffix.
     pub hashed_names: BTreeMap<String, String>,
 }

@@ -9,7 +9,7 @@ use crate::cli::repository::chart::{self, Values};
 use crate::cli::repository::files::FileKind;
 use crate::cli::repository::kustomize::Build;
 use crate::cli::repository::loader::Loader;
-use crate::cli::repository::problem::{Problem, ProblemKind};
+use crate::cli::repository::problem::{NOT_CHECKED_OUT, Problem, ProblemKind};
 
 const OTHER_REPOSITORY: Message = Message::new("this path is not in the repository, or is not known yet", "");
 
@@ -19,6 +19,8 @@ pub struct Reader<'r, 'a> {
     pub origins: &'r Origins,
     /// The build that the deployer is part of.
     pub holder: &'r mut Build,
+    /// Whether an ApplicationSet generates the deployer.
+    pub is_generated: bool,
     pub deployment: Deployment,
 }
 
@@ -27,6 +29,9 @@ impl Reader<'_, '_> {
     pub fn folder(&mut self, origin: &Origin, path: &str, node: &Node) -> Option<String> {
         match self.origins.locate(&mut self.loader.paths, origin, path) {
             Located::Found(folder, FileKind::Folder) => return Some(folder),
+            Located::Missing(folder) if self.loader.paths.files.is_outside_checkout(&folder) => {
+                self.deployment.unfollowed.insert(Problem::at(ProblemKind::Encrypted, node, NOT_CHECKED_OUT));
+            }
             // A field that was not followed may change the path, or drop the whole deployer.
             Located::Found(folder, _) | Located::Missing(folder) if self.deployment.skipped.is_empty() => {
                 self.deployment.sources.push(Source::new(node, folder, Method::Missing));

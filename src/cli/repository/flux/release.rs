@@ -1,6 +1,7 @@
 //! Reads a Flux HelmRelease: its chart, if that is in this repository, and its values.
 
 use std::fmt::Write as _;
+use std::path::Path;
 
 use sha2::{Digest as _, Sha256};
 
@@ -8,8 +9,10 @@ use super::source_path::within_source;
 use crate::cli::helm::MAX_RELEASE_NAME;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::chart::{self, Release, Values};
-use crate::cli::repository::deployment::{Method, Reader, Source, fields, sibling, stated};
+use crate::cli::repository::deployment::{Located, Method, Reader, Source, fields, sibling, stated};
+use crate::cli::repository::files::FileKind;
 use crate::cli::repository::resource::Resource;
+use crate::rules::scan::handling::Installer;
 use crate::rules::scan::unknown::is_unknown;
 
 const SPEC: &[&str] = &[
@@ -62,8 +65,16 @@ pub fn chart_in_git(spec: &Node) -> Option<(&Node, &Node)> {
 /// Returns the HelmRelease with the values that the scan rules should see, if they differ.
 pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Option<Node> {
     let folder = chart_in_git(spec).and_then(|(reference, path)| {
-        let folder = reader.folder(&reader.origins.of_reference(reference), &within_source(path), path)?;
-        Some((path, folder))
+        let origin = reader.origins.of_reference(reference);
+        let written = within_source(path);
+        if let Located::Found(_, FileKind::File) =
+            reader.origins.locate(&mut reader.loader.paths, &origin, &written)
+            && Path::new(&written).extension().is_some_and(|ending| ending == "tgz" || ending == "gz")
+        {
+            reader.deployment.unfollowed.insert(fields::not_followed(path, "a packaged chart"));
+            return None;
+        }
+        Some((path, reader.folder(&origin, &written, path)?))
     });
     reader.skip_unknown(Some(spec), "spec", SPEC);
     reader.skip_unknown(spec.field(&["chart", "spec"]), "spec.chart.spec", CHART);
@@ -98,8 +109,12 @@ pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Opti
         namespace: namespace.cloned(),
         values: files.iter().map(file).chain(values).collect(),
         replaces_defaults: !files.is_empty(),
+        can_look_up: true,
         ..Release::default()
     };
+    if !spec.field(&["install", "disableHooks"]).is_some_and(Node::is_true) {
+        reader.deployment.installer = Installer::Helm;
+    }
     let common_metadata = spec.get("commonMetadata").cloned().unwrap_or_default();
     reader
         .deployment

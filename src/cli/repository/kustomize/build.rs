@@ -74,6 +74,8 @@ pub struct Build {
     /// The files of generators that are missing, and that Git ignores. The build continues without their content, because
     /// the person who applies it has them.
     pub kept_out: BTreeSet<Problem>,
+    /// Whether a chart was rendered for the namespace of whichever kustomization includes this one.
+    pub inherits_namespace: bool,
 }
 
 impl Build {
@@ -124,6 +126,7 @@ impl Build {
         self.files.extend(base.files.iter().cloned());
         self.problems.extend(base.problems.iter().cloned());
         self.fields.extend(base.fields.iter().cloned());
+        self.inherits_namespace |= base.inherits_namespace;
         self.hash_input(base.inputs);
         self.append(base.resources.iter().cloned(), entry)
     }

@@ -67,6 +67,8 @@ impl Builder<'_> {
             let paths = &mut self.loader.paths;
             releases.extend(charts(kustomization).filter_map(|chart| release(paths, kustomization, chart)));
         }
+        // The namespace of the others is known only during the build.
+        releases.retain(|release| release.namespace.is_some());
         chart::prefetch(&mut self.loader, &releases);
     }
 
@@ -76,10 +78,18 @@ impl Builder<'_> {
         kustomization: &Kustomization,
         entry: &Node,
     ) -> Result<(), Stop> {
-        let Some(release) = release(&mut self.loader.paths, kustomization, entry) else {
+        let Some(mut release) = release(&mut self.loader.paths, kustomization, entry) else {
             return self.add_remote_chart(build, &kustomization.folder, entry);
         };
+        if release.namespace.is_none() {
+            release.namespace.clone_from(&self.namespace);
+            build.inherits_namespace = true;
+        }
+        let namespace = release.namespace.as_ref().and_then(Node::scalar).unwrap_or_default();
         for mut rendered in chart::build(&mut self.loader, &[release]) {
+            for object in &mut rendered.resources {
+                object.keeps_namespace = !object.namespace().is_empty() && object.namespace() != namespace;
+            }
             if entry.get("skipHooks").is_some_and(Node::is_true) {
                 rendered
                     .resources

@@ -31,7 +31,7 @@ pub use names::finish;
 use super::files::FileKind;
 use super::loader::{Loader, Parsed};
 use super::paths::Unresolved;
-use super::problem::{PATH_MISSING, PATH_OUTSIDE, Problem, ProblemKind};
+use super::problem::{NOT_CHECKED_OUT, PATH_MISSING, PATH_OUTSIDE, Problem, ProblemKind};
 use super::segments::joined_lexically;
 use crate::api::Message;
 use crate::cli::input::object::Place;
@@ -45,14 +45,14 @@ const TOO_DEEP: Message =
 const COMPONENT_STEPS: usize = 1_000;
 
 const REMOTE: Message = Message::new("a remote base or file is not fetched", "");
-const SPARSE: Message =
-    Message::new("the sparse checkout lacks the path on this line", "add it with git sparse-checkout add");
 const CYCLE: Message =
     Message::new("kustomizations include each other in a cycle", "remove one of the entries");
 const NO_KUSTOMIZATION: Message =
     Message::new("the folder on this line has no kustomization.yaml", "add one, or list its files");
 const EMPTY: Message =
     Message::new("the kustomization in the folder on this line is empty", "remove the entry");
+const NO_FIELDS: Message =
+    Message::new("the kustomization is empty", "list its resources, or write resources: []");
 const NO_FILE: Message = Message::new("the path on this line is not a file", "name a file");
 const NO_PATH: Message = Message::new("this entry must be a path", "");
 const NO_COMPONENT: Message =
@@ -66,7 +66,10 @@ const OPENAPI: Message = Message::new("a custom OpenAPI schema is not used for p
 pub struct Builder<'a> {
     pub loader: Loader<'a>,
     kustomizations: HashMap<String, Option<Rc<Kustomization>>>,
-    built: HashMap<String, Rc<Build>>,
+    /// The builds by their folder, and by the namespace that they inherit if that matters to them.
+    built: HashMap<(String, Option<String>), Rc<Build>>,
+    /// The `namespace` of the innermost kustomization in `stack` that has one. Kustomize passes it to Helm.
+    namespace: Option<Node>,
     /// The folders that are being built, outermost first.
     stack: Vec<String>,
     patterns: select::Patterns,
@@ -75,7 +78,14 @@ pub struct Builder<'a> {
 impl<'a> Builder<'a> {
     pub fn new(loader: Loader<'a>) -> Self {
         let (kustomizations, built) = (HashMap::new(), HashMap::new());
-        Self { loader, kustomizations, built, stack: Vec::new(), patterns: select::Patterns::default() }
+        Self {
+            loader,
+            kustomizations,
+            built,
+            namespace: None,
+            stack: Vec::new(),
+            patterns: select::Patterns::default(),
+        }
     }
 
     /// Loads and caches the kustomization of a folder. Returns `None` if the folder has none.
@@ -96,13 +106,21 @@ impl<'a> Builder<'a> {
         kustomization
     }
 
-    /// Builds a kustomization, and caches the result by folder. [`finish`] adds hash suffixes and updates references later.
+    /// Builds a kustomization, and caches the result. [`finish`] adds hash suffixes and updates references later.
     pub fn build(&mut self, kustomization: &Kustomization) -> Rc<Build> {
-        if let Some(built) = self.built.get(&kustomization.folder) {
+        let shared = (kustomization.folder.clone(), None);
+        let namespace = self.namespace.as_ref().and_then(Node::scalar).unwrap_or_default();
+        let for_namespace = (kustomization.folder.clone(), Some(namespace));
+        if let Some(built) = self.built.get(&shared).or_else(|| self.built.get(&for_namespace)) {
             return Rc::clone(built);
         }
-        let build = Rc::new(self.build_on(Build::default(), kustomization));
-        self.built.insert(kustomization.folder.clone(), Rc::clone(&build));
+        let mut build = self.build_on(Build::default(), kustomization);
+        if kustomization.is_empty() {
+            let place = self.loader.paths.place(&kustomization.file, 1);
+            build.problems.insert(Problem { kind: ProblemKind::Invalid, place, message: NO_FIELDS });
+        }
+        let build = Rc::new(build);
+        self.built.insert(if build.inherits_namespace { for_namespace } else { shared }, Rc::clone(&build));
         build
     }
 
@@ -116,7 +134,10 @@ impl<'a> Builder<'a> {
 
     fn run(&mut self, build: &mut Build, kustomization: &Kustomization) -> Result<(), Stop> {
         self.stack.push(kustomization.folder.clone());
+        let outer = self.namespace.clone();
+        self.namespace = kustomization.fields.get("namespace").or(outer.as_ref()).cloned();
         let result = self.steps(build, kustomization);
+        self.namespace = outer;
         self.stack.pop();
         result
     }
@@ -238,7 +259,9 @@ impl<'a> Builder<'a> {
                     return Some((found, kind));
                 }
                 Err(_) if is_remote(&path) => (ProblemKind::Remote, REMOTE),
-                Err(_) if self.is_outside_checkout(folder, &path) => (ProblemKind::Encrypted, SPARSE),
+                Err(_) if self.is_outside_checkout(folder, &path) => {
+                    (ProblemKind::Encrypted, NOT_CHECKED_OUT)
+                }
                 Err(Unresolved::Missing) => (ProblemKind::Missing, PATH_MISSING),
                 Err(Unresolved::Outside) => (ProblemKind::Outside, PATH_OUTSIDE),
             },

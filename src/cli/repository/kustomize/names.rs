@@ -68,6 +68,7 @@ pub fn finish(build: &mut Build, hashed: &mut BTreeMap<String, String>) -> Resul
     }
     update_references(build)?;
     number_releases(build);
+    build.resources.iter_mut().for_each(Resource::quote_annotations);
     build.resources.retain(|resource| {
         let local = resource.node.field(&["metadata", "annotations", "config.kubernetes.io/local-config"]);
         local.and_then(Node::scalar).is_none_or(|value| value == "false")

@@ -27,7 +27,7 @@ pub fn apply(build: &mut Build, fields: &Node) -> Result<(), Stop> {
     if let Some((node, namespace)) = text("namespace") {
         build.visit_all(STEPS + build.fields.len(), node)?;
         let namespace = node.with_text(&namespace);
-        for resource in &mut build.resources {
+        for resource in build.resources.iter_mut().filter(|resource| !resource.keeps_namespace) {
             set_namespace(resource, &namespace);
             for field in build.fields.iter().filter(|field| field.content == Content::Namespace) {
                 if field.applies_to(resource)

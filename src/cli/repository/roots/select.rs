@@ -15,6 +15,7 @@ use crate::cli::repository::root::{Lineage, Repository, Root};
 use crate::cli::repository::segments::{join, parent};
 use crate::cli::repository::survey::is_in_kustomization;
 use crate::cli::repository::unlisted;
+use crate::rules::scan::handling::Installer;
 use crate::rules::scan::roots::Deployer;
 
 impl Finder<'_> {
@@ -153,7 +154,12 @@ impl Finder<'_> {
                 }
                 Origin::Variant(by) => {
                     let variant_of = Some(self.location.display(&folder));
-                    let root = Root { variant_of, lineage, ..self.root(&folder, output) };
+                    let root = Root {
+                        variant_of,
+                        lineage,
+                        installer: Installer::AnyForChart,
+                        ..self.root(&folder, output)
+                    };
                     drafts.push(Draft { by, is_release: true, ..Draft::new(root) });
                 }
                 Origin::Deployed { by, charts, .. } => {
@@ -208,6 +214,7 @@ impl Finder<'_> {
             is_kustomized,
             is_applied_by_flux,
             hashed_names,
+            installer,
             ..
         } = output;
         let is_broken = problems.iter().any(|problem| problem.kind.is_fatal());
@@ -219,6 +226,7 @@ impl Finder<'_> {
             folder,
             is_kustomized,
             is_applied_by_flux,
+            installer: installer.unwrap_or(Installer::AnyForFolder),
             is_broken,
             problems: problems.into_iter().collect(),
             hashed_names,

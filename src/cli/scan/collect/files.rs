@@ -94,6 +94,15 @@ pub fn sparse_note(left_out: &BTreeSet<String>) -> Option<Finding> {
     Some(Finding::new(Severity::Note, ScanReason::FileSkipped.as_str(), &summary, remedy))
 }
 
+/// The note for the submodules that are not checked out.
+pub fn submodule_note(submodules: &BTreeSet<String>) -> Option<Finding> {
+    submodules.first()?;
+    let paths = first_of(submodules.iter().cloned(), SPARSE_PATHS);
+    let summary = format!("the scan does not see submodules that are not checked out: {paths}");
+    let remedy = "run git submodule update --init, or exclude them";
+    Some(Finding::new(Severity::Note, ScanReason::FileSkipped.as_str(), &summary, remedy))
+}
+
 /// Builds a note that lists `files`, each with a remark. Returns `None` if there are none.
 fn listing(headline: &str, files: &[(&str, &str)], names_all: bool) -> Option<Finding> {
     files.first()?;

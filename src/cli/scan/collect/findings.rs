@@ -158,6 +158,8 @@ impl<'a> MergedFindings<'a> {
         };
         let secret = found.secret.as_ref().filter(|secret| !self.unprintable.contains(secret));
         let place = secret.map(|secret| format!("{}/{}", secret.namespace, secret.name));
-        Finding { key: found.key.clone(), place, hint, ..finding }
+        // The position of a removed maker is one of the base revision.
+        let other_end = self.related(found).filter(|_| found.reason != ScanReason::MakerRemoved).cloned();
+        Finding { key: found.key.clone(), place, hint, other_end, ..finding }
     }
 }

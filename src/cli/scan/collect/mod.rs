@@ -1,5 +1,6 @@
 //! Evaluates all build roots of a scan, such as kustomize overlays, and merges their results into one report.
 
+mod changed_end;
 mod files;
 mod findings;
 mod notes;
@@ -96,11 +97,16 @@ impl Scan {
         notes.extend(notes::charts(self.side.charts.iter().filter(is_new).collect()));
         let mut not_read = Vec::new();
         if let Some(base) = &self.base {
+            changed_end::locate(&mut entries, &base.side.changes, &self.side.roots);
+            if base.side.changes.has_diverged {
+                notes.push(notes::diverged(&base.name));
+            }
             not_read = files::not_read(&self.side, &base.side, &gaps);
             notes.extend(files::not_read_note(&not_read, names_all));
             notes.extend(files::untracked_note(&self.side, &base.side, names_all));
         }
         notes.extend(files::sparse_note(&self.side.outside_checkout));
+        notes.extend(files::submodule_note(&self.side.empty_submodules));
         notes.extend(notes::unchecked(&secrets, self.base.is_some()));
         // Skip the "no Pod template" finding if some input is unreadable. The Pod templates may be in that input, which
         // already has an error.

@@ -2,6 +2,7 @@
 
 use crate::cli::report::Finding;
 use crate::cli::scan::report::{Outcome, Secret};
+use crate::format::shell;
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
 use crate::rules::scan::ScanReason;
@@ -13,6 +14,15 @@ pub fn charts(charts: Vec<&String>) -> Option<Finding> {
     let summary = format!("templates of the chart {first}{more} are skipped");
     let remedy = format!("scan what Helm renders: helm template {first} | covenant scan -");
     Some(Finding::new(Severity::Note, ScanReason::ChartNotRendered.as_str(), &summary, &remedy))
+}
+
+/// The note for a `--base` revision that is not an ancestor of `HEAD`.
+pub fn diverged(base: &str) -> Finding {
+    let summary =
+        format!("{} has commits that HEAD lacks, so what they added counts as removed", quote_bounded(base));
+    let remedy =
+        format!("to scan only your own change, use --base \"$(git merge-base {} HEAD)\"", shell::quote(base));
+    Finding::new(Severity::Note, ScanReason::BaseNotAncestor.as_str(), &summary, &remedy)
 }
 
 /// Returns up to two notes about Secrets that could not be checked. One note covers the Secrets that the input does not

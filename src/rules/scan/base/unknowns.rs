@@ -70,7 +70,7 @@ impl<'a> UnknownsDiff<'a> {
     pub fn may_hide_maker(&self, root: &Root, row: &Row<'_>, holder: Option<&Root>) -> bool {
         let hides = |(other, new): &(&Root, Unknowns)| {
             if std::ptr::eq(*other, root) || holder.is_some_and(|holder| std::ptr::eq(*other, holder)) {
-                return new.may_hide_makers() || new.has(&[Unknown::Chart]);
+                return new.may_hide_makers() || new.has(&[Unknown::Chart, Unknown::Dependency]);
             }
             // A root is gone, too, if the root that deploys it can no longer be read or built.
             let may_deploy_holder = holder.is_none() && new.may_hide_makers();
@@ -99,7 +99,7 @@ impl<'a> UnknownsDiff<'a> {
         if self.resolved.is_empty() || finding.reason == ScanReason::MakerRemoved {
             return false;
         }
-        if own.is_some_and(|own| own.unknowns.may_change_objects()) {
+        if own.is_some_and(|own| own.unknowns.may_change_objects() || own.unknowns.has(&[Unknown::Secrets])) {
             return true;
         }
         let mut others = self.resolved.values();

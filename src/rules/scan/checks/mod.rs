@@ -3,6 +3,7 @@
 //! A check reports what the facts show. If something that the scan could not read may refute it, its entry in [`CHECKS`] names
 //! that [`Premise`], and `grade` decides.
 
+mod apply_order;
 mod container_start;
 mod defined_twice;
 mod external_secret;
@@ -65,6 +66,7 @@ const CHECKS: &[Check] = &[
     Check::Root(file_not_mounted::missing_files, &[]),
     Check::Root(stale_pods::check, &[]),
     Check::Missing(missing::check),
+    Check::Root(apply_order::check, &[Premise::RootIsKnown]),
     Check::Root(failing_maker::check, &[]),
     Check::Root(host_not_covered::check, &[]),
     Check::Root(pull_secret::failed_pulls, &[]),

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use crate::rules::scan::makers::Maker;
-use crate::rules::scan::{ObjectRef, SecretName, word};
+use crate::rules::scan::makers::{Maker, has_issuer, of_certificates};
+use crate::rules::scan::{ObjectRef, SecretName, word, word_at};
 
 #[derive(Debug, Default)]
 pub(crate) struct Context {
@@ -18,6 +18,17 @@ pub(crate) struct Context {
     pub config_maps: BTreeSet<SecretName>,
     /// The keys with an empty value, for the ConfigMaps that have any.
     pub empty_settings: BTreeMap<SecretName, BTreeSet<String>>,
+    pub gateways_with_issuer: BTreeSet<SecretName>,
+    pub listener_sets: Vec<ListenerSet>,
+}
+
+/// A ListenerSet that names no issuer. cert-manager then takes that of its Gateway.
+#[derive(Clone, Debug)]
+pub(crate) struct ListenerSet {
+    pub object: ObjectRef,
+    pub gateway: SecretName,
+    /// The Secrets that it gets if the Gateway has an issuer.
+    pub makers: Vec<Maker>,
 }
 
 impl Context {
@@ -37,6 +48,20 @@ impl Context {
             }
             ("argoproj.io", "ApplicationSet") => {
                 self.deploys_remotely |= is_remote(object.pointer("/spec/template/spec/destination"));
+            }
+            ("gateway.networking.k8s.io", "Gateway") if has_issuer(object) => {
+                self.gateways_with_issuer.insert(name(&reference.namespace));
+            }
+            ("gateway.networking.k8s.io", "ListenerSet") if !has_issuer(object) => {
+                let namespace = word_at(object, "/spec/parentRef/namespace").unwrap_or(&reference.namespace);
+                self.listener_sets.push(ListenerSet {
+                    object: reference.clone(),
+                    gateway: SecretName::new(
+                        namespace,
+                        word_at(object, "/spec/parentRef/name").unwrap_or_default(),
+                    ),
+                    makers: Maker::with_outputs(object, reference, of_certificates(object)),
+                });
             }
             _ => {}
         }

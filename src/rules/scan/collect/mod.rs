@@ -9,6 +9,7 @@ pub(super) mod environment;
 pub(super) mod injection;
 pub(super) mod invalid;
 pub(super) mod links;
+pub(super) mod order;
 pub(super) mod paths;
 pub(super) mod registry;
 pub(super) mod row;
@@ -29,6 +30,7 @@ use self::context::Context;
 use self::definitions::Definitions;
 use self::injection::Injection;
 use self::links::Links;
+use self::order::Order;
 use self::tenants::Tenants;
 use self::user::has_condition;
 use self::users::{Collected, Source, Users};
@@ -71,6 +73,7 @@ pub(crate) struct Facts {
     pub injection: Injection,
     pub cluster: Cluster,
     pub links: Links,
+    pub order: Order,
 }
 
 impl Facts {
@@ -93,7 +96,16 @@ impl Facts {
             keys.retain(|key| !invalid::is_invalid_key(key));
         }
         let is_maker = !makers.is_empty();
-        let replaced = self.makers.insert(reference, makers);
+        self.order.add(object, reference);
+        let earlier = self.makers.of_object(reference).first();
+        if earlier.is_some_and(|earlier| self.order.is_temporary_copy(reference, &earlier.object)) {
+            self.order.add_temporary_copies(makers);
+            return Collected { is_relevant: true, ..Collected::default() };
+        }
+        let mut replaced = self.makers.insert(reference, makers);
+        if replaced.first().is_some_and(|earlier| self.order.is_temporary_copy(&earlier.object, reference)) {
+            self.order.add_temporary_copies(std::mem::take(&mut replaced));
+        }
         self.context.add(object, reference);
         self.tenants.add(object, reference, &self.makers);
         self.context.mounted_classes.extend(mentions.mounted_classes.drain(..));

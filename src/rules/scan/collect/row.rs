@@ -12,7 +12,7 @@ use super::links::Possible;
 use crate::rules::facts::{Lookup, SecretFacts};
 use crate::rules::scan::makers::{Maker, Role, any_creates};
 use crate::rules::scan::references::Confidence;
-use crate::rules::scan::unknown::{UNLISTED_KEYS, is_unknown, may_be};
+use crate::rules::scan::unknown::{GUESSED_KEY, UNLISTED_KEYS, is_unknown, may_be};
 use crate::rules::scan::{ObjectRef, SecretName, Use, User, Way};
 
 /// Everything that the scan knows about one referenced Secret. It is shown as one row of the output table.
@@ -38,6 +38,8 @@ pub struct Row<'a> {
     pub(crate) content: Option<&'a Content>,
     /// The objects that may write the Secret too.
     possible: Option<&'a Possible>,
+    /// The hooks that hold the place of the Secret for a while, perhaps with other keys.
+    temporary_copies: &'a [Maker],
     /// Whether a key with a placeholder is taken as it is written.
     is_literal: bool,
     /// Whether the Secret is made in only some of the environments that use it.
@@ -125,6 +127,11 @@ impl Row<'_> {
     /// Whether the Secret is certain not to have `key`.
     pub(crate) fn lacks(&self, key: &str) -> bool {
         let Some(keys) = self.keys.as_ref().filter(|keys| !keys.contains(key)) else { return false };
+        let is_guessed = key == GUESSED_KEY || keys.contains(UNLISTED_KEYS);
+        let mut copies = self.temporary_copies.iter();
+        if is_guessed || copies.any(|copy| copy.keys.as_ref().is_none_or(|keys| keys.contains(key))) {
+            return false;
+        }
         let may_be_written = is_unknown(key)
             || keys.iter().any(|written| may_be(written, key))
             || self.possible.is_some_and(|possible| possible.may_write(key));
@@ -343,6 +350,7 @@ impl Facts {
             ineffective,
             content,
             possible: self.links.possible.get(secret),
+            temporary_copies: self.order.temporary_copies(secret),
             is_literal: self.is_literal(),
             is_made_in_part: !is_made_elsewhere
                 && self.links.borrowed.get(secret).is_some_and(|it| it.is_partial),

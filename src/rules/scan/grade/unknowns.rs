@@ -13,7 +13,7 @@ pub(super) fn hold(
     key: Option<&str>,
 ) -> bool {
     premises.iter().all(|premise| match premise {
-        Premise::RootIsKnown => root.unknowns.is_empty(),
+        Premise::RootIsKnown => !root.unknowns.affect_findings(),
         Premise::MakersAreKnown => !root.unknowns.may_hide_makers(),
         Premise::FilesAreRead => !roots.has_unread_input(root),
         Premise::NamesAreKnown => !roots.may_hide_names(root),
@@ -38,11 +38,11 @@ fn may_be_changed(&Scope { facts, root, roots, change, .. }: &Scope<'_>, finding
     };
     if finding.reason == ScanReason::MakerRemoved
         && let Some((_, Some(holder))) = change.and_then(|change| change.base_maker(root, secret))
-        && !holder.unknowns.is_empty()
+        && holder.unknowns.affect_findings()
     {
         return true;
     }
     // The root does not define the Secret, unless it does so in a file that was not read.
     let lender = roots.foreign_maker(root, secret).filter(|(_, lender)| root.borrows_from(lender));
-    !root.unknowns.is_empty() || lender.is_some_and(|(_, lender)| lender.unknowns.may_change_objects())
+    root.unknowns.affect_findings() || lender.is_some_and(|(_, lender)| lender.unknowns.may_change_objects())
 }

@@ -13,8 +13,8 @@ use serde_json::Value;
 
 pub(super) use self::annotations::of_annotations;
 pub(super) use self::presumed::Presumptions;
-pub(crate) use self::table::{api_versions, has_row};
-pub(super) use self::table::{of_listener, of_tls_block};
+pub(crate) use self::table::{api_versions, has_row, is_maker_kind};
+pub(super) use self::table::{has_issuer, of_certificates, of_listener, of_tls_block};
 pub use self::table::{sealed_keys, tls_secrets};
 use super::references::Mentions;
 use super::{Identity, ObjectRef, SecretName, word_at};

@@ -92,6 +92,12 @@ pub(crate) fn has_row(group: &str, kind: &str) -> bool {
     TABLE.iter().any(|row| row.1 == kind && row.0 == group)
 }
 
+/// Whether objects of this kind exist to create a Secret, whatever their API group.
+pub(crate) fn is_maker_kind(kind: &str) -> bool {
+    !matches!(kind, "Ingress" | "Gateway" | "ListenerSet" | "ServiceAccount")
+        && TABLE.iter().any(|row| row.1 == kind)
+}
+
 /// The Secrets that an object creates, including copies in other namespaces. Empty if its kind is not in the table.
 pub(super) fn read(object: &Value, reference: &ObjectRef) -> Vec<Maker> {
     let row = TABLE.iter().find(|(group, kind, ..)| *kind == reference.kind && *group == reference.group());
@@ -211,12 +217,17 @@ fn tenant(object: &Value, _: &str) -> Vec<Maker> {
     vec![Maker { reach, keys: Some(tenant.secret_keys().map(str::to_owned).collect()), ..named(&secret) }]
 }
 
-/// The Secrets that cert-manager creates for an annotated Ingress, Gateway or ListenerSet. cert-manager skips TLS blocks
-/// without hosts and listeners without a host name.
 fn annotated_for_cert_manager(object: &Value, _: &str) -> Vec<Maker> {
-    if !object.pointer("/metadata/annotations").is_some_and(annotations::asks_cert_manager) {
-        return Vec::new();
-    }
+    if has_issuer(object) { of_certificates(object) } else { Vec::new() }
+}
+
+pub(in crate::rules::scan) fn has_issuer(object: &Value) -> bool {
+    object.pointer("/metadata/annotations").is_some_and(annotations::asks_cert_manager)
+}
+
+/// The Secrets that cert-manager creates for an Ingress, Gateway or ListenerSet with an issuer. cert-manager skips TLS blocks
+/// without hosts and listeners without a host name.
+pub(in crate::rules::scan) fn of_certificates(object: &Value) -> Vec<Maker> {
     let blocks = items_at(object, "/spec/tls").filter(|block| items_at(block, "/hosts").next().is_some());
     let listeners = items_at(object, "/spec/listeners").filter(|it| word_at(it, "/hostname").is_some());
     let own = word_at(object, "/metadata/namespace");
@@ -255,7 +266,8 @@ fn cloud_native_pg(object: &Value, name: &str) -> Vec<Maker> {
         .any(|method| has(&format!("/spec/bootstrap/{method}/secret/name")));
     let has_superuser = is_true(object, "/spec/enableSuperuserAccess") && !has("/spec/superuserSecret/name");
     let secrets = [
-        ("app", LOGIN, !has_own_login),
+        // A replica cluster gets its roles from its source.
+        ("app", LOGIN, !has_own_login && !is_true(object, "/spec/replica/enabled")),
         ("superuser", LOGIN, has_superuser),
         ("ca", &["ca.crt", "ca.key"], true),
         ("server", &TLS_KEYS, true),

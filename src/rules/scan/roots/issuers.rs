@@ -1,4 +1,4 @@
-//! Finds the issuer of a cert-manager Certificate in other roots. Its kind decides whether the Secret has a `ca.crt`.
+//! Finds the issuer of a cert-manager Certificate or of a ListenerSet, also in other roots.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -6,7 +6,7 @@ use super::Root;
 use crate::rules::scan::SecretName;
 
 /// Tells each root which of the issuers that it uses, but does not define, are ACME issuers. If several roots that can be
-/// in its cluster define an issuer, all of them must agree.
+/// in its cluster define an issuer, all of them must agree. Their Secrets have no `ca.crt`.
 pub(super) fn lend(roots: &mut [Root]) {
     let mut definitions: HashMap<&SecretName, Vec<(&Root, bool)>> = HashMap::new();
     for root in roots.iter() {
@@ -28,5 +28,23 @@ pub(super) fn lend(roots: &mut [Root]) {
     let borrowed: Vec<_> = roots.iter().map(acme_issuers_for).collect();
     for (root, issuers) in roots.iter_mut().zip(borrowed) {
         root.estate.facts.context.issuers.extend(issuers.into_iter().map(|issuer| (issuer, true)));
+    }
+}
+
+/// Makes each ListenerSet the maker of its Secrets if its Gateway names an issuer.
+pub(super) fn pass_to_listener_sets(roots: &mut [Root]) {
+    let inherited_by = |root: &Root| -> Vec<_> {
+        let has_issuer = |gateway: &SecretName| {
+            let mut holders =
+                roots.iter().filter(|it| it.facts().context.gateways_with_issuer.contains(gateway));
+            holders.any(|holder| std::ptr::eq(holder, root) || root.borrows_from(holder))
+        };
+        root.facts().context.listener_sets.iter().filter(|set| has_issuer(&set.gateway)).cloned().collect()
+    };
+    let inherited: Vec<_> = roots.iter().map(inherited_by).collect();
+    for (root, sets) in roots.iter_mut().zip(inherited) {
+        for set in sets {
+            root.estate.facts.makers.insert(&set.object, set.makers);
+        }
     }
 }

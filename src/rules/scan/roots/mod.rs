@@ -159,6 +159,7 @@ impl Roots {
         lend_contracts(&mut roots);
         issuers::lend(&mut roots);
         rivals::assign(&mut roots);
+        issuers::pass_to_listener_sets(&mut roots);
         let lenders = Lenders::new(&roots);
         let (borrowed, foreign): (Vec<_>, Vec<_>) = roots.iter().map(|root| lenders.lend_to(root)).unzip();
         let makers = borrowed.iter().flat_map(BTreeMap::values).flat_map(|borrowed| &borrowed.makers);
@@ -177,6 +178,7 @@ impl Roots {
     /// Wraps a single set of manifests, which is evaluated in isolation.
     pub fn single(root: Root) -> Self {
         let mut all = vec![root];
+        issuers::pass_to_listener_sets(&mut all);
         let lent = possible::assign(&mut all);
         Self { all, lent, with_unread_files: Vec::new() }
     }
@@ -189,7 +191,7 @@ impl Roots {
     /// Whether the repository may make or use any Secret in the environment of `root` without the scan seeing it. If so, it
     /// cannot be said that a name is wrong.
     pub(super) fn may_hide_names(&self, root: &Root) -> bool {
-        root.unknowns.has(&[Unknown::Templates]) || self.has_unread_input(root)
+        root.unknowns.has(&[Unknown::Templates, Unknown::Secrets]) || self.has_unread_input(root)
     }
 
     /// Whether a file or a name in the environment of `root` is unknown.

@@ -1,0 +1,181 @@
+//! Reads the lines of a template as YAML fields, and marks the keys of Secrets that a guess can change as unknown.
+
+use serde_json::json;
+
+use super::flow::{Line, PRINTED};
+use super::inputs::Guess;
+use crate::cli::input::yaml::Node;
+use crate::rules::scan::makers::is_maker_kind;
+use crate::rules::scan::unknown::{GUESSED_KEY, UNLISTED_KEYS, is_unknown, may_be};
+
+/// Where makers list their keys: in a map, or in the `secretKey` of each item of a list.
+const KEY_LISTS: [(&str, &[&str]); 5] = [
+    ("Secret", &["stringData"]),
+    ("Secret", &["data"]),
+    ("SealedSecret", &["spec", "encryptedData"]),
+    ("ExternalSecret", &["spec", "target", "template", "data"]),
+    ("ExternalSecret", &["spec", "data"]),
+];
+
+/// A line such as `key: password`.
+struct Field<'a> {
+    /// The kind of the object, if an earlier line states it.
+    kind: &'a str,
+    /// The name of the field that holds this one.
+    parent: &'a str,
+    /// [`PRINTED`] for an action that can print any fields.
+    name: &'a str,
+    value: &'a str,
+    line: &'a Line,
+}
+
+impl Field<'_> {
+    fn guess(&self) -> Option<Guess> {
+        self.line.condition.or(self.line.content)
+    }
+
+    /// Whether this line can have printed `value`.
+    fn may_print(&self, value: &str) -> bool {
+        may_be(self.value, value)
+    }
+}
+
+/// The fields that one template can print, including those of the named templates that it calls.
+#[derive(Default)]
+pub struct Fields<'a>(Vec<Field<'a>>);
+
+impl<'a> Fields<'a> {
+    pub fn add(&mut self, lines: &'a [Line]) {
+        let unquoted = |text: &'a str| text.trim().trim_matches(['"', '\'']);
+        let mut parents: Vec<(usize, &str)> = Vec::new();
+        let mut kind = "";
+        for line in lines {
+            let text = line.text.trim_start_matches([' ', '-']);
+            let indentation = line.text.len() - text.len();
+            if text.trim().is_empty() || text.starts_with('#') {
+                continue;
+            }
+            // An action that stands alone indents its output itself.
+            if text.contains(':') {
+                parents.retain(|(outer, _)| *outer < indentation);
+            }
+            let mut parent = parents.last().map_or("", |(_, name)| name);
+            // A line in flow style, such as `secretKeyRef: {name: db, key: password}`, has several fields.
+            for entry in text.split(" #").next().unwrap_or_default().split(", ") {
+                let (mut name, mut value) = entry.split_once(':').unwrap_or((entry, ""));
+                while let Some((inner, rest)) = flow_map(value).and_then(|map| map.split_once(':')) {
+                    parent = unquoted(name);
+                    (name, value) = (inner, rest);
+                }
+                let name = unquoted(name);
+                let value =
+                    if value.contains(PRINTED) { value } else { value.trim_end_matches(['}', ']', ' ']) };
+                let value = unquoted(value);
+                if (indentation, name) == (0, "kind") {
+                    kind = value;
+                }
+                if value.is_empty() && entry.contains(':') {
+                    parents.push((indentation, name));
+                }
+                self.0.push(Field { kind, parent, name, value, line });
+            }
+        }
+    }
+
+    /// The guess that can add a maker to the `rendered` objects, or change the name of a Secret.
+    pub fn guess_about_names(&self, rendered: &[Node]) -> Option<Guess> {
+        // A guessed value leaves its placeholder in the name.
+        let renames = |field: &Field<'_>| field.line.content.filter(|guess| *guess != Guess::Value);
+        self.0.iter().find_map(|field| match (field.parent, field.name) {
+            ("", "kind") if is_maker_kind(field.value) => {
+                let written =
+                    self.0.iter().filter(|it| (it.parent, it.name, it.value) == ("", "kind", field.value));
+                let printed = rendered.iter().filter(|it| it.text_at(&["kind"]) == field.value);
+                field.line.condition.filter(|_| printed.count() < written.count())
+            }
+            _ if rendered.is_empty() => None,
+            ("metadata" | "target", "name") if is_maker_kind(field.kind) => renames(field),
+            ("secretKeyRef" | "secretRef" | "secret", "name") | (_, "secretName") => renames(field),
+            _ => None,
+        })
+    }
+
+    /// Adds [`UNLISTED_KEYS`] to a maker if a guess can give it a key that it lacks.
+    pub fn mark_made_keys(&self, object: &mut Node) -> Option<Guess> {
+        let kind = object.text_at(&["kind"]);
+        let (path, list, guess) = KEY_LISTS.iter().filter(|(of, _)| *of == kind).find_map(|(_, path)| {
+            let list = object.field(path)?;
+            let mut fields = self.0.iter().filter(|field| field.kind.is_empty() || field.kind == kind);
+            Some((*path, list, fields.find_map(|field| adds_key(field, path.last()?, list))?))
+        })?;
+        let extended = if path == ["spec", "data"] {
+            let item = list.with_value(json!({"secretKey": UNLISTED_KEYS}));
+            list.with_items(list.items().iter().cloned().chain([item]))
+        } else {
+            list.with(UNLISTED_KEYS, list.with_text(""))
+        };
+        *object = object.with_field(path, extended);
+        Some(guess)
+    }
+
+    /// Replaces the key of each reference that a guess can change or remove by [`GUESSED_KEY`].
+    pub fn mark_used_keys(&self, object: &mut Node) -> Option<Guess> {
+        let mut guess = None;
+        *object = self.with_guessed_keys(object, &mut guess)?;
+        guess
+    }
+
+    fn with_guessed_keys(&self, node: &Node, found: &mut Option<Guess>) -> Option<Node> {
+        let mut mark = |reference: &Node, parent: &str| {
+            let key = reference.get("key")?;
+            *found = Some(
+                self.decides(parent, "key", reference).or_else(|| self.decides(parent, "name", reference))?,
+            );
+            Some(reference.with("key", key.with_text(GUESSED_KEY)))
+        };
+        if let Some(reference) = node.get("secretKeyRef") {
+            return Some(node.with("secretKeyRef", mark(reference, "secretKeyRef")?));
+        }
+        if let Some(items) = node.field(&["secret", "items"]) {
+            return Some(
+                node.with_field(&["secret", "items"], items.with_children(|item| mark(item, "items"))?),
+            );
+        }
+        node.with_children(|child| self.with_guessed_keys(child, found))
+    }
+
+    /// The guess behind the field `name` of `reference`. There is none if a line that needs no guess spells out its value.
+    fn decides(&self, parent: &str, name: &str, reference: &Node) -> Option<Guess> {
+        let value = reference.text_at(&[name]);
+        let mut fields =
+            self.0.iter().filter(|it| (it.parent, it.name) == (parent, name) && it.may_print(value));
+        if is_unknown(value) || fields.clone().any(|field| field.guess().is_none() && field.value == value) {
+            return None;
+        }
+        // A reference that is conditional as a whole is recognized by its key, which is spelled out more often.
+        fields.find_map(|field| if name == "key" { field.guess() } else { field.line.content })
+    }
+}
+
+/// The guess by which `field` can add a key to `list`, the rendered value of the field `parent`.
+fn adds_key(field: &Field<'_>, parent: &str, list: &Node) -> Option<Guess> {
+    if field.name == parent {
+        return field.line.content;
+    }
+    let is_listed = match field.name {
+        "secretKey" if !list.is_map() => {
+            list.items().iter().any(|it| it.text_at(&["secretKey"]) == field.value)
+        }
+        _ if field.parent != parent => return None,
+        name if name.contains(PRINTED) => false,
+        // A guess in the value does not change the key.
+        name => field.line.condition.is_none() || list.is_list() || list.get(name).is_some(),
+    };
+    field.guess().filter(|_| !is_listed)
+}
+
+/// The text after the opening brace, if `value` is a map in flow style or a list of them.
+fn flow_map(value: &str) -> Option<&str> {
+    let value = value.trim_start_matches([' ', '[']);
+    value.strip_prefix('{').filter(|_| !value.starts_with(PRINTED))
+}

@@ -1,0 +1,126 @@
+//! Recognizes the words of a template that read something which the deployer has and Covenant lacks.
+
+use super::syntax::literal;
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::chart::release::Release;
+
+/// What a render had to do without.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Guess {
+    /// A value that the deployer fills in, such as a parameter of an ApplicationSet.
+    Value,
+    /// The default values and named templates of a dependency that is not in the repository.
+    Dependency,
+    Capability,
+    Lookup,
+    /// Whatever the templates in an archive read. Only Helm opens archives.
+    Archive,
+}
+
+impl Guess {
+    pub const fn describe(self) -> &'static str {
+        match self {
+            Self::Value => "a value that is filled in at deployment",
+            Self::Dependency => "a dependency that is not in the repository",
+            Self::Capability => "the APIs or the version of the cluster",
+            Self::Lookup => "what lookup finds in the cluster",
+            Self::Archive => "what a packaged dependency expects of the cluster",
+        }
+    }
+}
+
+/// What one render was given.
+pub struct Inputs<'a> {
+    pub release: &'a Release,
+    /// The values, including the chart's defaults.
+    pub values: &'a Node,
+    /// The path of the values of each enabled dependency that is not in the repository.
+    pub absent: Vec<Vec<&'a str>>,
+    /// The expressions that Helm got a stand-in for.
+    pub expressions: &'a [String],
+    /// The APIs that every cluster is assumed to have.
+    pub assumed_apis: &'a [String],
+    /// Whether the render failed. Even an assumption that usually holds may then be the cause.
+    pub has_failed: bool,
+}
+
+impl Inputs<'_> {
+    /// Whether any of `templates` can read a guess. This spares most charts the analysis.
+    pub(super) fn may_matter_to<'t>(&self, mut templates: impl Iterator<Item = &'t str>) -> bool {
+        !self.absent.is_empty()
+            || self.has_placeholder(self.values)
+            || templates.any(|text| {
+                text.contains("APIVersions") || self.release.can_look_up && text.contains("lookup")
+            })
+    }
+
+    /// The guess that the first of `words` reads. `scope` is the path of the values of the template's chart.
+    pub(super) fn read_by(&self, words: &[&str], scope: &[&str]) -> Option<Guess> {
+        let (word, arguments) = words.split_first()?;
+        if *word == "lookup" {
+            return self.release.can_look_up.then_some(Guess::Lookup);
+        }
+        if !word.starts_with(['.', '$']) {
+            return None;
+        }
+        let mut strings = arguments.iter().map_while(|word| literal(word));
+        let mut fields =
+            word.split('.').skip_while(|it| !matches!(*it, "Values" | "Capabilities" | "Subcharts"));
+        match fields.next()? {
+            "Capabilities" => {
+                self.guesses_capability(fields.next(), strings.next()).then_some(Guess::Capability)
+            }
+            "Subcharts" => (!self.absent.is_empty()).then_some(Guess::Dependency),
+            _ => {
+                let mut path: Vec<_> = fields.collect();
+                if path.is_empty() {
+                    // As in `index .Values "my-cache" "auth"`.
+                    path.extend(strings);
+                }
+                let scope = if path.first() == Some(&"global") { &[] } else { scope };
+                self.of_value(&[scope, &path].concat())
+            }
+        }
+    }
+
+    fn guesses_capability(&self, field: Option<&str>, api: Option<&str>) -> bool {
+        match (field, api) {
+            (Some("KubeVersion"), _) => self.has_failed && self.release.kube_version.is_none(),
+            (Some("APIVersions"), Some(api)) => {
+                let is_in = |apis: &[String]| apis.iter().any(|known| known == api);
+                let group = api.split('/').next().unwrap_or_default();
+                let is_built_in = !group.trim_end_matches(".k8s.io").contains('.');
+                let is_assumed = is_built_in || is_in(self.assumed_apis);
+                !is_in(&self.release.api_versions) && (self.has_failed || !is_assumed)
+            }
+            (Some("APIVersions"), None) => true,
+            _ => self.has_failed,
+        }
+    }
+
+    fn of_value(&self, path: &[&str]) -> Option<Guess> {
+        let value = self.values.field(path);
+        let reaches =
+            |absent: &Vec<&str>| path.starts_with(absent) || self.has_failed && absent.starts_with(path);
+        if value.is_none_or(Node::is_map) && self.absent.iter().any(reaches) {
+            return Some(Guess::Dependency);
+        }
+        // A placeholder can also stand for a map that the path leads into.
+        let nearest = self.values.nearest(path);
+        let is_guessed = if self.has_failed {
+            (value.is_some() || nearest.text().is_some()) && self.has_placeholder(nearest)
+        } else {
+            // With text around it, a placeholder cannot be empty or false. It stays visible wherever it is printed.
+            nearest.text().is_some_and(|it| it.starts_with(['$', '{']) && it.ends_with('}'))
+                && self.has_placeholder(nearest)
+        };
+        is_guessed.then_some(Guess::Value)
+    }
+
+    fn has_placeholder(&self, node: &Node) -> bool {
+        match node.text() {
+            Some(text) => text.contains("${") || self.expressions.iter().any(|it| text.contains(it)),
+            None => node.children().any(|child| self.has_placeholder(child)),
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! Finds out what in a render rests on a *guess*: an input that the deployer has and Covenant lacks.
+//!
+//! Rendering again with other inputs would be slow, and could not try them all. Instead, the templates are read, and each
+//! guess is followed to the actions and lines that it can change. A guess that reaches no Secret changes no result.
+//!
+//! | Module | Job |
+//! |---|---|
+//! | `syntax` | splits a template into text and actions |
+//! | `inputs` | recognizes the words that read a guess |
+//! | `flow` | follows guesses through variables, blocks and named templates |
+//! | `fields` | marks the keys that they reach as unknown |
+
+mod fields;
+mod flow;
+mod inputs;
+pub mod syntax;
+
+use std::collections::{BTreeMap, HashMap};
+
+use self::fields::Fields;
+use self::flow::{IN_VALUES, Tracer};
+pub use self::inputs::{Guess, Inputs};
+use self::syntax::Token;
+use super::model::Chart;
+use crate::cli::helm::Cause;
+use crate::cli::input::yaml::Node;
+use crate::cli::repository::loader::Loader;
+use crate::cli::repository::problem::{Problem, ProblemKind, message};
+
+/// The guess that may have made a render fail. `place` is the file and line that Helm names.
+pub fn behind_failure(
+    loader: &Loader<'_>,
+    chart: &Chart,
+    inputs: &Inputs<'_>,
+    cause: Cause,
+    place: Option<(&str, u32)>,
+) -> Option<Guess> {
+    match cause {
+        Cause::TemplateSyntax => return None,
+        Cause::KubeVersion => return inputs.release.kube_version.is_none().then_some(Guess::Capability),
+        Cause::MissingTemplate => return (!inputs.absent.is_empty()).then_some(Guess::Dependency),
+        _ => {}
+    }
+    let (file, line) = place?;
+    if chart.archives().any(|archive| archive == file) {
+        return Some(Guess::Archive);
+    }
+    let sources = Sources::read(loader, chart, inputs.values);
+    let templates = sources.parse();
+    let mut owners = chart.enabled_charts(inputs.values);
+    owners.retain(|(owner, _)| owner.files.values().any(|own| own == file));
+    owners.iter().find_map(|(owner, scope)| {
+        let mut tracer = Tracer::new(inputs, &templates, &owner.folder, scope);
+        tracer.of_undefined = chart.archives().next().map(|_| Guess::Archive);
+        let trace = tracer.trace(file, 0);
+        // For invalid YAML, Helm knows no line of the template.
+        let mut actions = trace.actions.iter();
+        let failed =
+            actions.find(|(lines, _)| cause == Cause::InvalidYaml || lines.contains(&(line as usize)));
+        failed.map(|(_, guess)| *guess)
+    })
+}
+
+/// Marks the keys that a guess can change in `objects`, which are grouped by their template. Returns a problem for each
+/// template in which a guess reaches a Secret.
+pub fn mark_unknown(
+    loader: &Loader<'_>,
+    chart: &Chart,
+    inputs: &Inputs<'_>,
+    objects: &mut BTreeMap<String, Vec<Node>>,
+) -> Vec<Problem> {
+    let sources = Sources::read(loader, chart, inputs.values);
+    if !inputs.may_matter_to(sources.0.values().map(String::as_str)) {
+        return Vec::new();
+    }
+    let templates = sources.parse();
+    let mut problems = Vec::new();
+    for (chart, scope) in chart.enabled_charts(inputs.values) {
+        let mut tracer = Tracer::new(inputs, &templates, &chart.folder, &scope);
+        for file in chart.templates() {
+            if tracer.trace(file, 0).first_guess().is_none() {
+                continue;
+            }
+            let with_calls = tracer.trace_with_calls(file);
+            let mut fields = Fields::default();
+            for trace in &with_calls {
+                fields.add(&trace.lines);
+            }
+            let rendered = objects.get_mut(file).map(Vec::as_mut_slice).unwrap_or_default();
+            let mut about_keys = None;
+            for object in &mut *rendered {
+                about_keys = about_keys.or(fields.mark_made_keys(object)).or(fields.mark_used_keys(object));
+            }
+            let (kind, what, guess) = match (fields.guess_about_names(rendered), about_keys) {
+                (Some(guess), _) => (ProblemKind::GuessedSecrets, "Secrets", guess),
+                (None, Some(guess)) => (ProblemKind::GuessedKeys, "keys", guess),
+                (None, None) => continue,
+            };
+            let summary = format!("some {what} of this template depend on {}", guess.describe());
+            problems.push(Problem {
+                kind,
+                place: loader.paths.place(file, 1),
+                message: message(summary, ""),
+            });
+        }
+    }
+    problems
+}
+
+/// The text of each template file of a chart and its subcharts.
+struct Sources<'a>(BTreeMap<&'a str, String>);
+
+impl<'a> Sources<'a> {
+    fn read(loader: &Loader<'_>, chart: &'a Chart, values: &Node) -> Self {
+        let files = chart.with_subcharts().into_iter().flat_map(|chart| &chart.files);
+        let files = files.filter(|(path, _)| path.starts_with("templates/"));
+        let mut texts: BTreeMap<_, _> =
+            files.map(|(_, file)| (file.as_str(), loader.text(file).unwrap_or_default())).collect();
+        add_templates_in(values, texts.entry(IN_VALUES).or_default());
+        Self(texts)
+    }
+
+    fn parse(&self) -> HashMap<&str, Vec<Token<'_>>> {
+        let mut templates = HashMap::new();
+        for (file, text) in &self.0 {
+            let parsed = syntax::parse(text);
+            templates.extend(parsed.definitions);
+            templates.insert(*file, parsed.body);
+        }
+        templates
+    }
+}
+
+fn add_templates_in(values: &Node, text: &mut String) {
+    text.extend(values.text().filter(|value| value.contains("{{")));
+    for child in values.children() {
+        add_templates_in(child, text);
+    }
+}

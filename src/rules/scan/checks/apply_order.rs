@@ -1,0 +1,149 @@
+//! `MakerTooLate` and `MakerDeleted`: a release or an Application makes a Secret, but not for the time when a Pod needs it.
+
+use super::Scope;
+use crate::api::Kind;
+use crate::rules::scan::collect::order::{Phase, Timing};
+use crate::rules::scan::handling::Installer;
+use crate::rules::scan::makers::{Maker, Role};
+use crate::rules::scan::{Finding, ObjectRef, Row, ScanReason, Use, Way};
+
+/// The kinds for whose Pods Argo CD waits before it starts the next wave.
+const AWAITED_BY_ARGO: [&str; 7] =
+    ["DaemonSet", "Deployment", "Job", "Pod", "ReplicaSet", "Rollout", "StatefulSet"];
+
+pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
+    if scope.facts.order.is_trivial() {
+        return Vec::new();
+    }
+    scope.rows.iter().filter_map(|row| check_secret(scope, row)).collect()
+}
+
+fn check_secret(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
+    let facts = scope.facts;
+    let is_declared = facts.settings.made_elsewhere.iter().any(|it| it.covers(row.secret));
+    if is_declared || facts.is_presumed(row.secret) {
+        return None;
+    }
+    let mut makers = facts.own_makers(row.secret);
+    let first = *makers.iter().find(|maker| maker.role != Role::Merges)?;
+    makers.extend(facts.order.temporary_copies(row.secret));
+    makers.extend(&row.ineffective);
+    makers.retain(|maker| maker.role != Role::Merges);
+    let blocks_pod =
+        |used: &&Use| !used.optional && matches!(used.way, Way::Variable | Way::Volume | Way::SubPath);
+    let mut users = row.users.iter().filter(|(_, uses)| uses.iter().any(blocks_pod));
+    let finding = users.find_map(|(user, _)| {
+        let pairs: Vec<_> =
+            makers.iter().map(|maker| Pair::new(scope, &user.object, maker)).collect::<Option<_>>()?;
+        if pairs.iter().all(Pair::is_too_late) {
+            Some(pairs.first()?.too_late(row))
+        } else if pairs.iter().all(Pair::is_deleted) {
+            Some(pairs.first()?.deleted(row))
+        } else {
+            None
+        }
+    })?;
+    let mut others = scope.roots.iter().filter(|other| !std::ptr::eq(*other, scope.root));
+    let is_made_by_other_root = others
+        .any(|other| !other.facts().own_makers(row.secret).is_empty() && scope.root.borrows_from(other));
+    (!is_made_by_other_root).then(|| finding.about(row.secret, None).related_to(Some(&first.object)))
+}
+
+/// A workload and a maker of its Secret, which one tool applies together.
+struct Pair<'a> {
+    is_argo: bool,
+    user: &'a ObjectRef,
+    maker: &'a Maker,
+    needed: Timing,
+    made: Timing,
+}
+
+impl<'a> Pair<'a> {
+    /// Returns `None` if nothing orders the two, or if one of them plays no part in an install or upgrade.
+    fn new(scope: &Scope<'_>, user: &'a ObjectRef, maker: &'a Maker) -> Option<Self> {
+        let order = &scope.facts.order;
+        let schedules = [user, &maker.object].map(|object| order.schedule_of(object));
+        let asks_for_argo = schedules.iter().any(|schedule| schedule.has_argo_annotation);
+        let is_argo = match order.common_installer(user, &maker.object)? {
+            _ if schedules[0].is_idle => return None,
+            Installer::ArgoCd => true,
+            Installer::Helm => false,
+            Installer::AnyForChart | Installer::Unknown => asks_for_argo,
+            Installer::AnyForFolder if asks_for_argo => true,
+            Installer::AnyForFolder | Installer::Unordered => return None,
+        };
+        let [needed, made] = schedules.map(|schedule| if is_argo { schedule.argo } else { schedule.helm });
+        (!needed.phases.is_empty() && !made.phases.is_empty()).then_some(Self {
+            is_argo,
+            user,
+            maker,
+            needed,
+            made,
+        })
+    }
+
+    /// Whether a first install waits for the workload before it applies the maker.
+    fn is_too_late(&self) -> bool {
+        let [used, made] =
+            [&self.needed, &self.made].map(|timing| (timing.phases.first().copied(), timing.rank));
+        if self.is_argo {
+            return AWAITED_BY_ARGO.contains(&self.user.kind.as_str()) && used < made;
+        }
+        // Among hooks of one weight and name, Helm applies Secrets before Jobs, and custom resources last.
+        let maker = &self.maker.object;
+        let is_first = (used, &self.user.name, false) < (made, &maker.name, maker.kind != "Secret");
+        self.is_hook_job() && used.0 <= Some(Phase::After) && is_first
+    }
+
+    /// Whether the Secret is deleted while the workload can still need it.
+    fn is_deleted(&self) -> bool {
+        let takes_secret_along = self.maker.object.kind == "Secret" || self.maker.role == Role::Owns;
+        // Argo CD deletes hooks at the end of the sync, and Helm at the end of each event.
+        let ends_in_time = if self.is_argo {
+            self.needed.is_hook || self.user.kind == "Job"
+        } else {
+            self.is_hook_job() && self.needed.phases.iter().any(|phase| self.made.phases.contains(phase))
+        };
+        self.made.is_deleted_on_success && takes_secret_along && !ends_in_time
+    }
+
+    fn is_hook_job(&self) -> bool {
+        self.needed.is_hook && matches!(self.user.kind.as_str(), "Job" | "Pod")
+    }
+
+    fn too_late(&self, row: &Row<'_>) -> Finding {
+        let maker = &self.maker.object;
+        let (tool, run, rank) =
+            if self.is_argo { ("Argo CD", "sync", "wave") } else { ("Helm", "install", "weight") };
+        let what = if maker.kind == "Secret" { "the Secret".to_owned() } else { maker.to_string() };
+        let summary = format!(
+            "{} needs {}, but {tool} waits for it before it applies {what}. A first {run} cannot finish",
+            self.user, row.secret
+        );
+        let later = if self.is_argo { "a Sync hook in a later wave" } else { "a post-install hook" };
+        let remedy = if self.needed.phases.first() == self.made.phases.first() {
+            format!("give {maker} a lower {rank} than {}", self.user)
+        } else if self.made.is_hook {
+            format!("apply {maker} in an earlier phase")
+        } else if Kind::of(&maker.api_version, &maker.kind) == Some(Kind::PostgreSQLTenant) {
+            format!("make {} {later}. Never make a Tenant a hook: hooks are deleted to run again", self.user)
+        } else {
+            format!(
+                "make {} {later}, or give it a separate Secret that is a hook with a lower {rank}",
+                self.user
+            )
+        };
+        Finding::warning(ScanReason::MakerTooLate, self.user, summary, &remedy)
+    }
+
+    fn deleted(&self, row: &Row<'_>) -> Finding {
+        let maker = &self.maker.object;
+        let what = if maker.kind == "Secret" { "the Secret".to_owned() } else { maker.to_string() };
+        let summary = format!(
+            "{} needs {}, but {what} is a hook that is deleted on success. Pods cannot start after that",
+            self.user, row.secret
+        );
+        let remedy = "remove that hook-delete-policy, or use a separate Secret that is not a hook";
+        Finding::warning(ScanReason::MakerDeleted, self.user, summary, remedy)
+    }
+}
