@@ -197,3 +197,26 @@ fn every_ci_recipe_fails_on_a_commit_that_only_deletes_a_producer() {
     assert!(!repository.0.join(upload).exists(), "a scan that cannot start leaves no empty file");
     assert!(steps[3]["if"].as_str().unwrap().contains(&format!("hashFiles('{upload}')")));
 }
+
+#[test]
+fn the_second_step_fails_only_on_a_new_secret_without_a_source() {
+    let repository = Repository::new("second-step", LONG);
+    std::fs::copy(recipes().join("covenant.yaml"), repository.0.join(".covenant.yaml")).unwrap();
+    let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][0];
+    assert!(repository.shell("git init -q && mkdir examples", &[]).status.success());
+    for (folder, namespace, code) in
+        [("deploy", "shop", 1), ("deploy", "kafka", 0), ("examples", "demo", 0), ("deploy", "till", 1)]
+    {
+        let pod = format!(
+            "apiVersion: v1\nkind: Pod\nmetadata: {{name: web, namespace: {namespace}}}\n\
+             spec: {{containers: [{{name: app, envFrom: [{{secretRef: {{name: login}}}}]}}]}}\n"
+        );
+        std::fs::write(repository.0.join(format!("{folder}/{namespace}.yaml")), pod).unwrap();
+        assert_eq!(
+            repository.shell(hook["entry"].as_str().unwrap(), &[]).status.code(),
+            Some(code),
+            "{namespace}"
+        );
+        assert!(repository.shell("git add . && git commit -qm change", &[]).status.success());
+    }
+}
