@@ -28,7 +28,7 @@ jobs:
       - uses: actions/setup-go@v6
         with: {go-version: "1.26", cache: false}
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
-      # The checks of the image and the tests on a node need root.
+      # Installing packages and the tests on a node need root.
       - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run
 
   linux:

@@ -1,0 +1,27 @@
+# Runs the parts of `.ci/run nightly` side by side, every night.
+name: nightly
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+env:
+  RUSTUP_TOOLCHAIN: "1.95"
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [slow, seeds, kubernetes, node, benchmarks]
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v6
+        with: {go-version: "1.26", cache: false}
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      # Installing packages and the tests on a node need root.
+      - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run nightly ${{ matrix.part }}
