@@ -35,6 +35,7 @@ use super::flags::{ClusterFlags, input_paths, namespace};
 use super::layout::Style;
 use super::paths::{Named, renderer};
 use super::report as shared;
+use super::repository::GuessedReferences;
 use super::server::Server;
 use super::stdout::{print, print_json};
 use crate::process::clock;
@@ -159,7 +160,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         now: Some(clock::now()),
         substitutes_variables: false,
     };
-    let renderer = renderer(flags.helm || config.helm, &paths, namespace)?;
+    let renderer = renderer(flags.helm || config.helm, &paths, namespace, GuessedReferences::Unknown)?;
     let paths = paths
         .iter()
         .map(|path| Named::new(path, &flags.exclude, &config, renderer.as_ref()))

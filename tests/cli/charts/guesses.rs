@@ -130,3 +130,34 @@ fn a_download_serves_only_the_revision_that_declares_its_version() {
         report.json
     );
 }
+
+#[test]
+fn a_guess_in_the_value_of_a_computed_key_hides_no_missing_key() {
+    let repository = Repository::with_chart("guess-value");
+    let entry = format!("{{{{ .Values.auth.key }}}}: s3cr3t-{{{{ len ({LOOKUP}) }}}}");
+    repository
+        .file("web/templates/pod.yaml", &pod("db", "pin"))
+        .file("web/templates/db.yaml", &secret("db", &entry));
+    repository.scan(&[]).assert(1, &["error KeyNotMade web/templates/pod.yaml:12"]);
+}
+
+#[test]
+fn check_takes_a_guessed_reference_as_rendered_and_says_so() {
+    let repository = Repository::with_chart("guess-check");
+    let contract = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: db}\nspec:\n  \
+                    secretRef: {name: db}\n  requiredKeys: [{name: token}]\n  policy: {requireWorkloadReference: true}\n  \
+                    workloadRefs: [{apiVersion: apps/v1, kind: Deployment, name: web}]\n";
+    let web = format!(
+        "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: web}}\nspec:\n  template:\n    spec:\n      containers:\n      \
+         - name: app\n        env:\n        - name: A\n          \
+         valueFrom: {{secretKeyRef: {{name: db, key: '{{{{ {HAS_API} | ternary \"pin\" \"token\" }}}}'}}}}\n"
+    );
+    repository
+        .deploy("{}")
+        .file("web/templates/pod.yaml", &web)
+        .file("web/templates/contract.yaml", contract)
+        .file("web/templates/db.yaml", &secret("db", "token: s3cr3t-one"));
+    assert_eq!(repository.scan(&[]).secrets(), ["shop/db KeysUnknown"]);
+    let run = repository.run(&["check", ".", "--helm"]);
+    assert!(run.code == 0 && run.out.contains("some keys of this template depend on"), "{}", run.out);
+}

@@ -14,6 +14,15 @@ pub struct Renderer {
     pub namespace: String,
     /// The APIs that every cluster is assumed to have. Offline, Helm knows no custom resources.
     pub api_versions: Vec<String>,
+    pub guessed_references: GuessedReferences,
+}
+
+/// What becomes of a reference whose key depends on an input that Covenant lacks. Its template gets a note either way.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum GuessedReferences {
+    Unknown,
+    /// The rules of contracts are those of the cluster, where a workload takes no unknown key.
+    AsRendered,
 }
 
 #[derive(Default)]

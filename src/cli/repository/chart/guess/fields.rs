@@ -31,7 +31,12 @@ struct Field<'a> {
 
 impl Field<'_> {
     fn guess(&self) -> Option<Guess> {
-        self.line.condition.or(self.line.content)
+        self.line.condition.or(self.content())
+    }
+
+    /// The guess in the text of this field. A line in flow style has other fields too.
+    fn content(&self) -> Option<Guess> {
+        self.line.content.filter(|_| self.name.contains(PRINTED) || self.value.contains(PRINTED))
     }
 
     /// Whether this line can have printed `value`.
@@ -68,9 +73,7 @@ impl<'a> Fields<'a> {
                     (name, value) = (inner, rest);
                 }
                 let name = unquoted(name);
-                let value =
-                    if value.contains(PRINTED) { value } else { value.trim_end_matches(['}', ']', ' ']) };
-                let value = unquoted(value);
+                let value = unquoted(without_closing_brackets(value));
                 if (indentation, name) == (0, "kind") {
                     kind = value;
                 }
@@ -85,7 +88,7 @@ impl<'a> Fields<'a> {
     /// The guess that can add a maker to the `rendered` objects, or change the name of a Secret.
     pub fn guess_about_names(&self, rendered: &[Node]) -> Option<Guess> {
         // A guessed value leaves its placeholder in the name.
-        let renames = |field: &Field<'_>| field.line.content.filter(|guess| *guess != Guess::Value);
+        let renames = |field: &Field<'_>| field.content().filter(|guess| *guess != Guess::Value);
         self.0.iter().find_map(|field| match (field.parent, field.name) {
             ("", "kind") if is_maker_kind(field.value) => {
                 let written =
@@ -118,11 +121,10 @@ impl<'a> Fields<'a> {
         Some(guess)
     }
 
-    /// Replaces the key of each reference that a guess can change or remove by [`GUESSED_KEY`].
-    pub fn mark_used_keys(&self, object: &mut Node) -> Option<Guess> {
+    /// Returns a copy that has [`GUESSED_KEY`] in each reference that a guess can change or remove, if there is any.
+    pub fn mark_used_keys(&self, object: &Node) -> Option<(Node, Guess)> {
         let mut guess = None;
-        *object = self.with_guessed_keys(object, &mut guess)?;
-        guess
+        self.with_guessed_keys(object, &mut guess).zip(guess)
     }
 
     fn with_guessed_keys(&self, node: &Node, found: &mut Option<Guess>) -> Option<Node> {
@@ -153,22 +155,22 @@ impl<'a> Fields<'a> {
             return None;
         }
         // A reference that is conditional as a whole is recognized by its key, which is spelled out more often.
-        fields.find_map(|field| if name == "key" { field.guess() } else { field.line.content })
+        fields.find_map(|field| if name == "key" { field.guess() } else { field.content() })
     }
 }
 
 /// The guess by which `field` can add a key to `list`, the rendered value of the field `parent`.
 fn adds_key(field: &Field<'_>, parent: &str, list: &Node) -> Option<Guess> {
     if field.name == parent {
-        return field.line.content;
+        return field.content();
     }
     let is_listed = match field.name {
         "secretKey" if !list.is_map() => {
             list.items().iter().any(|it| it.text_at(&["secretKey"]) == field.value)
         }
         _ if field.parent != parent => return None,
-        name if name.contains(PRINTED) => false,
         // A guess in the value does not change the key.
+        name if name.contains(PRINTED) => return field.line.condition.or(field.line.name),
         name => field.line.condition.is_none() || list.is_list() || list.get(name).is_some(),
     };
     field.guess().filter(|_| !is_listed)
@@ -178,4 +180,12 @@ fn adds_key(field: &Field<'_>, parent: &str, list: &Node) -> Option<Guess> {
 fn flow_map(value: &str) -> Option<&str> {
     let value = value.trim_start_matches([' ', '[']);
     value.strip_prefix('{').filter(|_| !value.starts_with(PRINTED))
+}
+
+/// Removes the brackets that end maps and lists in flow style, but not those of [`PRINTED`].
+fn without_closing_brackets(mut value: &str) -> &str {
+    while let Some(rest) = value.strip_suffix(['}', ']', ' ', '\r']).filter(|_| !value.ends_with(PRINTED)) {
+        value = rest;
+    }
+    value
 }

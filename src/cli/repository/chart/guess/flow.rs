@@ -24,6 +24,9 @@ pub struct Line {
     pub condition: Option<Guess>,
     /// The guess that decides a part of the line.
     pub content: Option<Guess>,
+    /// The guess that decides a part before the first colon.
+    pub name: Option<Guess>,
+    has_colon: bool,
 }
 
 /// Where guesses reach in one template.
@@ -56,6 +59,10 @@ impl Trace<'_> {
             // A block that opens within the line decides only a part of it.
             let inline = condition.filter(|_| line.condition.is_none());
             line.content = line.content.or(content).or(inline);
+            if !line.has_colon {
+                line.name = line.content;
+                line.has_colon = part.contains(':');
+            }
             line.text.push_str(if inline.is_some() { PRINTED } else { part });
         }
     }

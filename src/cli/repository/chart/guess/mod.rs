@@ -22,6 +22,7 @@ use self::flow::{IN_VALUES, Tracer};
 pub use self::inputs::{Guess, Inputs};
 use self::syntax::Token;
 use super::model::Chart;
+use super::state::GuessedReferences;
 use crate::cli::helm::Cause;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Loader;
@@ -74,6 +75,7 @@ pub fn mark_unknown(
         return Vec::new();
     }
     let templates = sources.parse();
+    let references = loader.charts.renderer.as_ref().map(|renderer| renderer.guessed_references);
     let mut problems = Vec::new();
     for (chart, scope) in chart.enabled_charts(inputs.values) {
         let mut tracer = Tracer::new(inputs, &templates, &chart.folder, &scope);
@@ -89,7 +91,13 @@ pub fn mark_unknown(
             let rendered = objects.get_mut(file).map(Vec::as_mut_slice).unwrap_or_default();
             let mut about_keys = None;
             for object in &mut *rendered {
-                about_keys = about_keys.or(fields.mark_made_keys(object)).or(fields.mark_used_keys(object));
+                about_keys = about_keys.or(fields.mark_made_keys(object));
+                if let Some((marked, guess)) = fields.mark_used_keys(object) {
+                    about_keys = about_keys.or(Some(guess));
+                    if references == Some(GuessedReferences::Unknown) {
+                        *object = marked;
+                    }
+                }
             }
             let (kind, what, guess) = match (fields.guess_about_names(rendered), about_keys) {
                 (Some(guess), _) => (ProblemKind::GuessedSecrets, "Secrets", guess),
