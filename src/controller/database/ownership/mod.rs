@@ -1,6 +1,6 @@
 //! Decides whose a database and each of its roles are. No I/O and no clock.
 //!
-//! [`decide`] is the only code that reads ownership from markers and OIDs. The duties and the backend act on its answer,
+//! [`decide()`] is the only code that reads ownership from markers and OIDs. The duties and the backend act on its answer,
 //! and `postgres` checks again inside the transaction that takes over or drops. Missing evidence is never a yes.
 //!
 //! A role is *ours* if its marker has the Database's UID, and a database is ours if that role owns it. A restore changes
