@@ -153,7 +153,7 @@ impl Contracts {
             workloads: pods.plan.workloads.clone(),
             ..status::of_report(&evaluation.report, &before, generation(&contract), now)
         };
-        status::set_pods_current(&mut after, plan::condition(&pods.plan.workloads), now);
+        status::set_pods_current(&mut after, plan::condition(&pods.plan), now);
         let ready = Some(status::ready(&after));
         self.with_cached(key, |cached| {
             self.metrics.contract(std::mem::replace(&mut cached.ready, ready), ready);

@@ -1,5 +1,6 @@
 //! Computes the status of each workload of a contract, and chooses the workload to restart next.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use jiff::{SignedDuration, Timestamp};
@@ -75,6 +76,8 @@ pub struct Plan {
     pub due: Option<(usize, Restart)>,
     /// When to plan again even if no object changes, because a delay or deadline ends.
     pub next_change: Option<Timestamp>,
+    /// The workloads whose message has a note, by index: the message before the note, and the note.
+    notes: BTreeMap<usize, (String, RestartsOff)>,
 }
 
 const REPLACING: &str = "its Pods are being replaced";
@@ -104,6 +107,7 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
         if let (Some(off), PodsReason::AllPodsCurrent | PodsReason::NoRecord | PodsReason::PodsOutdated) =
             (workload.restarts_off, reason)
         {
+            planner.plan.notes.insert(planner.plan.workloads.len(), (message.clone(), off));
             message = format!("{message}{NOTE}{off}");
         }
         planner.plan.workloads.push(WorkloadStatus {
@@ -306,25 +310,27 @@ impl Plan {
 
 /// The `PodsCurrent` condition, which reports the workload that most needs attention. `None` without
 /// workloads.
-pub fn condition(workloads: &[WorkloadStatus]) -> Option<Wanted<'static>> {
-    let reasons =
-        workloads.iter().filter_map(|workload| Some((PodsReason::from_word(&workload.reason)?, workload)));
-    let (reason, workload) =
-        reasons.min_by_key(|(reason, workload)| (*reason, !workload.message.contains(NOTE)))?;
-    let text = workload.to_string();
-    let (found, note) =
-        text.split_once(NOTE).map_or((text.as_str(), None), |(found, note)| (found, Some(note)));
-    let summary = match reason {
-        PodsReason::AllPodsCurrent => "No Pod of the declared workloads runs with replaced content",
-        _ => found,
+pub fn condition(plan: &Plan) -> Option<Wanted<'static>> {
+    let reasons = plan.workloads.iter().enumerate().filter_map(|(index, workload)| {
+        Some((PodsReason::from_word(&workload.reason)?, workload, plan.notes.get(&index)))
+    });
+    let (reason, workload, note) = reasons.min_by_key(|(reason, _, note)| (*reason, note.is_none()))?;
+    let summary = match (reason, note) {
+        (PodsReason::AllPodsCurrent, _) => {
+            "No Pod of the declared workloads runs with replaced content".to_owned()
+        }
+        (_, Some((message, _))) => {
+            WorkloadStatus { message: message.clone(), ..workload.clone() }.to_string()
+        }
+        (_, None) => workload.to_string(),
     };
-    let message = Message { summary: summary.to_owned().into(), remedy: reason.next_step().into() };
+    let message = Message { summary: summary.into(), remedy: reason.next_step().into() };
     Some(Wanted {
         type_: PodsCondition::PodsCurrent.as_str(),
         status: reason.status(),
         reason: reason.as_str(),
         message: match note {
-            Some(note) => format!("{message}{NOTE}for {} \"{}\", {note}.", workload.kind, workload.name),
+            Some((_, note)) => format!("{message}{NOTE}for {} \"{}\", {note}.", workload.kind, workload.name),
             None => message.sentence(),
         },
     })

@@ -233,7 +233,7 @@ fn planned(workloads: &[Workload<'_>], changed: i64, now: i64) -> Plan {
 
 /// The reason of the `PodsCurrent` condition, and the index of the workload to restart next.
 fn outcome(plan: &Plan) -> (&'static str, Option<usize>) {
-    (plan::condition(&plan.workloads).unwrap().reason, plan.due.map(|(index, _)| index))
+    (plan::condition(plan).unwrap().reason, plan.due.map(|(index, _)| index))
 }
 
 /// The status of a restart that started at second 130, for a Secret that changed at second 100.
@@ -275,8 +275,7 @@ fn stateful_set_message_advises_deleting_old_pods() {
     let all_new = Workload { count: Ok(Count::default()), ..set.clone() };
     for (now, reason) in [(140, "RestartRunning"), (730, "RolloutStuck")] {
         for (workload, expected) in [(&set, true), (&deployment, false), (&all_new, false)] {
-            let condition =
-                plan::condition(&planned(std::slice::from_ref(workload), 100, now).workloads).unwrap();
+            let condition = plan::condition(&planned(std::slice::from_ref(workload), 100, now)).unwrap();
             assert_eq!(
                 (condition.reason, condition.message.contains("delete the old Pods")),
                 (reason, expected)
@@ -295,12 +294,12 @@ fn missing_restart_permission_is_a_note_before_a_change_and_blocks_after_it() {
     for (unknown, reason) in [(0, "AllPodsCurrent"), (1, "NoRecord")] {
         let second =
             Workload { name: "api", count: Ok(Count { unknown, ..Count::default() }), ..denied.clone() };
-        let condition = plan::condition(&planned(&[current.clone(), second], 100, 200).workloads).unwrap();
+        let condition = plan::condition(&planned(&[current.clone(), second], 100, 200)).unwrap();
         assert_eq!(condition.reason, reason);
         assert!(has_note(&condition.message), "{}", condition.message);
         assert!(condition.message.contains("Note: for Deployment \"api\", restartOnChange has no effect"));
     }
-    assert!(!has_note(&plan::condition(&planned(&[current], 100, 200).workloads).unwrap().message));
+    assert!(!has_note(&plan::condition(&planned(&[current], 100, 200)).unwrap().message));
 }
 
 #[test]
