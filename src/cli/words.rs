@@ -3,8 +3,9 @@
 
 use crate::api::Kind;
 use crate::api::conditions::{
-    ContractCondition, ContractReason, DatabaseCondition, DatabaseReason, InstanceReason, PodsCondition,
-    PodsReason, RotationReason, TenantReason, ViolationReason, ViolationRule, WorkloadFindingReason,
+    ContractCondition, ContractReason, DatabaseCondition, DatabaseReason, InstanceReason,
+    PasswordChangeReason, PodsCondition, PodsReason, RotationReason, TenantReason, ViolationReason,
+    ViolationRule, WorkloadFindingReason,
 };
 use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
 use crate::api::words::closed_words;
@@ -86,6 +87,7 @@ pub fn all() -> Vec<Word> {
             DatabaseReason => "reason of Ready of a PostgreSQLDatabase",
             TenantReason => "reason of Ready of a PostgreSQLTenant",
             RotationReason => "reason of RotationComplete of a PostgreSQLTenant",
+            PasswordChangeReason => "reason of PasswordChangePending",
             InstancePhase => "phase of a PostgreSQLInstance",
             DatabasePhase => "phase of a PostgreSQLDatabase",
             TenantPhase => "phase of a PostgreSQLTenant",

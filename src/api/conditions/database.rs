@@ -20,6 +20,24 @@ closed_words! {
         /// On a Database that is being deleted: True from just before the drop's first change on the server. Until then, the
         /// annotation `abandon` keeps everything. Afterwards it only skips the remaining steps.
         DropStarted,
+        /// On a Tenant or Database: True while a change of its password is unfinished, and otherwise absent. The Ready
+        /// message repeats the cause as a note.
+        PasswordChangePending,
+        /// On a Released Database: False if the last check ended in `CredentialRefused` or `DatabaseLost`, and otherwise
+        /// absent.
+        LoginVerified,
+    }
+}
+
+closed_words! {
+    /// All reasons that the PasswordChangePending condition can have.
+    pub enum PasswordChangeReason {
+        /// True: a `revoke` is not done, so the old password may still work.
+        RevocationPending,
+        /// True: the requested password is not set, verified or delivered yet.
+        NewPasswordPending,
+        /// True: the login that a rotation has replaced cannot be closed yet.
+        RetirementPending,
     }
 }
 
@@ -96,7 +114,7 @@ ready_reasons! {
         ServerUnreachable: Progressing => "check its Instance, which says what is wrong with the server",
         /// False: the database or its role has disappeared from the server, or the database has a different owner now.
         /// Covenant does not recreate it or change the owner back.
-        DatabaseLost: Degraded => "restore the database on the server, or give it up as the message says",
+        DatabaseLost: Degraded => "do what the message says to get the database back, or to give it up",
         /// False: the role's stored credential is missing. Covenant never replaces it automatically; the message prints the
         /// command that requests a new password.
         CredentialLost: Degraded
@@ -177,17 +195,19 @@ ready_reasons! {
         /// Database is bound to another Tenant. The database name or role name is taken, possibly by the retained Database
         /// of a deleted Tenant. Or the Tenant and the Database disagree about whether they are bound to each other.
         Conflict: Degraded
-            => "choose another database, or ask the platform team to resolve the conflict; the message says what is known",
+            => "give the message to the platform team, who can hand a retained database back or resolve the conflict; \
+                or choose another database",
         /// False: the Database that the Tenant asks for cannot be bound now: it does not exist, has not been verified, or is
         /// not free.
-        NotAvailable: Progressing => "choose another Database, or ask the platform team to make this one available",
+        NotAvailable: Progressing
+            => "ask the platform team to hand this Database back or make it available, or choose another one",
         /// False: the Database that the tenant is bound to is being deleted.
         DatabaseDeleting: Degraded
             => "save what you need: the Database is being deleted; then delete this Tenant",
         /// False: the Tenant's database no longer exists, or has a different owner now. Covenant does not adopt a new
         /// database of the same name.
         DatabaseLost: Degraded
-            => "ask the platform team to restore the database, or give it up as the message says",
+            => "give the message to the platform team: it says how to get the database back, or how to give it up",
         /// False: the database could not be created or verified; the message says why.
         ProvisioningFailed: Degraded
             => "do what the message says, or ask the platform team to check the Database",

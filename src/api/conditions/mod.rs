@@ -16,7 +16,9 @@ use serde::{Deserialize, Serialize};
 pub use contract::{
     ContractCondition, ContractReason, ViolationReason, ViolationRule, WorkloadFindingReason,
 };
-pub use database::{DatabaseCondition, DatabaseReason, InstanceReason, RotationReason, TenantReason};
+pub use database::{
+    DatabaseCondition, DatabaseReason, InstanceReason, PasswordChangeReason, RotationReason, TenantReason,
+};
 pub use health::Health;
 pub use pods::{PodsCondition, PodsReason};
 

@@ -50,21 +50,6 @@ pub(super) fn check_controller() -> Remedy {
     Remedy { step: "check that the controller is running", command: Some(command), is_in_messages: false }
 }
 
-/// If `message` contains a command that recovers the database, returns the advice to run that command. This advice replaces
-/// the reason's usual remedy, which would tell the user to give up the database.
-pub(super) fn recovery_step(message: &str) -> Option<&'static str> {
-    let sets = |annotation| message.contains(&format!("{annotation}="));
-    if sets(names::HAND_BACK_ANNOTATION) {
-        Some("have an administrator hand the retained database back with the command in the message")
-    } else if sets(names::CONFIRMED_DATABASE_ANNOTATION) {
-        Some(
-            "if this is the restored database, have an administrator confirm it with the command in the message",
-        )
-    } else {
-        None
-    }
-}
-
 /// Returns a problem if the object is being deleted and still has one of Covenant's finalizers.
 pub(super) fn waiting_deletion(object: &Value) -> Option<Problem> {
     let metadata = raw::object(Some(object), "metadata");

@@ -4,6 +4,7 @@
 use serde_json::Value;
 
 use super::subject::Subject;
+use crate::api::conditions::PasswordChangeReason;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::{Kind, names};
@@ -98,7 +99,9 @@ fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
         mistakes(Kind::PostgreSQLTenant, tenant).into_iter().map(|found| found.text).collect();
     let status: PostgreSQLTenantStatus = stored(tenant);
     let pending = status.requests(tenant).unanswered(&status.answered());
-    let is_reported = conditions(tenant).iter().any(|condition| condition.message.contains(NOT_REVOKED));
+    let is_reported = conditions(tenant)
+        .iter()
+        .any(|condition| condition.reason == PasswordChangeReason::RevocationPending.as_str());
     let previous = status.login.and_then(|login| login.previous_username);
     match (pending.revoke, pending.rotate, previous) {
         // Warn only if the Tenant has a Database. Without one, it has no old password to revoke.
@@ -177,6 +180,15 @@ mod tests {
         assert_eq!(of_tenant(&json!({}), Some(&database)), expected);
         database["status"] = json!({"revocation": "leak"});
         assert!(of_tenant(&json!({}), Some(&database)).is_empty());
+    }
+
+    #[test]
+    fn revocation_that_the_controller_reports_is_not_noted_again() {
+        let mut tenant = json!({"metadata": {"annotations": {REVOKE_ANNOTATION: "1"}}, "status": {"binding": {"name": "db"}}});
+        assert_eq!(of_tenant(&tenant, None).len(), 1);
+        tenant["status"]["conditions"] =
+            json!([{"type": "PasswordChangePending", "status": "True", "reason": "RevocationPending"}]);
+        assert!(of_tenant(&tenant, None).is_empty());
     }
 
     #[test]

@@ -101,7 +101,6 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
         // conditions have the remedy in their message.
         let has_step = kind == Kind::SecretContract || condition.type_ == READY;
         let step = if has_step { next_step(kind, &condition.reason) } else { "" };
-        let step = advice::recovery_step(&condition.message).unwrap_or(step);
         let listed = listed(condition, &status);
         let has_findings = listed.is_some() && condition.reason == ContractReason::ReferenceMissing.as_str();
         let is_in_messages =
@@ -149,12 +148,8 @@ fn message_has_remedy(reason: &str) -> bool {
 /// If all workload findings have the same reason, returns its remedy, which is more specific than the condition's.
 fn common_step(findings: &[WorkloadFinding]) -> Option<&'static str> {
     let reason = WorkloadFindingReason::from_word(&findings.first()?.reason)?;
-    // For an image pull Secret, the reason's usual remedy is wrong. Refer the user to each finding's message, which has the
-    // right remedy.
-    let is_about_pull = |finding: &WorkloadFinding| {
-        ["ImagePull", "imagePullSecrets"].iter().any(|word| finding.message.contains(word))
-    };
-    if findings.iter().any(is_about_pull) {
+    // The remedy for a missing reference depends on whether the Pod pulls images with the Secret. Each finding has the right one.
+    if findings.iter().any(|finding| finding.reason == WorkloadFindingReason::ReferenceMissing.as_str()) {
         return Some("do what each finding says");
     }
     findings.iter().all(|finding| finding.reason == reason.as_str()).then_some(reason.next_step())
@@ -246,7 +241,6 @@ fn listed(condition: &Condition, status: &SecretContractStatus) -> Option<Vec<St
 mod tests {
     use super::*;
     use crate::api::conditions::{DatabaseReason, InstanceReason};
-    use crate::api::names;
 
     #[test]
     fn every_reason_that_is_not_true_has_a_next_step() {
@@ -272,20 +266,11 @@ mod tests {
     }
 
     #[test]
-    fn recovery_command_overrides_the_default_remedy() {
-        let step = |reason: &str, annotation: &str| {
-            let message = format!("kubectl annotate pgdb orders {annotation}=1");
-            let ready =
-                serde_json::json!({"type": "Ready", "status": "False", "reason": reason, "message": message});
-            let report =
-                Report::of(Kind::PostgreSQLTenant, &serde_json::json!({"status": {"conditions": [ready]}}));
-            report.problems[0].remedy.as_ref().unwrap().step
-        };
+    fn remedy_offers_the_database_back_before_the_alternatives() {
         for reason in ["Conflict", "NotAvailable", "DatabaseLost"] {
-            assert!(step(reason, names::HAND_BACK_ANNOTATION).contains("hand the retained database back"));
-            assert_eq!(step(reason, "other"), next_step(Kind::PostgreSQLTenant, reason));
+            let (first, _) = next_step(Kind::PostgreSQLTenant, reason).split_once(" or ").unwrap();
+            assert!(first.contains(" back"), "{reason}: {first}");
         }
-        assert!(step("DatabaseLost", names::CONFIRMED_DATABASE_ANNOTATION).contains("confirm it"));
     }
 
     #[test]

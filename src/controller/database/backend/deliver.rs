@@ -12,7 +12,7 @@ use crate::cluster::stored_secret;
 use crate::controller::database::binding::Delivery;
 use crate::controller::database::credentials::{Credential, StoreError, Stored};
 use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret, Written};
-use crate::controller::database::duties::{ClusterView, LoginDigest, Scope, UNTESTED};
+use crate::controller::database::duties::{ClusterView, LoginDigest, Scope};
 use crate::controller::database::objects::{Database, Instance, Tenant};
 use crate::controller::database::rotation::Method;
 use crate::controller::database::server::Endpoint;
@@ -69,7 +69,7 @@ impl PostgresBackend {
         let login = LoginDigest::of(&stored.credential.username, stored.credential.password.expose());
         let tested = self.tested.lock().get(uid).copied().unwrap_or_default();
         if tested.is_unknown(login) {
-            return failed(TenantReason::DeliveryPending, UNTESTED.to_owned());
+            return Ok(Some(Delivery::Untested));
         }
         let external = ExternalSecret { name: &name, delivery: &delivery };
         match self.write_secret(tenant, &external, &stored, tested.may_replace(login)).await {
@@ -80,6 +80,7 @@ impl PostgresBackend {
                 let (answered, login) = rotation_status(tenant, database, &stored.credential);
                 Ok(Some(Delivery::Delivered { secret, credential_url: stored.url(), answered, login }))
             }
+            Err(DeliveryError::Untested) => Ok(Some(Delivery::Untested)),
             Err(DeliveryError::NameTaken(message)) => failed(TenantReason::SecretNameTaken, message),
             Err(DeliveryError::Pending(message)) => failed(TenantReason::DeliveryPending, message),
             Err(DeliveryError::Refused(message)) => failed(TenantReason::DeliveryFailed, message),

@@ -47,6 +47,7 @@ mod instance;
 mod live;
 mod observation;
 mod outcome;
+mod pending;
 mod report;
 mod requests;
 mod restore;

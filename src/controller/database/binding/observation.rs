@@ -173,6 +173,8 @@ pub enum Delivery {
     /// The database has no verified credential yet.
     #[default]
     NotYet,
+    /// The Secret keeps its login until Covenant has logged in with the stored one.
+    Untested,
     /// The Secret is up to date.
     Delivered {
         /// The name of the Secret.

@@ -15,6 +15,8 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::controller::database::objects::{Database, Instance, Metadata, Tenant};
 use crate::rules::conditions::{Wanted, merged, same_ignoring_time};
 
+pub(super) const LOGIN_VERIFIED: &str = DatabaseCondition::LoginVerified.as_str();
+
 /// The desired Ready condition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Ready<R> {
@@ -131,10 +133,13 @@ impl Database {
     ) -> Step {
         let (stored, generation) = (&self.status, self.metadata.generation);
         let wanted = ready.wanted(DatabaseReason::as_str);
+        let mut conditions = merged(&fields.conditions, [wanted], generation, now);
+        // In the other phases, the reason of Ready says whether the login works.
+        conditions.retain(|condition| condition.type_ != LOGIN_VERIFIED || phase == DatabasePhase::Released);
         let status = PostgreSQLDatabaseStatus {
             observed_generation: Some(generation),
             phase: Some(phase.as_str().to_owned()),
-            conditions: merged(&stored.conditions, [wanted], generation, now),
+            conditions,
             ..fields
         };
         if is_same(stored, &status, |status| &mut status.conditions) {

@@ -292,10 +292,8 @@ pub(super) fn shared_database_untried(name: &str) -> String {
     )
 }
 
-/// A stored message without the notes that were appended to it.
-pub(super) fn without_notes(message: &str) -> String {
-    message.split(" Note: ").next().unwrap_or_default().to_owned()
-}
+pub(super) const UNTESTED: &str = "The stored password is not the one that was last delivered. The Secret stays as it is \
+    until Covenant has logged in with the stored one.";
 
 pub(super) fn extension_to_come(name: &str) -> String {
     format!("The Secret is delivered. The extension \"{name}\" is still to be installed.")

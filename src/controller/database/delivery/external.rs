@@ -17,7 +17,6 @@ use crate::cluster::objects;
 use crate::cluster::stored_secret::StoredSecret;
 use crate::controller::database::credentials::Entry;
 use crate::controller::database::credentials::secret_store::{API_VERSION, STORE};
-use crate::controller::database::duties::UNTESTED;
 use crate::rules::facts::{ExternalSecretFacts, Lookup};
 
 /// The admission policy that stops teams from using Covenant's ClusterSecretStore.
@@ -90,7 +89,7 @@ impl ExternalSecret<'_> {
             if !may_replace_login
                 && secret.as_ref().is_some_and(|secret| self.delivery.replaces_login_of(secret))
             {
-                return Err(DeliveryError::Pending(UNTESTED.to_owned()));
+                return Err(DeliveryError::Untested);
             }
             self.write(client, &wanted, found.as_ref()).await?;
         }

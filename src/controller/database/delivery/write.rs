@@ -9,7 +9,6 @@ use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::controller::database::credentials::secrets::{binding_is_missing, is_transient};
-use crate::controller::database::duties::UNTESTED;
 use crate::rules::facts::Lookup;
 
 /// Why a Tenant's Secret could not be delivered.
@@ -18,9 +17,12 @@ pub enum DeliveryError {
     /// A Secret with this name exists and does not belong to the Tenant. Covenant never changes it.
     #[error("{0}")]
     NameTaken(String),
-    /// The External Secrets Operator has not written the Secret yet, or the stored login must be tested first.
+    /// The External Secrets Operator has not written the Secret yet.
     #[error("{0}")]
     Pending(String),
+    /// The Secret has another login, and the stored one must be tested before it replaces that.
+    #[error("the stored login is not tested yet")]
+    Untested,
     /// A permanent error that a user must fix.
     #[error("{0}")]
     Refused(String),
@@ -79,7 +81,7 @@ async fn write(
             return Err(DeliveryError::Unavailable(text));
         }
         (_, Some(found)) if !may_replace_login && delivery.replaces_login_of(found) => {
-            return Err(DeliveryError::Pending(UNTESTED.to_owned()));
+            return Err(DeliveryError::Untested);
         }
         (SecretStep::Renew, _) if dry_run => {
             return Err(DeliveryError::Unavailable(format!(

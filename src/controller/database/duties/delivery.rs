@@ -5,10 +5,6 @@
 
 use sha2::{Digest as _, Sha256};
 
-/// The Tenant's message while its Secret waits for a test of the stored login.
-pub(crate) const UNTESTED: &str = "The stored password is not the one that was last delivered. The Secret stays as it is \
-    until Covenant has logged in with the stored one.";
-
 /// Identifies a user name and password, so that the password itself need not stay in memory.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct LoginDigest([u8; 32]);

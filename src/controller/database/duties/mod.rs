@@ -33,7 +33,7 @@ mod provision;
 mod tests;
 
 pub(crate) use self::action::Action;
-pub(crate) use self::delivery::{LoginDigest, TestedLogins, UNTESTED};
+pub(crate) use self::delivery::{LoginDigest, TestedLogins};
 pub(crate) use self::drop::DROP_STARTED;
 pub(crate) use self::inputs::{
     ActionResults, ClusterView, Scope, SecretLogin, Server, ServerView, StoredLogin, Users,

@@ -24,11 +24,6 @@ impl Tenant {
     pub(crate) fn reason(&self) -> Option<TenantReason> {
         TenantReason::from_word(&stored_ready(&self.status.conditions)?.reason)
     }
-
-    /// The message of the Ready condition in the stored status.
-    pub(crate) fn message(&self) -> Option<&str> {
-        Some(&stored_ready(&self.status.conditions)?.message)
-    }
 }
 
 impl Database {

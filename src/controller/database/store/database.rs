@@ -11,7 +11,7 @@ use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::cluster::backoff;
 use crate::controller::database::backend::{Check, Job};
 use crate::controller::database::binding::{Delivery, Observation, Verification};
-use crate::controller::database::duties::{Duties, Duty, Server, UNTESTED};
+use crate::controller::database::duties::{Duties, Duty, Server};
 use crate::controller::database::objects::{Database, Resource, Tenant, tenant_key};
 use crate::controller::runtime::retry;
 use crate::process::clock;
@@ -245,7 +245,7 @@ impl Store {
     /// Schedules a check if `delivery` waits for a login with the stored credential. After a failed check, the next one is
     /// scheduled already.
     pub(crate) fn test_if_needed(&mut self, database: &Database, delivery: &Delivery) -> Affected {
-        let is_untested = matches!(delivery, Delivery::Failed { message, .. } if message == UNTESTED);
+        let is_untested = *delivery == Delivery::Untested;
         match self.state_of(database) {
             Some(state) if is_untested && matches!(state.observation(), Observation::Verified { .. }) => {
                 state.next_check = None;

@@ -153,8 +153,10 @@ impl Store {
                 };
                 // If writing the Tenant's Secret failed, retry on a timer. The cause may be an unrelated Secret with the
                 // same name. The controller does not watch that Secret, so its deletion would trigger no reconcile.
-                let has_failed = matches!(delivery, Some(Delivery::Failed { .. } | Delivery::Unknown))
-                    || context.secret_name == SecretName::Taken;
+                let has_failed = matches!(
+                    delivery,
+                    Some(Delivery::Failed { .. } | Delivery::Unknown | Delivery::Untested)
+                ) || context.secret_name == SecretName::Taken;
                 let retry = has_failed.then_some(now + RETRY);
                 (plan_tenant(tenant, graph, context, time), retry)
             }

@@ -105,4 +105,20 @@ fn a_released_database_reports_that_a_restore_has_undone_its_revocation() {
         let message = message(database);
         message != revoked && message.contains("password") && message.contains("changed")
     });
+
+    // A controller that cannot reach the server keeps the finding, even if another release has worded it differently.
+    world.kill();
+    world.server.stop().unwrap();
+    let reword = r#"[{"op": "replace", "path": "/status/conditions/0/message", "value": "Other words."}]"#;
+    world
+        .lab
+        .kubectl(&["patch", "pgdb", &database, "--subresource=status", "--type=json", "-p", reword], None);
+    world.start();
+    let warning = world.until_says(DATABASE, &database, "an earlier password may work");
+    world.server.restart().unwrap();
+    world.lab.follow(&warning, "revoke");
+    until_password_is_refused(&world, &leaked, "revoked again");
+    world.lab.until(DATABASE, &database, "only Ready is left", |database| {
+        database["status"]["conditions"][1].is_null()
+    });
 }

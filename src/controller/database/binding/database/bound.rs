@@ -4,17 +4,18 @@
 use std::ops::ControlFlow::Break;
 
 use super::{Planner, TenantState, contested_phase, hand_back, on_record, record_release, releasing};
-use crate::api::conditions::DatabaseReason;
+use crate::api::conditions::{Condition, ConditionStatus, DatabaseReason};
 use crate::api::names;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, Release};
 use crate::api::refs::TenantRef;
 use crate::controller::database::binding::observation::{Crds, Observation};
-use crate::controller::database::binding::report::Ready;
+use crate::controller::database::binding::report::{LOGIN_VERIFIED, Ready};
 use crate::controller::database::binding::step::{Act, Decided, Step, StepName, delete};
 use crate::controller::database::binding::texts;
 use crate::controller::database::objects::Tenant;
+use crate::rules::conditions::{Wanted, merged};
 
 pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Decided {
     let tenant_state = planner.tenant_state(&tenant.uid);
@@ -167,31 +168,48 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     {
         fields.attempt.get_or_insert_with(|| planner.attempt());
     }
+    let finding = finding(planner);
     let ready = match claimed {
         Some(ready) if ready.reason == DatabaseReason::Conflict => ready,
         _ => {
-            let message = texts::released(database, tenant, &fields, is_awaited, finding(planner));
+            let message =
+                texts::released(database, tenant, &fields, is_awaited, finding.map(|(_, text)| text));
             Ready::no(DatabaseReason::Released, message)
         }
     };
     let release = Release { policy: Some(policy.to_owned()), ..release.clone() };
-    let fields = PostgreSQLDatabaseStatus { release: Some(release), ..fields };
+    let conditions = with_finding(planner, finding);
+    let fields = PostgreSQLDatabaseStatus { release: Some(release), conditions, ..fields };
     Break(database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, planner.now))
 }
 
 /// What was wrong with a Released Database on its server, when that last answered.
-fn finding(planner: &Planner<'_>) -> Option<&'static str> {
+fn finding(planner: &Planner<'_>) -> Option<(DatabaseReason, &'static str)> {
+    let describe = |reason| match reason {
+        DatabaseReason::CredentialRefused => Some((reason, texts::PASSWORD_CHANGED)),
+        DatabaseReason::DatabaseLost => Some((reason, texts::KEPT_AND_LOST)),
+        _ => None,
+    };
+    let stored = || {
+        let condition =
+            planner.database.status.conditions.iter().find(|stored| stored.type_ == LOGIN_VERIFIED)?;
+        describe(DatabaseReason::from_word(&condition.reason)?)
+    };
     match &planner.context.observation {
-        Observation::Failed { reason: DatabaseReason::CredentialRefused, .. } => {
-            Some(texts::PASSWORD_CHANGED)
-        }
-        Observation::Failed { reason: DatabaseReason::DatabaseLost, .. } => Some(texts::KEPT_AND_LOST),
         Observation::Verified { .. } => None,
-        _ => {
-            let message = planner.database.message()?;
-            [texts::PASSWORD_CHANGED, texts::KEPT_AND_LOST]
-                .into_iter()
-                .find(|finding| message.contains(finding))
-        }
+        Observation::Failed { reason, .. } => describe(*reason).or_else(stored),
+        _ => stored(),
     }
+}
+
+/// The Database's conditions with `finding` as LoginVerified, so that it outlasts an outage and a restart of the controller.
+fn with_finding(planner: &Planner<'_>, finding: Option<(DatabaseReason, &str)>) -> Vec<Condition> {
+    let stored = &planner.database.status.conditions;
+    let Some((reason, text)) = finding else {
+        return stored.iter().filter(|condition| condition.type_ != LOGIN_VERIFIED).cloned().collect();
+    };
+    let message = format!("The Tenant is gone, and {text}.");
+    let wanted =
+        Wanted { type_: LOGIN_VERIFIED, status: ConditionStatus::False, reason: reason.as_str(), message };
+    merged(stored, [wanted], planner.database.metadata.generation, planner.now)
 }

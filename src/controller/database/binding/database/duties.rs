@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use jiff::Timestamp;
 
 use super::{Planner, plan_by_state};
-use crate::api::conditions::{DatabaseReason, READY, RotationReason};
+use crate::api::conditions::{DatabaseReason, PasswordChangeReason, READY, RotationReason};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::controller::database::binding::context::Context;
@@ -16,7 +16,7 @@ use crate::controller::database::binding::graph::Graph;
 use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, EventReason, Operation, Status, Step, StepName};
-use crate::controller::database::binding::{requests, texts};
+use crate::controller::database::binding::{pending, requests, texts};
 use crate::controller::database::duties::{self, Cause, ClusterView, Duties, Duty, Scope, Server, State};
 use crate::controller::database::objects::Database;
 use crate::controller::database::provision::DropCause;
@@ -65,7 +65,7 @@ pub(crate) fn plan_duties(
         _ if duties.next().is_some() || is_check_due => (Step::Act(Act::Provision), Scope::Access),
         _ => {
             let step = after_revocation(&planner, &cluster, &duties, step);
-            (with_notes(step, database, &plain.status, &notes(&cluster, &duties)), Scope::Access)
+            (with_notes(step, database, &plain.status, &notes(&cluster, &duties), now), Scope::Access)
         }
     }
 }
@@ -74,8 +74,8 @@ pub(crate) fn plan_duties(
 /// blocked ones.
 fn without_notes<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, Database> {
     let mut plain = Cow::Borrowed(database);
-    if let Some(message) = database.message().and_then(texts::without_duties) {
-        set_message(&mut plain.to_mut().status, |_| message.to_owned());
+    if pending::find(&database.status.conditions).is_some() {
+        pending::remove(&mut plain.to_mut().status.conditions);
     }
     if let Some(answered) = duties.answered.as_ref().filter(|_| database.message().is_some()) {
         let pending = database.pending_requests();
@@ -92,21 +92,18 @@ fn without_notes<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, Databas
     plain
 }
 
-fn set_message(status: &mut PostgreSQLDatabaseStatus, message: impl FnOnce(&str) -> String) {
-    if let Some(ready) = status.conditions.iter_mut().find(|condition| condition.type_ == READY) {
-        ready.message = message(&ready.message);
-    }
-}
-
 /// The blocked duties that the Ready message must name, with their causes.
-fn notes<'a>(cluster: &ClusterView<'_>, duties: &'a Duties) -> Vec<(Duty, &'a str)> {
-    let is_blocked = |duty: &Duty| cluster.asks_for(*duty) && !duties.is_done(*duty);
-    let request = [Duty::Revoke, Duty::SetPassword].into_iter().find(is_blocked);
-    let request = request.map(|duty| (duty, duties.cause(duty).map_or("", Cause::message)));
+fn notes<'a>(cluster: &ClusterView<'_>, duties: &'a Duties) -> Vec<(PasswordChangeReason, &'a str)> {
+    let blocked = |duty, reason| {
+        let is_blocked = cluster.asks_for(duty) && !duties.is_done(duty);
+        is_blocked.then(|| (reason, duties.cause(duty).map_or("", Cause::message)))
+    };
+    let request = blocked(Duty::Revoke, PasswordChangeReason::RevocationPending)
+        .or_else(|| blocked(Duty::SetPassword, PasswordChangeReason::NewPasswordPending));
     // The Tenant's RotationComplete reports an ordinary wait.
     let retirement = match duties.state(Duty::Retire) {
         State::Blocked(Cause::Waiting(waiting)) if waiting.reason == RotationReason::RotationBlocked => {
-            Some((Duty::Retire, waiting.message.as_str()))
+            Some((PasswordChangeReason::RetirementPending, waiting.message.as_str()))
         }
         _ => None,
     };
@@ -118,10 +115,18 @@ fn with_notes(
     mut step: Step,
     stored: &Database,
     plain: &PostgreSQLDatabaseStatus,
-    notes: &[(Duty, &str)],
+    notes: &[(PasswordChangeReason, &str)],
+    now: Timestamp,
 ) -> Step {
     let add = |status: &mut PostgreSQLDatabaseStatus| {
-        set_message(status, |message| texts::with_duties(message, notes));
+        let Some(ready) = status.conditions.iter_mut().find(|condition| condition.type_ == READY) else {
+            return;
+        };
+        let changes = notes.iter().map(|(reason, cause)| texts::blocked_duty(*reason, cause, &ready.message));
+        if let Some(change) = changes.reduce(|first, next| first.and(&next, &ready.message)) {
+            change.append_to(&mut ready.message);
+            change.record(&mut status.conditions, &stored.status.conditions, stored.metadata.generation, now);
+        }
     };
     match &mut step {
         _ if notes.is_empty() && *plain == stored.status => return step,

@@ -7,7 +7,8 @@
 use std::ops::ControlFlow::Break;
 
 use super::bind::{bound_fields, trusted_instance};
-use super::{Planner, differences, restored, rotation, shared};
+use super::shared::{self, Access};
+use super::{Planner, differences, restored, rotation};
 use crate::api::conditions::{DatabaseReason, InstanceReason, TenantReason};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::is_rotation_pending;
@@ -15,7 +16,7 @@ use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Decided, Step, StepName};
-use crate::controller::database::binding::texts;
+use crate::controller::database::binding::{pending, texts};
 use crate::controller::database::objects::{Database, Instance};
 
 pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
@@ -92,13 +93,16 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
         && let Some(reason @ (TenantReason::DatabaseLost | TenantReason::CredentialRefused)) =
             planner.tenant.reason()
     {
-        return bound(reason, planner.tenant.message().unwrap_or_default().to_owned());
+        return bound(reason, pending::plain_message(&planner.tenant.status.conditions));
     }
     let undelivered = |message: String| bound(TenantReason::DeliveryPending, message).or_wait();
     let is_replaced = is_replaced(planner, database);
     let (secret, credential_url, answered, login) = match &context.delivery {
         Delivery::Due => return Step::Act(Act::Deliver),
-        Delivery::Unknown if is_replaced => return undelivered(texts::PASSWORD_NOT_DELIVERED.to_owned()),
+        Delivery::Unknown | Delivery::Untested if is_replaced => {
+            return undelivered(texts::PASSWORD_NOT_DELIVERED.to_owned());
+        }
+        Delivery::Untested => return bound(TenantReason::DeliveryPending, texts::UNTESTED.to_owned()),
         Delivery::Unknown if planner.tenant.awaits_revocation() && !database.is_import() => {
             return undelivered(texts::REVOCATION_UNCONFIRMED.to_owned());
         }
@@ -141,23 +145,41 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
         ..fields.clone()
     };
     delivered.conditions = rotation::conditions(planner, database, &delivered);
-    let is_missing = |wanted: &&String| !extensions.contains(wanted);
-    let mut ready = match (missing, planner.tenant.extensions.iter().find(is_missing)) {
-        (Some(message), _) => Ready::no(TenantReason::ExtensionNotAvailable, texts::from_server(message)),
-        (None, Some(name)) => Ready::no(TenantReason::ExtensionPending, texts::extension_to_come(name)),
-        (None, None) if let Some(blocker) = shared::blocker(planner, database) => {
-            Ready::no(TenantReason::DatabaseNotAccessible, blocker)
-        }
-        (None, None) => {
-            Ready::yes(TenantReason::Ready, context.observation.with_note(&texts::delivered(secret)))
-        }
-    };
-    if let Some(note) = rotation::note(planner, database, &delivered) {
-        ready.message = format!("{} Note: {note}", ready.message);
-    }
+    let ready = readiness(planner, database, &delivered, missing);
     let phase =
         if ready.reason == TenantReason::Ready { TenantPhase::Ready } else { TenantPhase::Provisioning };
     planner.report(StepName::ReportStatus, phase, delivered, ready)
+}
+
+/// The Ready condition of a Tenant whose Secret is delivered. `missing` is the server's error about its extensions.
+fn readiness(
+    planner: &Planner<'_>,
+    database: &Database,
+    delivered: &PostgreSQLTenantStatus,
+    missing: Option<&String>,
+) -> Ready<TenantReason> {
+    let Planner { tenant, context, .. } = planner;
+    let awaited = tenant.extensions.iter().find(|wanted| !delivered.installed_extensions.contains(wanted));
+    let mut ready = match (missing, awaited, shared::access(planner, database)) {
+        (Some(message), ..) => Ready::no(TenantReason::ExtensionNotAvailable, texts::from_server(message)),
+        (_, Some(name), _) => Ready::no(TenantReason::ExtensionPending, texts::extension_to_come(name)),
+        (.., Access::Denied(message)) => Ready::no(TenantReason::DatabaseNotAccessible, message),
+        (.., Access::StillDenied) => {
+            // The stored message has its notes already.
+            return Ready::no(
+                TenantReason::DatabaseNotAccessible,
+                pending::plain_message(&tenant.status.conditions),
+            );
+        }
+        (.., Access::Granted) => {
+            let message = texts::delivered(delivered.secret_name.as_deref().unwrap_or_default());
+            Ready::yes(TenantReason::Ready, context.observation.with_note(&message))
+        }
+    };
+    if let Some(note) = rotation::note(planner, database, delivered) {
+        ready.message = format!("{} Note: {note}", ready.message);
+    }
+    ready
 }
 
 /// The reason and message of a Tenant whose database has not been verified yet.

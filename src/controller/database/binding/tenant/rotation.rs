@@ -4,13 +4,15 @@
 use super::Planner;
 use super::bind::trusted_instance;
 use crate::api::conditions::{
-    Condition, ConditionStatus, DatabaseCondition, DatabaseReason, RotationReason, TenantReason,
+    Condition, ConditionStatus, DatabaseCondition, DatabaseReason, PasswordChangeReason, RotationReason,
+    TenantReason,
 };
 use crate::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::binding::observation::{Delivery, Observation};
+use crate::controller::database::binding::pending::{self, PendingChange};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::texts::{self, NOT_REVOKED};
 use crate::controller::database::objects::Database;
@@ -22,9 +24,12 @@ const TYPE: &str = DatabaseCondition::RotationComplete.as_str();
 const IMPORT: &str = "Covenant never changes the password of an imported database. Ask the platform team to set it on \
     the server and where the PostgreSQLDatabase points.";
 
-const NOT_ROTATED: &str = "the requested rotation is not done";
+const NOT_ROTATED: &str = "the requested rotation is not done.";
 
-const NOT_CONFIRMED: &str = "the requested revocation is confirmed only once the Secret is delivered";
+const NOT_DELIVERED: &str = "the revocation is complete once the new password is delivered.";
+
+const NOT_CONFIRMED: &str = "the requested revocation is confirmed only once the Secret is delivered. To end access \
+    before that, an administrator sets revoke on the PostgreSQLDatabase.";
 
 /// The Database of a Tenant that has had a Secret, if the two name each other.
 fn delivered_from<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
@@ -51,11 +56,7 @@ pub(super) fn with_requests(
     mut status: PostgreSQLTenantStatus,
     mut ready: Ready<TenantReason>,
 ) -> (PostgreSQLTenantStatus, Ready<TenantReason>) {
-    // Some planners keep the stored message.
-    let notes = [NOT_REVOKED, NOT_ROTATED, NOT_CONFIRMED];
-    if let Some(at) = notes.iter().find_map(|note| ready.message.find(&format!(" Note: {note}"))) {
-        ready.message.truncate(at);
-    }
+    pending::remove(&mut status.conditions);
     let (tenant, database) = (planner.tenant, delivered_from(planner));
     if let Some(database) = database.filter(|_| !tenant.metadata.is_deleting) {
         if let Delivery::Delivered { answered, login, .. } = &planner.context.delivery {
@@ -64,38 +65,52 @@ pub(super) fn with_requests(
         }
         status.conditions = conditions(planner, database, &status);
     }
-    let is_import = planner.graph.database_of(tenant).is_some_and(Database::is_import);
-    let pending = tenant.pending_requests().unanswered(&status.answered());
-    let is_delivering = matches!(ready.reason, TenantReason::Ready | TenantReason::DeliveryPending);
-    if is_import {
-        return (status, ready);
-    }
-    if status.binding.is_none() {
-        // The annotation may be an old request, and the Tenant may have no right to the database yet.
-        if pending.revoke.is_some() {
-            let remedy = "To end access before that, an administrator sets revoke on the PostgreSQLDatabase.";
-            ready.message = format!("{} Note: {NOT_CONFIRMED}. {remedy}", ready.message);
-        }
-    } else if pending.revoke.is_some() {
-        let cause = match &planner.context.observation {
-            Observation::Unreachable { message } | Observation::Failed { message, .. } => {
-                Some(texts::foreign(message))
-            }
-            _ => None,
-        };
-        let note = match cause.filter(|cause| !ready.message.contains(cause.trim_end_matches('…'))) {
-            Some(cause) => format!("{NOT_REVOKED}: {cause}"),
-            None => {
-                format!("{NOT_REVOKED}. If this persists, the status of the PostgreSQLDatabase says why.")
-            }
-        };
-        if !ready.message.contains(texts::PASSWORD_NOT_DELIVERED) {
-            ready.message = format!("{} Note: {note}", ready.message);
-        }
-    } else if pending.rotate.is_some() && !is_delivering {
-        ready.message = format!("{} Note: {NOT_ROTATED}.", ready.message);
+    if let Some(change) = pending_change(planner, &status, &ready) {
+        change.append_to(&mut ready.message);
+        change.record(
+            &mut status.conditions,
+            &tenant.status.conditions,
+            tenant.metadata.generation,
+            planner.now,
+        );
     }
     (status, ready)
+}
+
+/// The Tenant's request that `status` does not answer yet.
+fn pending_change(
+    planner: &Planner<'_>,
+    status: &PostgreSQLTenantStatus,
+    ready: &Ready<TenantReason>,
+) -> Option<PendingChange> {
+    use PasswordChangeReason::{NewPasswordPending, RevocationPending};
+
+    let database = planner.graph.database_of(planner.tenant);
+    if database.is_some_and(Database::is_import) {
+        return None;
+    }
+    let pending = planner.tenant.pending_requests().unanswered(&status.answered());
+    if status.binding.is_none() {
+        // The annotation may be an old request, and the Tenant may have no right to the database yet.
+        return pending.revoke.map(|_| PendingChange::new(RevocationPending, NOT_CONFIRMED.to_owned()));
+    }
+    if pending.revoke.is_none() {
+        let is_delivering = matches!(ready.reason, TenantReason::Ready | TenantReason::DeliveryPending);
+        let is_waiting = pending.rotate.is_some() && !is_delivering;
+        return is_waiting.then(|| PendingChange::new(NewPasswordPending, NOT_ROTATED.to_owned()));
+    }
+    Some(match &planner.context.observation {
+        Observation::Unreachable { message } | Observation::Failed { message, .. } => {
+            texts::blocked_duty(RevocationPending, &texts::foreign(message), &ready.message)
+        }
+        Observation::Verified { verification, .. } if verification.tenant_revocation == pending.revoke => {
+            PendingChange::new(NewPasswordPending, NOT_DELIVERED.to_owned())
+        }
+        _ => PendingChange::new(
+            RevocationPending,
+            format!("{NOT_REVOKED}. If this persists, the status of the PostgreSQLDatabase says why."),
+        ),
+    })
 }
 
 /// Returns the conditions of `status` with RotationComplete updated.

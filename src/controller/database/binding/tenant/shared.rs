@@ -6,20 +6,29 @@ use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::texts;
 use crate::controller::database::objects::Database;
 
-/// Why the Tenant's login cannot be said to work in its shared database. `None` if it works, or if the Tenant has none.
-pub(super) fn blocker(planner: &Planner<'_>, own: &Database) -> Option<String> {
+/// Whether the Tenant's login can connect to the database that its Secret names.
+pub(super) enum Access {
+    /// It can, or the Tenant has no shared database.
+    Granted,
+    /// It cannot, or was not tried. The text says which.
+    Denied(String),
+    /// There is no new result, and the stored status reports `DatabaseNotAccessible` for this spec.
+    StillDenied,
+}
+
+pub(super) fn access(planner: &Planner<'_>, own: &Database) -> Access {
     let tenant = planner.tenant;
-    let name = tenant.shared_database(own)?;
+    let Some(name) = tenant.shared_database(own) else { return Access::Granted };
     if let Observation::Verified { verification, .. } = &planner.context.observation
         && let Some(tried) = verification.shared_database.as_ref().filter(|tried| tried.name == name)
     {
-        return tried.refusal.as_deref().map(texts::from_server);
+        return tried.refusal.as_deref().map(texts::from_server).map_or(Access::Granted, Access::Denied);
     }
     // There is no new result, for example after a restart of the controller. Keep the last one, if it was for this spec.
     let is_current = tenant.status.observed_generation == Some(tenant.metadata.generation);
     match tenant.reason() {
-        Some(TenantReason::Ready) if is_current => None,
-        Some(TenantReason::DatabaseNotAccessible) if is_current => tenant.message().map(texts::without_notes),
-        _ => Some(texts::shared_database_untried(name)),
+        Some(TenantReason::Ready) if is_current => Access::Granted,
+        Some(TenantReason::DatabaseNotAccessible) if is_current => Access::StillDenied,
+        _ => Access::Denied(texts::shared_database_untried(name)),
     }
 }

@@ -1,0 +1,115 @@
+//! Reports an unfinished password change, in the PasswordChangePending condition and in a note after the Ready message.
+//!
+//! Planners keep the stored Ready message while they have no news from the server. The condition records what was appended
+//! to that message, so the note can be replaced whatever its wording is.
+
+use jiff::Timestamp;
+
+use crate::api::conditions::{
+    Condition, ConditionStatus, DatabaseCondition, MAX_MESSAGE_BYTES, PasswordChangeReason, READY,
+};
+use crate::rules::conditions::{Wanted, merged};
+use crate::rules::text;
+
+const TYPE: &str = DatabaseCondition::PasswordChangePending.as_str();
+const NOTE: &str = " Note: ";
+/// The size limit for a note. It leaves room for the start of the Ready message.
+const NOTE_BYTES: usize = MAX_MESSAGE_BYTES - 192;
+
+/// An unfinished password change.
+pub(super) struct PendingChange {
+    reason: PasswordChangeReason,
+    note: String,
+}
+
+impl PendingChange {
+    pub(super) fn new(reason: PasswordChangeReason, note: String) -> Self {
+        Self { reason, note: text::cut(note, NOTE_BYTES) }
+    }
+
+    /// Adds the note of a less urgent change, if both fit after `message`.
+    pub(super) fn and(self, other: &Self, message: &str) -> Self {
+        let note = format!("{}{NOTE}{}", self.note, other.note);
+        if message.len() + NOTE.len() + note.len() <= MAX_MESSAGE_BYTES {
+            Self { note, ..self }
+        } else {
+            self
+        }
+    }
+
+    /// Appends the note. If necessary, `message` loses its last sentences, which keeps a command from being cut in half.
+    pub(super) fn append_to(&self, message: &mut String) {
+        let room = MAX_MESSAGE_BYTES.saturating_sub(NOTE.len() + self.note.len());
+        if message.len() > room {
+            message.truncate(message.floor_char_boundary(room));
+            message.truncate(message.rfind(". ").map_or(message.len(), |end| end + 1));
+        }
+        message.extend([NOTE, &self.note]);
+    }
+
+    /// Adds the condition, with its transition time from `stored`. Ready stays the first condition.
+    pub(super) fn record(
+        self,
+        conditions: &mut Vec<Condition>,
+        stored: &[Condition],
+        generation: i64,
+        now: Timestamp,
+    ) {
+        conditions.extend(find(stored).cloned());
+        let wanted = Wanted {
+            type_: TYPE,
+            status: ConditionStatus::True,
+            reason: self.reason.as_str(),
+            message: self.note,
+        };
+        *conditions = merged(conditions, [wanted], generation, now);
+        conditions.sort_by_key(|condition| condition.type_ != READY);
+    }
+}
+
+pub(super) fn find(conditions: &[Condition]) -> Option<&Condition> {
+    conditions.iter().find(|condition| condition.type_ == TYPE)
+}
+
+/// The Ready message without the note about a pending change.
+pub(super) fn plain_message(conditions: &[Condition]) -> String {
+    let ready = conditions.iter().find(|condition| condition.type_ == READY);
+    let message = ready.map_or("", |ready| &ready.message);
+    let plain =
+        find(conditions).and_then(|pending| message.strip_suffix(&pending.message)?.strip_suffix(NOTE));
+    plain.unwrap_or(message).to_owned()
+}
+
+/// Removes the condition, and its note from the Ready message.
+pub(super) fn remove(conditions: &mut Vec<Condition>) {
+    let plain = plain_message(conditions);
+    conditions.retain(|condition| condition.type_ != TYPE);
+    if let Some(ready) = conditions.iter_mut().find(|condition| condition.type_ == READY) {
+        ready.message = plain;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ready(message: String) -> Vec<Condition> {
+        let wanted = Wanted { type_: READY, status: ConditionStatus::True, reason: "Bound", message };
+        merged(&[], [wanted], 1, Timestamp::UNIX_EPOCH)
+    }
+
+    #[test]
+    fn a_note_of_any_wording_and_length_is_removed_and_other_notes_stay() {
+        let plain = ready("Bound. Note: the revocation is not done.".to_owned());
+        for note in ["anything".to_owned(), "ü".repeat(2000)] {
+            let change = PendingChange::new(PasswordChangeReason::RevocationPending, note);
+            let mut message = plain[0].message.clone();
+            change.append_to(&mut message);
+            let mut conditions = ready(message);
+            change.record(&mut conditions, &[], 1, Timestamp::UNIX_EPOCH);
+            assert!(conditions[0].message.ends_with(&conditions[1].message));
+            remove(&mut conditions);
+            assert_eq!(conditions, plain);
+        }
+    }
+}
