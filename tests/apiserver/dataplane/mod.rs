@@ -32,6 +32,7 @@ mod slips;
 mod standby;
 mod states;
 pub mod team;
+mod tested_secret;
 mod upgrade;
 mod user_errors;
 pub mod wire;

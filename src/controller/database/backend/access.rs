@@ -1,5 +1,7 @@
 //! The settings for connecting to a server: the Instance's endpoint and the contents of the administrator's Secret.
 
+use std::sync::Arc;
+
 use kube::Client;
 
 use super::Unusable;
@@ -15,7 +17,7 @@ use crate::rules::facts::Lookup;
 /// The endpoint of a PostgreSQL server, and the administrator's credentials for it.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Access {
-    pub(super) endpoint: Endpoint,
+    pub(super) endpoint: Arc<Endpoint>,
     pub(super) user: String,
     password: Password,
     /// The database that the administrator connects to.
@@ -73,13 +75,13 @@ impl Access {
         let mut weaker = [SslMode::Disable, SslMode::Require, SslMode::VerifyCa].into_iter();
         let ssl_mode = weaker.find(|mode| mode.as_str() == endpoint.ssl_mode).unwrap_or(SslMode::VerifyFull);
         Ok(Self {
-            endpoint: Endpoint {
+            endpoint: Arc::new(Endpoint {
                 host: endpoint.host.clone(),
                 address,
                 port: u16::try_from(endpoint.port).unwrap_or_default(),
                 ssl_mode,
                 authorities,
-            },
+            }),
             user,
             password,
             database: endpoint.database.clone(),

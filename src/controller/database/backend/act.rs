@@ -108,7 +108,14 @@ impl Worker<'_> {
             Action::Verify => {
                 let Ok(Some(stored)) = &mut state.stored else { return Err(Stop::Outdated) };
                 let former_uid = state.former_uid.as_deref();
-                state.verification = Some(self.verify(connection, stored, ownership, former_uid).await?);
+                let verification = self.verify(connection, stored, ownership, former_uid).await?;
+                let credential = &stored.credential;
+                let trial =
+                    self.try_as_delivered(connection, &credential.username, &credential.password).await;
+                state.results.handover_blocker =
+                    self.handover_blocker(connection, credential, &trial).await?;
+                state.verification =
+                    Some(Verification { shared_database: self.shared_access(trial), ..verification });
                 state.results.has_logged_in = true;
             }
             Action::ReadSecret { tries_other } => {
@@ -144,8 +151,9 @@ impl Worker<'_> {
             }
             Action::Switch => {
                 self.relocate(state).await?;
-                state.store(self.switch(connection, state.needed()?).await?);
-                state.results.has_logged_in = true;
+                state.store(self.switch(connection, state.needed()?, ownership).await?);
+                // A reader is verified again, so that its status is about the new login.
+                state.results.has_logged_in = self.shared_database().is_none();
             }
             Action::CancelSwitch => state.store(self.cancel_switch(state.needed()?).await?),
             Action::RecordDelivery(at) => state.store(self.record_delivery(state.needed()?, at).await?),

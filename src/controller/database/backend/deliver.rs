@@ -62,30 +62,59 @@ impl PostgresBackend {
                 Err(_) => return Ok(None),
             },
         };
-        let name = delivery_name(&instance.metadata.name, &tenant.metadata.name);
-        let secret = secret_name(tenant, instance);
-        let delivery = delivery_to(tenant, &secret, database, &access.endpoint, &stored.credential);
-        let uid = &database.metadata.uid;
-        let login = LoginDigest::of(&stored.credential.username, stored.credential.password.expose());
-        let tested = self.tested.lock().get(uid).copied().unwrap_or_default();
-        if tested.is_unknown(login) {
-            return Ok(Some(Delivery::Untested));
-        }
-        let external = ExternalSecret { name: &name, delivery: &delivery };
-        match self.write_secret(tenant, &external, &stored, tested.may_replace(login)).await {
-            Ok(written) => {
-                self.tested.lock().entry(uid.clone()).or_default().record_delivery(login);
-                let named = tenant.shared_database(database).unwrap_or(&database.database);
-                changes.extend(change(written, &secret, named));
-                let (answered, login) = rotation_status(tenant, database, &stored.credential);
-                Ok(Some(Delivery::Delivered { secret, credential_url: stored.url(), answered, login }))
-            }
+        match self.write_tested(tenant, job, &access.endpoint, &stored, changes).await {
+            Ok(delivery) => Ok(Some(delivery)),
             Err(DeliveryError::Untested) => Ok(Some(Delivery::Untested)),
             Err(DeliveryError::NameTaken(message)) => failed(TenantReason::SecretNameTaken, message),
             Err(DeliveryError::Pending(message)) => failed(TenantReason::DeliveryPending, message),
             Err(DeliveryError::Refused(message)) => failed(TenantReason::DeliveryFailed, message),
             Err(DeliveryError::Unavailable(message)) => unavailable(message),
         }
+    }
+
+    /// Writes the Secret with as much of `stored` and of the Instance's `endpoint` as was tested. See `duties::delivery`.
+    async fn write_tested(
+        &self,
+        tenant: &Tenant,
+        job: &Job,
+        endpoint: &Endpoint,
+        stored: &Stored,
+        changes: &mut Vec<Change>,
+    ) -> Result<Delivery, DeliveryError> {
+        let (Job { database, instance, .. }, credential) = (job, &stored.credential);
+        let uid = &database.metadata.uid;
+        let login = LoginDigest::of(&credential.username, credential.password.expose());
+        let tested = self.tested.lock().get(uid).cloned().unwrap_or_default();
+        if tested.is_unknown(login) {
+            return Err(DeliveryError::Untested);
+        }
+
+        let secret = secret_name(tenant, instance);
+        let mut delivery = delivery_to(tenant, &secret, database, endpoint, credential);
+        let delivered = match tested.endpoint {
+            Some(_) => None,
+            None => delivery.delivered_endpoint(&self.client).await?,
+        };
+        delivery.endpoint = tested.endpoint.as_deref().or(delivered.as_ref()).unwrap_or(endpoint);
+        let has_earlier_endpoint = delivery.endpoint != endpoint;
+        let name = delivery_name(&instance.metadata.name, &tenant.metadata.name);
+        let external = ExternalSecret { name: &name, delivery: &delivery };
+        let written = self.write_secret(tenant, &external, stored, tested.may_replace(login)).await?;
+
+        self.tested.lock().entry(uid.clone()).or_default().record_delivery(login);
+        changes.extend(change(
+            written,
+            &secret,
+            tenant.shared_database(database).unwrap_or(&database.database),
+        ));
+        let (answered, login) = rotation_status(tenant, database, credential);
+        Ok(Delivery::Delivered {
+            secret,
+            credential_url: stored.url(),
+            answered,
+            login,
+            has_earlier_endpoint,
+        })
     }
 
     /// Writes the Secret, or an ExternalSecret for a credential in OpenBao.

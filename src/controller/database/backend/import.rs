@@ -49,7 +49,9 @@ impl Worker<'_> {
         let verification = verification
             .with_note(foreign_tables_note(&database.login_role, &owners))
             .with_note(import_note(&database.database, &found));
+        let trial = self.try_as_delivered(&mut connection, &credential.username, &credential.password).await;
         Ok(self.verified(Verification {
+            shared_database: self.shared_access(trial),
             identity: Some(ownership.identity),
             credential_url: stored.url(),
             ..verification

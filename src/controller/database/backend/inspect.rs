@@ -26,7 +26,7 @@ impl PostgresBackend {
             }
             Err(unusable) => (None, Err(unusable)),
         };
-        let endpoint = access.as_ref().map(|access| access.endpoint.clone());
+        let endpoint = access.as_ref().map(|access| access.endpoint.as_ref().clone());
         pool.inspected(instance, access, &result);
         Report { result: Inspection { endpoint, result }, changes }
     }

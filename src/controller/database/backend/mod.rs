@@ -26,8 +26,8 @@ mod reset;
 mod restore;
 mod run;
 mod settings;
-mod shared;
 mod stop;
+mod trial;
 mod verify;
 
 use std::collections::HashMap;

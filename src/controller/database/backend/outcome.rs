@@ -44,7 +44,9 @@ impl Worker<'_> {
         let verification = state.verification.take().filter(|_| state.results.has_logged_in)?;
         let stored = state.stored()?;
         let credential = &stored.credential;
-        self.record_test(&credential.username, &credential.password);
+        if state.results.handover_blocker.is_none() {
+            self.record_test(&credential.username, &credential.password);
+        }
         let rotation_waits =
             [Duty::Retire, Duty::Switch].into_iter().find_map(|duty| match duties.state(duty) {
                 State::Blocked(Cause::Waiting(waiting)) => Some(waiting.clone()),

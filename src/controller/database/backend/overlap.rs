@@ -12,7 +12,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::controller::database::credentials::{Credential, Password, Stored};
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{Login, LoginChange, PgError, PgErrorKind};
-use crate::controller::database::rotation::{Logins, switch_blockers};
+use crate::controller::database::rotation::{Logins, Rotation, switch_blockers};
 use crate::controller::database::server::{marker, other_login, twin_name};
 use crate::process::clock;
 
@@ -28,7 +28,8 @@ impl Worker<'_> {
         credential: &Credential,
         ownership: &Ownership,
     ) -> Result<Vec<String>, Stop> {
-        let (owner, database) = (&self.database.login_role, &self.database.database);
+        let (owner, shared) = (&self.database.login_role, self.shared_database());
+        let database = shared.unwrap_or(&self.database.database);
         let (twin, session) = (twin_name(owner), connection.administrator().await?);
         if ownership.twin.found.is_none() {
             session.create_twin(owner, &marker(self.uid())).await?;
@@ -43,7 +44,11 @@ impl Worker<'_> {
         }
         let current = &session.role_settings(&credential.username, database).await?;
         let next = &session.role_settings(&self.other_login(credential), database).await?;
-        Ok(switch_blockers(owner, Some(Logins { database, owner, current, next }), &pods))
+        Ok(switch_blockers(
+            owner,
+            Some(Logins { database, is_shared: shared.is_some(), owner, current, next }),
+            &pods,
+        ))
     }
 
     /// Opens the other role with the stored new password, tests it, and stores it as the current login.
@@ -51,6 +56,7 @@ impl Worker<'_> {
         &self,
         connection: &mut Connection<'_>,
         stored: &Stored,
+        ownership: &Ownership,
     ) -> Result<Stored, Stop> {
         let before = &stored.credential;
         let password = before.next.clone().ok_or(Stop::Outdated)?;
@@ -62,14 +68,16 @@ impl Worker<'_> {
         changes.extend((role != *owner).then_some(LoginChange::ActAsOwner(owner)));
         self.change_logins(connection, stored, &changes).await?;
         self.changed(ChangeKind::LoginOpened, format!("Opened role {role:?} with a new password"));
-        if let Some(cause) = self.try_login(connection, &role, &password).await? {
+        if let Some(cause) = self.try_login(connection, &role, &password, ownership).await? {
             return Err(Stop::Failed(DatabaseReason::Provisioning, cause));
         }
+        let is_previous_unused = self.check_next_login(connection, before, &role, &password).await?;
         // The login may have taken long, and the rotation can still be cancelled.
         self.check_objects().await?;
         self.record_test(&role, &password);
         let what = format!("Switched the login from role {:?} to {role:?}", before.username);
         let rotation = self.cluster().requests(&before.rotation, None).switched(&before.username);
+        let rotation = Rotation { is_previous_unused, ..rotation };
         let changed_at = clock::now();
         let switched =
             Credential { username: role, password, next: None, rotation, changed_at, ..before.clone() };
@@ -78,12 +86,13 @@ impl Worker<'_> {
         Ok(stored)
     }
 
-    /// Tests the new login before switching to it. Returns an error message if the application would not be able to use it.
+    /// Tests the next login in the Tenant's own database. Returns a message if the application could not use it.
     async fn try_login(
         &self,
         connection: &mut Connection<'_>,
         role: &str,
         password: &Password,
+        ownership: &Ownership,
     ) -> Result<Option<String>, Stop> {
         let owner = &self.database.login_role;
         let login = Login { user: role, password: password.expose(), database: &self.database.database };
@@ -99,6 +108,7 @@ impl Worker<'_> {
                 "The server ignores the setting role of {role:?}, so new tables would not belong to {owner:?}. Some releases of \
                  2024 do that, among them 16.4 and 16.5: an administrator updates the server to its latest minor release."
             )),
+            Err(error) if self.is_own_limit(&error, ownership) => None,
             Err(PgError { kind: PgErrorKind::LoginNotAllowed, message }) => Some(format!(
                 "The server refuses the next login ({message}): an administrator of the server admits both roles in \
                  pg_hba.conf, with the user +{owner} in a line for the database."

@@ -49,10 +49,7 @@ impl PostgresBackend {
             run.scope = Scope::Drop(cause);
             result = run.fulfil().await;
         }
-        if scope == Scope::Provision
-            && let Observation::Verified { verification, .. } = &mut result.observation
-        {
-            verification.shared_database = run.worker().check_shared_database().await;
+        if scope == Scope::Provision && matches!(result.observation, Observation::Verified { .. }) {
             run.worker().record_credential_uid().await;
         }
         let has_restarted = was_cleared && !pool.has_cleared_owner(uid);

@@ -83,11 +83,8 @@ impl Worker<'_> {
     ) -> Result<LoginCheck, Stop> {
         let database = &self.database.database;
         let login = Login { user: &credential.username, password: credential.password.expose(), database };
-        let has_limit = ownership.has_connection_limit() || self.database.connection_limit.is_some();
         let session = match connection.log_in(&login).await {
-            // Reaching the connection limit of the role or database is not a failure: the application may be using all its
-            // connections. Without such a limit, the same error means that the whole server is full, so report it.
-            Err(error) if error.is_connection_limit() && has_limit => return Ok(self.at_connection_limit()),
+            Err(error) if self.is_own_limit(&error, ownership) => return Ok(self.at_connection_limit()),
             opened => opened.map_err(|error| Stop::login(error, self.database))?,
         };
         let cannot_create_tables = !session.can_create_tables(&self.database.login_role).await?;
@@ -105,6 +102,13 @@ impl Worker<'_> {
             ..Verification::default()
         };
         Ok(LoginCheck { verification, cannot_create_tables })
+    }
+
+    /// Whether a login has reached the connection limit of its role or database. That is not a failure: the application may
+    /// be using all its connections. Without such a limit, the same error means that the whole server is full.
+    pub(super) fn is_own_limit(&self, error: &PgError, ownership: &Ownership) -> bool {
+        error.is_connection_limit()
+            && (ownership.has_connection_limit() || self.database.connection_limit.is_some())
     }
 
     /// Installs the missing extensions as the database's own role. Returns the extensions that were not installed, with

@@ -185,6 +185,8 @@ pub enum Delivery {
         answered: Requests,
         /// The Tenant's `status.login`.
         login: Option<Box<LoginStatus>>,
+        /// Whether the Secret keeps an earlier endpoint or CA, because its login has not worked with the Instance's.
+        has_earlier_endpoint: bool,
     },
     /// The Secret cannot be delivered.
     Failed {

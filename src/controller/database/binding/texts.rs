@@ -292,6 +292,8 @@ pub(super) fn shared_database_untried(name: &str) -> String {
     )
 }
 
+pub(super) const EARLIER_ENDPOINT: &str = "the Secret keeps the earlier endpoint and CA until its login works with those of the PostgreSQLInstance.";
+
 pub(super) const UNTESTED: &str = "The stored password is not the one that was last delivered. The Secret stays as it is \
     until Covenant has logged in with the stored one.";
 

@@ -22,6 +22,6 @@ impl Session {
     pub async fn twin_differences(&self, owner: &str, database: &str) -> Result<Vec<String>, PgError> {
         let current = &self.role_settings(owner, database).await?;
         let next = &self.role_settings(&twin_name(owner), database).await?;
-        Ok(Logins { database, owner, current, next }.differing_names())
+        Ok(Logins { database, is_shared: false, owner, current, next }.differing_names())
     }
 }

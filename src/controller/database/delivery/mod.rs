@@ -6,6 +6,7 @@
 
 mod content;
 mod edits;
+mod endpoint;
 mod external;
 mod guard;
 mod name;

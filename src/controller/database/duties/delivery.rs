@@ -1,9 +1,14 @@
-//! Decides whether the stored login may replace the one in the Tenant's Secret.
+//! Decides what may replace the login and the endpoint in the Tenant's Secret.
 //!
 //! The stored credential may come from a backup, or may not have reached the server yet. So it replaces a delivered password
-//! only if Covenant has logged in with it since the last delivery, or has just set it.
+//! only if Covenant has logged in with it since the last delivery, or has just set it. Likewise, an Instance's endpoint may
+//! have a typo, so the Secret gets the last endpoint at which its login has worked.
+
+use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
+
+use crate::controller::database::server::Endpoint;
 
 /// Identifies a user name and password, so that the password itself need not stay in memory.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -16,12 +21,14 @@ impl LoginDigest {
 }
 
 /// What this process knows about the logins of one database.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct TestedLogins {
     /// The login that has worked, or was set, since the last delivery.
     tested: Option<LoginDigest>,
     /// The login that the Secret was last seen to hold.
     delivered: Option<LoginDigest>,
+    /// Where a login to the delivered database has last worked.
+    pub(crate) endpoint: Option<Arc<Endpoint>>,
 }
 
 impl TestedLogins {

@@ -79,6 +79,8 @@ pub(crate) struct ActionResults {
     pub(crate) can_deliver: bool,
     /// Whether the stored login works.
     pub(crate) has_logged_in: bool,
+    /// Why the stored login fails in the delivered database, if the previous login may still work there.
+    pub(crate) handover_blocker: Option<String>,
     /// Whether nothing prevents a switch to the other login.
     pub(crate) can_switch: bool,
     /// Whether the retired owner's password was removed since the server started.

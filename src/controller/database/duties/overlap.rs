@@ -70,6 +70,11 @@ pub(super) fn retire(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
         if !is_verified(cluster, server) {
             return AFTER_LOGIN;
         }
+        if let Some(cause) = &results.handover_blocker {
+            let waiting = Waiting::unproven(cause, cluster.now);
+            let until = retirement.deadline().map_or(waiting.until, |deadline| deadline.min(waiting.until));
+            return waits(Waiting { until, ..waiting });
+        }
         let Some(users) = &results.users else { return State::Runnable(Action::FindUsers(previous)) };
         if let Some(waiting) = retirement.waiting(&users.pods, &users.clients) {
             return waits(waiting);
@@ -102,6 +107,9 @@ fn record_delivery(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State 
         None => READ_SECRET,
         Some(secret) if secret.is_current => {
             State::Runnable(Action::RecordDelivery(secret.written_at.unwrap_or(cluster.now)))
+        }
+        Some(_) if let Some(cause) = &server.results.handover_blocker => {
+            waits(Waiting::blocked(std::slice::from_ref(cause), cluster.now))
         }
         Some(_) => waits(Waiting::undelivered(changed_at, cluster.now)),
     }

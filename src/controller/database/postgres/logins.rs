@@ -125,6 +125,14 @@ impl Session {
         self.texts("cannot read the sessions", statements::CLIENTS_OF_ROLE, &[role]).await
     }
 
+    /// Whether the catalog lets `role` connect to `database`. `pg_hba.conf` may still refuse it.
+    pub(crate) async fn may_connect(&self, role: &str, database: &str) -> Result<bool, PgError> {
+        let roles = self
+            .texts("cannot read the privileges", statements::ROLE_IF_MAY_CONNECT, &[role, database])
+            .await?;
+        Ok(!roles.is_empty())
+    }
+
     /// The parameters and attributes that apply to a role's sessions in this database.
     pub async fn role_settings(&self, role: &str, database: &str) -> Result<RoleSettings, PgError> {
         let client = self.client.lock().await;

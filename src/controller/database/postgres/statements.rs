@@ -132,6 +132,11 @@ SELECT lower(key), substr(entry, length(key) + 2), setdatabase <> 0,
  WHERE rolname = $1 AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = $2)) AND key <> 'role'
  ORDER BY 1, 3";
 
+/// Returns the role `$1` if the catalog lets it connect to the database `$2`, and otherwise no row.
+pub const ROLE_IF_MAY_CONNECT: &str = "
+SELECT rolname::text FROM pg_roles r, pg_database d
+ WHERE rolname = $1 AND datname = $2 AND rolcanlogin AND datallowconn AND has_database_privilege(r.oid, d.oid, 'CONNECT')";
+
 /// Resets the session, as a connection pooler does between two clients.
 pub const RESET_SESSION: &str = "DISCARD ALL";
 

@@ -46,6 +46,30 @@ pub struct Parameter {
     pub context: Option<String>,
 }
 
+impl Parameter {
+    /// The value as `SET` takes it. In a list of names, one literal would become a single name with commas in it.
+    fn sql(&self) -> String {
+        let folds_case = match self.name.as_str() {
+            "search_path" | "temp_tablespaces" => true,
+            "local_preload_libraries" | "session_preload_libraries" => false,
+            _ => return literal(&self.value),
+        };
+        let mut is_quoted = false;
+        let items = self.value.split(|character| {
+            is_quoted ^= character == '"';
+            character == ',' && !is_quoted
+        });
+        let names = items.map(str::trim).map(|item| {
+            match item.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
+                Some(quoted) => literal(&quoted.replace("\"\"", "\"")),
+                None if folds_case => literal(&item.to_ascii_lowercase()),
+                None => literal(item),
+            }
+        });
+        names.collect::<Vec<_>>().join(", ")
+    }
+}
+
 impl RoleSettings {
     fn named(&self, name: &str) -> impl Iterator<Item = &Parameter> {
         self.parameters.iter().filter(move |parameter| parameter.name == name)
@@ -59,9 +83,11 @@ impl RoleSettings {
 /// The settings of the two login roles that a rotation alternates between.
 #[derive(Clone, Copy, Debug)]
 pub struct Logins<'a> {
-    /// The name of the database.
+    /// The database that the Tenant's Secret names.
     pub database: &'a str,
-    /// The name of the role that owns the database. It is either `current` or `next`.
+    /// Whether that database is another Tenant's, whose settings are not this team's to change.
+    pub is_shared: bool,
+    /// The name of the role that owns the Tenant's own database. It is either `current` or `next`.
     pub owner: &'a str,
     /// The login that is in the Tenant's Secret now.
     pub current: &'a RoleSettings,
@@ -108,11 +134,12 @@ impl Logins<'_> {
         let names: BTreeSet<&str> = all.map(|parameter| parameter.name.as_str()).collect();
         names.into_iter().filter_map(|name| {
             let [current, next] = [self.current, self.next].map(|role| role.effective(name));
-            if current.map(|current| &current.value) == next.map(|next| &next.value) {
+            if current.map(Parameter::sql) == next.map(Parameter::sql) {
                 return None;
             }
             let source = current.or(next)?;
-            Some(if source.context.as_deref() == Some("user") {
+            let changes_shared_database = self.is_shared && current.is_some();
+            Some(if source.context.as_deref() == Some("user") && !changes_shared_database {
                 self.move_to_database(name)
             } else {
                 self.copy(source, if current.is_some() { self.next } else { self.current })
@@ -145,7 +172,7 @@ impl Logins<'_> {
     fn copy(&self, source: &Parameter, target: &RoleSettings) -> Difference {
         let is_in_database =
             source.is_in_database || target.named(&source.name).any(|set| set.is_in_database);
-        let value = if source.context.is_some() { literal(&source.value) } else { HIDDEN.to_owned() };
+        let value = if source.context.is_some() { source.sql() } else { HIDDEN.to_owned() };
         let name = identifier(&source.name);
         let statement = format!("{} SET {name} = {value}", self.alter(target, is_in_database));
         Difference { name, by_administrator: vec![statement], ..Difference::default() }
@@ -221,7 +248,7 @@ mod tests {
     }
 
     fn blocker(current: &RoleSettings, next: &RoleSettings) -> Option<String> {
-        Logins { database: "db", owner: "shop", current, next }.blocker(400)
+        Logins { database: "db", is_shared: false, owner: "shop", current, next }.blocker(400)
     }
 
     #[test]
@@ -229,6 +256,12 @@ mod tests {
         let owner = role("shop", &[("jit", "on", false, Some("user")), ("jit", "off", true, Some("user"))]);
         assert_eq!(blocker(&owner, &role("_shop", &[("jit", "off", false, Some("user"))])), None);
         assert!(blocker(&owner, &role("_shop", &[("jit", "on", false, Some("user"))])).is_some());
+    }
+
+    #[test]
+    fn a_list_of_names_is_copied_name_by_name() {
+        let owner = role("shop", &[("search_path", r#""$user",Sales, "it's, ""A""""#, false, Some("user"))]);
+        assert_eq!(owner.parameters[0].sql(), r#"'$user', 'sales', 'it''s, "A"'"#);
     }
 
     #[test]

@@ -29,6 +29,10 @@ pub struct Rotation {
     pub limits: OverlapLimits,
     /// Whether the current password replaced the previous one immediately, with no period in which both worked.
     pub is_reset: bool,
+    /// Whether no application can depend on the old login of `overlap`: it was never delivered, or the delivered database
+    /// refused it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_previous_unused: bool,
 }
 
 /// How a pending new password is applied.
@@ -105,7 +109,7 @@ impl Rotation {
     #[must_use]
     pub fn abandoned(&self, unused: &str) -> Self {
         let overlap = Overlap { previous: unused.to_owned(), delivered_at: Some(Timestamp::UNIX_EPOCH) };
-        Self { method: Method::default(), overlap: Some(overlap), ..self.clone() }
+        Self { method: Method::default(), overlap: Some(overlap), is_previous_unused: true, ..self.clone() }
     }
 }
 

@@ -37,6 +37,13 @@ impl Waiting {
         Self { reason: RotationReason::RotationBlocked, message, until: after(now, LONGEST_PAUSE / 2) }
     }
 
+    /// Reports that the old login stays open, because the new one fails in the delivered database.
+    pub(crate) fn unproven(cause: &str, now: Timestamp) -> Self {
+        let message =
+            format!("The old login stays open until the new one works, or maxOverlap is over. {cause}");
+        Self { message, ..Self::blocked(&[], now) }
+    }
+
     /// Reports that the rotation is waiting for the new login to reach the Tenant's Secret. `changed_at` is when Covenant
     /// switched to that login.
     pub fn undelivered(changed_at: Timestamp, now: Timestamp) -> Self {

@@ -200,6 +200,13 @@ impl Store {
     pub(super) fn unless_untrusted(&self, delivery: Delivery, database: &Database) -> Delivery {
         let server = self.servers.get(&database.instance).filter(|server| server.is_certificate_refused);
         match (&delivery, server.and_then(|server| server.error())) {
+            // The earlier endpoint is no longer checked, so nothing shows that its certificate is any better.
+            (Delivery::Delivered { has_earlier_endpoint: true, .. }, Some(error)) => Delivery::Failed {
+                reason: TenantReason::ConnectionNotSecure,
+                message: format!(
+                    "The Secret keeps the earlier endpoint and CA until the platform team corrects the Instance: {error}"
+                ),
+            },
             (Delivery::Delivered { .. }, Some(error)) => Delivery::Failed {
                 reason: TenantReason::ConnectionNotSecure,
                 message: format!(
@@ -245,9 +252,18 @@ impl Store {
     /// Schedules a check if `delivery` waits for a login with the stored credential. After a failed check, the next one is
     /// scheduled already.
     pub(crate) fn test_if_needed(&mut self, database: &Database, delivery: &Delivery) -> Affected {
-        let is_untested = *delivery == Delivery::Untested;
+        let is_reader = self
+            .graph
+            .bound_tenant(database)
+            .is_some_and(|tenant| tenant.shared_database(database).is_some());
+        let has_passed = |observation: &Observation| match observation {
+            Observation::Verified { verification, .. } => {
+                verification.shared_database.as_ref().map_or(!is_reader, |shared| shared.refusal.is_none())
+            }
+            _ => false,
+        };
         match self.state_of(database) {
-            Some(state) if is_untested && matches!(state.observation(), Observation::Verified { .. }) => {
+            Some(state) if *delivery == Delivery::Untested && has_passed(state.observation()) => {
                 state.next_check = None;
                 [database.metadata.key()].into()
             }
@@ -310,6 +326,7 @@ fn delivery_in_status(tenant: &Tenant) -> Delivery {
             credential_url: tenant.status.credential_url.clone(),
             answered: tenant.status.answered_of_database(),
             login: tenant.status.login.clone().map(Box::new),
+            has_earlier_endpoint: false,
         },
         None => Delivery::NotYet,
     }

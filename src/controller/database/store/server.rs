@@ -125,7 +125,7 @@ impl Store {
                 state.next_check = None;
                 affected.insert(database.metadata.key());
             }
-            // The Tenant's Secret contains the endpoint, so it must be rewritten when the endpoint changes.
+            // The Tenant's Secret contains the endpoint, and its status says whether that is the Instance's.
             if has_moved {
                 state.invalidate_delivery();
             }

@@ -50,6 +50,7 @@ fn delivered() -> Delivery {
         credential_url: None,
         answered: Requests::default(),
         login: None,
+        has_earlier_endpoint: false,
     }
 }
 

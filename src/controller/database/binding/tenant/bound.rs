@@ -86,7 +86,7 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
         {
             return Step::Act(Act::Deliver);
         }
-        return bound(tenant_reason(*reason), texts::from_server(message));
+        return bound(tenant_reason(*reason), with_endpoint_note(planner, texts::from_server(message)));
     }
     if let (Observation::NotYet | Observation::Unreachable { .. }, Some(TenantPhase::Bound)) =
         (&context.observation, planner.tenant.phase())
@@ -124,7 +124,7 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
             let (reason, message) = awaited_verification(planner, database);
             return bound(reason, message);
         }
-        Delivery::Delivered { secret, credential_url, answered, login } => {
+        Delivery::Delivered { secret, credential_url, answered, login, .. } => {
             (secret, credential_url, answered, login)
         }
     };
@@ -176,10 +176,20 @@ fn readiness(
             Ready::yes(TenantReason::Ready, context.observation.with_note(&message))
         }
     };
+    ready.message = with_endpoint_note(planner, ready.message);
     if let Some(note) = rotation::note(planner, database, delivered) {
         ready.message = format!("{} Note: {note}", ready.message);
     }
     ready
+}
+
+fn with_endpoint_note(planner: &Planner<'_>, message: String) -> String {
+    match planner.context.delivery {
+        Delivery::Delivered { has_earlier_endpoint: true, .. } => {
+            format!("{message} Note: {}", texts::EARLIER_ENDPOINT)
+        }
+        _ => message,
+    }
 }
 
 /// The reason and message of a Tenant whose database has not been verified yet.

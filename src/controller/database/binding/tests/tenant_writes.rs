@@ -272,6 +272,7 @@ fn database_lost_is_kept_while_the_server_is_unobserved() {
                 credential_url: None,
                 answered: Requests::default(),
                 login: None,
+                has_earlier_endpoint: false,
             };
             let world = claimed(with(tenant, made().on_record("t1")));
             let world = TenantWorld { observation, delivery, ..world };
@@ -291,6 +292,7 @@ fn a_new_extension_is_pending_until_the_server_was_asked() {
         credential_url: None,
         answered: Requests::default(),
         login: None,
+        has_earlier_endpoint: false,
     };
     let world = claimed(with(tenant, made().on_record("t1")));
     let world = TenantWorld { observation: verified(), delivery, ..world };

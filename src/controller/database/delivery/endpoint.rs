@@ -1,0 +1,37 @@
+//! Reads the endpoint back from a delivered Secret. After a restart, the controller has no other record of it.
+
+use kube::Client;
+
+use super::write::read_secret;
+use super::{Delivery, DeliveryError};
+use crate::api::postgresql_instance::effective::SslMode;
+use crate::cluster::stored_secret::StoredSecret;
+use crate::controller::database::credentials::metadata::Metadata;
+use crate::controller::database::server::Endpoint;
+
+impl Delivery<'_> {
+    /// The endpoint in the Secret, if that was delivered to this Tenant for this Database. The team can edit it, so Covenant
+    /// must never connect there.
+    pub(crate) async fn delivered_endpoint(
+        &self,
+        client: &Client,
+    ) -> Result<Option<Endpoint>, DeliveryError> {
+        let is_ours = |secret: &StoredSecret| {
+            let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
+            self.own_labels().iter().all(|(key, value)| metadata.labels.get(key) == Some(value))
+        };
+        Ok(read_secret(client, self).await?.filter(is_ours).as_ref().and_then(endpoint))
+    }
+}
+
+fn endpoint(secret: &StoredSecret) -> Option<Endpoint> {
+    let text = |key| std::str::from_utf8(secret.value(key)?).ok();
+    let modes = [SslMode::Disable, SslMode::Require, SslMode::VerifyCa, SslMode::VerifyFull];
+    Some(Endpoint {
+        host: text("host")?.to_owned(),
+        address: text("hostaddr").map(str::parse).transpose().ok()?,
+        port: text("port")?.parse().ok()?,
+        ssl_mode: modes.into_iter().find(|mode| text("sslmode") == Some(mode.as_str()))?,
+        authorities: text("ca.crt").map(str::to_owned),
+    })
+}

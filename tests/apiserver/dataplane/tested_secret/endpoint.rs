@@ -1,0 +1,56 @@
+//! Tests changes of an Instance's endpoint and CA.
+
+use serde_json::{Value, json};
+
+use super::{admit, check_now, world};
+use crate::binding::lab::{INSTANCE, TENANT, message};
+use crate::dataplane::wire::Wire;
+use crate::dataplane::world::{World, majors, new_database, server};
+use crate::support::eventually;
+
+const KEPT: &str = "keeps the earlier endpoint";
+
+fn edit(world: &World, endpoint: &Value) {
+    world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": endpoint}})).unwrap();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
+    let world = world("new-endpoint");
+    let first = world.tenant("shop", &new_database());
+    let other = server(*majors().last().unwrap());
+    other.stop().unwrap();
+
+    edit(&world, &json!({"port": other.port}));
+    world.until_says(TENANT, "shop", KEPT);
+    assert!(world.secret("shop") == first);
+    world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace], None);
+    assert!(eventually("the Secret is back", || world.find_secret("shop")) == first);
+
+    // A new process keeps the endpoint too, and still delivers the team's own edit.
+    check_now(&world);
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"URL": "${uri}"}}}})).unwrap();
+    let edited =
+        eventually("the new key", || Some(world.secret("shop")).filter(|secret| secret["URL"].is_string()));
+    assert!(edited["URL"] == first["uri"]);
+    assert!(first.as_object().unwrap().iter().all(|(key, value)| edited[key] == *value));
+    assert!(message(&world.lab.until_reason(TENANT, "shop", "Ready")).contains(KEPT));
+
+    let (user, password) = (&world.server.administrator, &world.server.administrator_password);
+    world.admin_secret("main", &json!({"username": user, "password": password, "ca.crt": other.authority}));
+    edit(&world, &json!({"port": world.server.port}));
+    assert!(message(&world.lab.until_reason(TENANT, "shop", "ConnectionNotSecure")).contains(KEPT));
+    assert!(world.secret("shop") == edited);
+
+    // The right server answers through a proxy, but admits only the administrator without TLS.
+    let proxy = Wire::start(world.server.port);
+    admit(&world, &["hostssl all shop"]);
+    edit(&world, &json!({"port": proxy.port, "sslMode": "disable"}));
+    assert!(message(&world.lab.until_reason(TENANT, "shop", "CredentialRefused")).contains(KEPT));
+    assert!(world.secret("shop") == edited);
+
+    admit(&world, &["host all shop"]);
+    assert!(!message(&world.lab.until_reason(TENANT, "shop", "Ready")).contains(KEPT));
+    assert_eq!(world.secret("shop")["port"], proxy.port.to_string());
+}
