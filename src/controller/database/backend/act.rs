@@ -1,6 +1,7 @@
 //! Carries out one action of a duty, and keeps what it has found out.
 
 use super::job::Worker;
+use super::logins::Record;
 use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
@@ -157,6 +158,10 @@ impl Worker<'_> {
             }
             Action::CancelSwitch => state.store(self.cancel_switch(state.needed()?).await?),
             Action::RecordDelivery(at) => state.store(self.record_delivery(state.needed()?, at).await?),
+            Action::CloseLastLogin => {
+                self.close(connection, &[&self.database.login_role], state.stored(), Record::LastLogin)
+                    .await?
+            }
             Action::Retire(role) => {
                 if let Some(stored) = self.retire(connection, state.stored(), role.as_deref()).await? {
                     state.store(stored);

@@ -11,6 +11,16 @@ use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind, S
 use crate::controller::database::rotation::Method;
 use crate::format::sql::identifier;
 
+/// What must be on record before roles are closed. Only such a record lets Covenant open the owner again.
+#[derive(Clone, Copy)]
+pub(super) enum Record {
+    Nothing,
+    /// A revocation closes an open login.
+    RevokedLogin,
+    /// `maxOverlap` closes the only open login.
+    LastLogin,
+}
+
 impl Worker<'_> {
     /// Fails if the credential has changed since `stored` was read, or the Database or its Tenant was edited or deleted.
     /// Without `stored`, this process must at least still be the leader.
@@ -36,13 +46,28 @@ impl Worker<'_> {
             .await??)
     }
 
-    /// Runs while the roles are locked, so that an attempt that never got the lock leaves no record. The record goes with
-    /// the new password if there is one, and otherwise into the Database's status.
-    async fn check_and_record(&self, stored: Option<&Stored>, was_open: bool) -> Result<(), Stop> {
+    /// Runs while the roles are locked, so that an attempt that never got the lock leaves no record.
+    async fn check_and_record(&self, stored: Option<&Stored>, record: Record) -> Result<(), Stop> {
         self.check_current(stored).await?;
-        if !was_open {
-            return Ok(());
+        match (record, stored) {
+            (Record::RevokedLogin, _) => self.record_revoked_login(stored).await,
+            (Record::LastLogin, Some(stored)) => self.record_last_login(stored).await,
+            (Record::LastLogin | Record::Nothing, _) => Ok(()),
         }
+    }
+
+    /// The old password must end on time even if the store fails. The status then asks an administrator for LOGIN.
+    async fn record_last_login(&self, stored: &Stored) -> Result<(), Stop> {
+        let mut credential = stored.credential.clone();
+        credential.rotation.has_closed_last_login = true;
+        match self.store(stored, credential).await {
+            Err(Stop::Failed(..)) => Ok(()),
+            written => written.map(drop),
+        }
+    }
+
+    /// The record goes with the new password if there is one, and otherwise into the Database's status.
+    async fn record_revoked_login(&self, stored: Option<&Stored>) -> Result<(), Stop> {
         if let Some(stored) = stored.filter(|stored| is_revoking(&stored.credential)) {
             let mut credential = stored.credential.clone();
             credential.rotation.method = Method::Reset { ends_sessions: true, opens_owner: true };
@@ -55,24 +80,24 @@ impl Worker<'_> {
             .await
     }
 
-    /// Closes `roles` and ends their sessions. With `was_open`, records that Covenant closed an open login.
+    /// Closes `roles` and ends their sessions.
     pub(super) async fn close(
         &self,
         connection: &mut Connection<'_>,
         roles: &[&str],
         stored: Option<&Stored>,
-        was_open: bool,
+        record: Record,
     ) -> Result<(), Stop> {
         let changes: Vec<LoginChange<'_>> = roles.iter().copied().map(LoginChange::Close).collect();
         let session = connection.administrator().await?;
         let mut closed =
-            commit_if(session, &changes, Box::pin(self.check_and_record(stored, was_open))).await?;
+            commit_if(session, &changes, Box::pin(self.check_and_record(stored, record))).await?;
         // If a role is locked, end the sessions of `roles` and try again. Otherwise a client could stay open forever, by
         // altering its own role in a transaction that it never ends.
         if closed.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked) {
             self.check_current(stored).await?;
             session.end_sessions(roles).await?;
-            closed = commit_if(session, &changes, Box::pin(self.check_and_record(stored, was_open))).await?;
+            closed = commit_if(session, &changes, Box::pin(self.check_and_record(stored, record))).await?;
         }
         closed.map_err(|error| with_permission_advice(error, roles))?;
         session.end_sessions_of_closed(roles).await.map_err(|error| {

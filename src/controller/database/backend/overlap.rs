@@ -5,7 +5,7 @@ use jiff::Timestamp;
 
 use super::ChangeKind;
 use super::job::Worker;
-use super::logins::closed;
+use super::logins::{Record, closed};
 use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
@@ -141,7 +141,7 @@ impl Worker<'_> {
         role: Option<&str>,
     ) -> Result<Option<Stored>, Stop> {
         if let Some(role) = role {
-            self.close(connection, &[role], stored, false).await?;
+            self.close(connection, &[role], stored, Record::Nothing).await?;
             self.changed(ChangeKind::LoginClosed, closed(&[role]));
         }
         let Some(stored) = stored.filter(|stored| stored.credential.rotation.overlap.is_some()) else {

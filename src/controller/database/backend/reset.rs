@@ -3,7 +3,7 @@
 
 use super::ChangeKind;
 use super::job::Worker;
-use super::logins::{closed, commit_if, with_permission_advice};
+use super::logins::{Record, closed, commit_if, with_permission_advice};
 use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::postgresql_tenant::requests::Request;
@@ -43,7 +43,8 @@ impl Worker<'_> {
         was_open: bool,
     ) -> Result<(), Stop> {
         let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
-        self.close(connection, &roles, stored, was_open).await?;
+        let record = if was_open { Record::RevokedLogin } else { Record::Nothing };
+        self.close(connection, &roles, stored, record).await?;
         // This is repeated until the new password can be set. Report the change only once.
         if ownership.has_open_login() {
             let database = &self.database.database;

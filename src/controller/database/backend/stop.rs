@@ -2,7 +2,6 @@
 
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
-use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::binding::Observation;
 use crate::controller::database::credentials::{CLUSTER_MOUNT, StoreError};
 use crate::controller::database::objects::Database;
@@ -86,7 +85,7 @@ impl Stop {
                         location.path
                     ),
                     None => {
-                        format!("To set a new one: {}", Request::Rotate.on_database(&database.metadata.name))
+                        return Self::Failed(DatabaseReason::CredentialRefused, text);
                     }
                 };
                 let text = format!("{text}. The role's password was changed, or has expired. {remedy}");

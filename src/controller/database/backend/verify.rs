@@ -4,10 +4,12 @@ use super::ChangeKind;
 use super::job::Worker;
 use super::pool::Connection;
 use super::stop::Stop;
+use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
+use crate::controller::database::provision::login_advice;
 use crate::controller::database::server::twin_tables_note;
 use crate::format::sql::identifier;
 use crate::rules::suggestion;
@@ -53,7 +55,11 @@ impl Worker<'_> {
         Ok(Verification {
             identity,
             connection_limit: self.database.connection_limit,
-            ..check.verification.with_note(twin_note)
+            ..check
+                .verification
+                .with_note(login_advice::privileges(ownership))
+                .with_note(login_advice::expiry(ownership))
+                .with_note(twin_note)
         })
     }
 
@@ -85,6 +91,11 @@ impl Worker<'_> {
         let login = Login { user: &credential.username, password: credential.password.expose(), database };
         let session = match connection.log_in(&login).await {
             Err(error) if self.is_own_limit(&error, ownership) => return Ok(self.at_connection_limit()),
+            Err(error) if error.kind == PgErrorKind::PasswordRefused && !self.database.is_import() => {
+                let (name, overlap_end) = (&self.database.metadata.name, credential.rotation.overlap_end());
+                let advice = login_advice::refusal(name, ownership, overlap_end);
+                return Err(Stop::Failed(DatabaseReason::CredentialRefused, format!("{error}. {advice}")));
+            }
             opened => opened.map_err(|error| Stop::login(error, self.database))?,
         };
         let cannot_create_tables = !session.can_create_tables(&self.database.login_role).await?;

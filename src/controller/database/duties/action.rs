@@ -48,6 +48,8 @@ pub(crate) enum Action {
     CancelSwitch,
     /// Store when the Tenant's Secret received the current login.
     RecordDelivery(Timestamp),
+    /// Close the owner at the end of an overlap, and record that no other role had LOGIN.
+    CloseLastLogin,
     /// Close the old login role, if it exists, end its sessions, and store that the overlap is over.
     Retire(Option<String>),
     /// Give the retired owner LOGIN and no password, so that only its scheduled jobs can run.
@@ -84,6 +86,7 @@ impl Action {
             | Self::PrepareSwitch
             | Self::Switch
             | Self::CancelSwitch
+            | Self::CloseLastLogin
             | Self::Retire(_)
             | Self::ClearOwnerPassword
             | Self::StartDrop

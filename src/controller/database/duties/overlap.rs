@@ -44,9 +44,7 @@ pub(super) fn retire(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
     let Some((Overlap { previous, delivered_at }, limits)) = overlap(cluster, server) else {
         return server.login().map_or(State::Done, |login| unexpected_login(cluster, server, login));
     };
-    if let (Some(Method::Reset { .. }), Some(login)) = (server.pending(), server.login())
-        && !server.ownership.our_role(login.username).is_some_and(|role| role.can_login)
-    {
+    if matches!(server.pending(), Some(Method::Reset { .. })) && is_last_login(server) {
         // The reset may have made the old login the only open one.
         return State::Blocked(Cause::After(Duty::SetPassword));
     }
@@ -83,8 +81,18 @@ pub(super) fn retire(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
     match &results.secret {
         None if cluster.tenant.is_some() => READ_SECRET,
         Some(secret) if secret.username == previous => waits(Waiting::undelivered(delivered_at, cluster.now)),
+        _ if previous == cluster.database.login_role && is_last_login(server) => {
+            State::Runnable(Action::CloseLastLogin)
+        }
         _ => State::Runnable(Action::Retire(Some(previous))),
     }
+}
+
+/// Whether the stored login's role is closed or gone, so that only the old one has LOGIN.
+fn is_last_login(server: &ServerView<'_>) -> bool {
+    server
+        .login()
+        .is_some_and(|login| !server.ownership.our_role(login.username).is_some_and(|role| role.can_login))
 }
 
 /// When the Tenant was deleted. If no delivery was recorded before, none will follow, so `maxOverlap` counts from then.
@@ -124,6 +132,15 @@ fn unexpected_login(cluster: &ClusterView<'_>, server: &ServerView<'_>, login: S
     let Some(role) = server.ownership.our_role(&name).filter(|_| !login.has_next) else { return State::Done };
     // The retired owner keeps LOGIN, for pg_cron and `pg_user`. The catalog does not show whether it has a password.
     let is_owner = name == database.login_role;
+    if is_owner && login.rotation.has_closed_last_login {
+        // The record goes as soon as the catalog shows LOGIN again, so that an administrator's later NOLOGIN stays.
+        let settled = Rotation { has_closed_last_login: false, ..login.rotation.clone() };
+        return State::Runnable(if role.can_login {
+            Action::StoreState(settled)
+        } else {
+            Action::ClearOwnerPassword
+        });
+    }
     let is_retired =
         if is_owner { role.can_login && server.results.is_owner_cleared } else { !role.can_login };
     if is_retired {

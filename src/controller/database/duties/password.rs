@@ -57,7 +57,7 @@ fn owed(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<Reset> {
         Some(Method::Reset { ends_sessions, .. }) => {
             Some(Reset { has_begun: true, ends_access: ends_sessions })
         }
-        _ if database.status.login_was_open && !is_open(cluster, server) => new(true),
+        _ if database.status.login_was_open && !server.ownership.has_open_login() => new(true),
         // Without a Tenant, end the sessions too. The former team could use one to set the old password again.
         _ if requests.wants_reset() => new(cluster.tenant.is_none() || database.status.login_was_open),
         _ if is_reopened(cluster, server, &rotation) => new(true),
@@ -76,19 +76,12 @@ fn is_reopened(cluster: &ClusterView<'_>, server: &ServerView<'_>, rotation: &Ro
     cluster.is_free() && (has_access || cluster.requests(rotation, server.login()).has_two_logins())
 }
 
-/// Whether the team may log in. If not, and Covenant has not closed the logins itself, an administrator has locked it out.
-fn is_open(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
-    let reported = || Some(cluster.tenant?.status.login.as_ref()?.username.as_str());
-    let username = server.login().map(|login| login.username).or_else(reported);
-    let uses_twin = username.is_some_and(|username| username != cluster.database.login_role);
-    // If the twin was in use and is gone, it was a rotation that closed the owner, and not an administrator.
-    server.ownership.has_open_login() || (uses_twin && !server.ownership.twin.is_ours())
-}
-
-/// Whether Covenant has recorded that it closed an open login for the reset in progress.
+/// Whether Covenant has recorded that it closed an open login, for the reset in progress or for `maxOverlap`.
+/// Otherwise, if no role has LOGIN, an administrator has locked the team out.
 fn has_closed_open_login(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
     cluster.database.status.login_was_open
         || server.pending() == Some(Method::Reset { ends_sessions: true, opens_owner: true })
+        || server.login().is_some_and(|login| login.rotation.has_closed_last_login)
 }
 
 /// Whether the Database is going away, and has no role that a password could be used with.
@@ -114,7 +107,7 @@ pub(super) fn revoke(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
         if !reset.has_begun && !reset.is_urgent(cluster, server) {
             return State::Blocked(Cause::After(Duty::SetPassword));
         }
-        let was_open = is_open(cluster, server)
+        let was_open = server.ownership.has_open_login()
             && !has_closed_open_login(cluster, server)
             && !database.has_started_drop();
         return State::Runnable(Action::CloseLogins { roles, was_open });
@@ -175,7 +168,7 @@ pub(super) fn set_password(cluster: &ClusterView<'_>, server: &ServerView<'_>) -
     }
     // Decide this from the catalog and from what Covenant did, so that a login that an administrator closed stays closed.
     let opens_owner =
-        !owner.can_login && (is_open(cluster, server) || has_closed_open_login(cluster, server));
+        !owner.can_login && (server.ownership.has_open_login() || has_closed_open_login(cluster, server));
     State::Runnable(Action::SetPassword { opens_owner, relocates: !reset.is_urgent(cluster, server) })
 }
 

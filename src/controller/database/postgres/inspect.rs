@@ -166,6 +166,7 @@ fn found_role(row: &Row) -> Result<Option<CatalogRole>, tokio_postgres::Error> {
         can_login: row.try_get(2)?,
         is_expired: row.try_get(3)?,
         is_privileged: row.try_get(4)?,
+        needs_superuser: row.try_get("needs_superuser")?,
         connection_limit: row.try_get(12)?,
         is_member_of_owner: row.try_get(13)?,
     }))

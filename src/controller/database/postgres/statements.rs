@@ -86,7 +86,9 @@ SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coales
        d.oid::int8, pg_get_userbyid(d.datdba)::text, shobj_description(d.datdba, 'pg_authid'), d.datallowconn,
        coalesce(has_database_privilege('public', d.oid, 'CONNECT'), false), d.datistemplate, d.datconnlimit = -2,
        nullif(r.rolconnlimit, -1), EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid AND pg_get_userbyid(roleid) = $2),
-       d.datconnlimit >= 0 AS has_connection_limit
+       d.datconnlimit >= 0 AS has_connection_limit,
+       (r.rolsuper OR r.rolreplication AND current_setting('server_version_num')::int4 < 160000)
+           AND current_setting('is_superuser') = 'off' AS needs_superuser
   FROM (VALUES (1, $1, $2), (2, $3, $3), (3, '', $4)) AS wanted (place, database, role)
   LEFT JOIN pg_roles r ON r.rolname = wanted.role
   LEFT JOIN pg_database d ON d.datname = wanted.database

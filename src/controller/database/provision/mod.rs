@@ -4,6 +4,8 @@ mod drop;
 mod drop_report;
 mod ensure;
 mod import;
+#[cfg(feature = "controller")]
+pub(super) mod login_advice;
 #[cfg(test)]
 mod tests;
 

@@ -33,6 +33,10 @@ pub struct Rotation {
     /// refused it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_previous_unused: bool,
+    /// Whether `maxOverlap` has closed the owner while no other role had LOGIN, as after a failover that lost the switch. The
+    /// owner must get LOGIN back, or the team would look locked out by an administrator.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_closed_last_login: bool,
 }
 
 /// How a pending new password is applied.
@@ -96,10 +100,22 @@ impl Rotation {
         self.with_answers(Some(uid), answers)
     }
 
+    /// When `maxOverlap` closes the old login.
+    #[cfg(feature = "controller")]
+    pub(crate) fn overlap_end(&self) -> Option<Timestamp> {
+        self.overlap.as_ref()?.delivered_at?.checked_add(self.limits.max?).ok()
+    }
+
     /// Returns the state to store after a reset (an immediate password change) has set the new password on the server.
     #[must_use]
     pub fn after_reset(&self) -> Self {
-        Self { method: Method::default(), overlap: None, is_reset: true, ..self.clone() }
+        Self {
+            method: Method::default(),
+            overlap: None,
+            is_reset: true,
+            has_closed_last_login: false,
+            ..self.clone()
+        }
     }
 
     /// Returns the state to store when a rotation is cancelled before it has switched to the login role `unused`.

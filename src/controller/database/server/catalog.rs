@@ -21,6 +21,8 @@ pub struct CatalogRole {
     pub is_expired: bool,
     /// Whether the role has SUPERUSER, REPLICATION or BYPASSRLS.
     pub is_privileged: bool,
+    /// Whether the administrator may not alter the role, because it has SUPERUSER or, before PostgreSQL 16, REPLICATION.
+    pub needs_superuser: bool,
     /// The role's connection limit, or `None` if it is unlimited.
     pub connection_limit: Option<i32>,
     /// Whether the role is a member of the database's owner role. The twin (second login role) must be a member.

@@ -2,6 +2,7 @@
 
 mod endpoint;
 mod readers;
+mod refused;
 
 use super::world::{World, majors};
 

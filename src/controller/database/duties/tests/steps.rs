@@ -102,6 +102,35 @@ fn max_overlap_spares_the_login_that_the_secret_holds() {
 }
 
 #[test]
+fn the_last_login_that_max_overlap_closes_can_be_reopened_after_a_crash_at_any_step() {
+    let mut case = Case { username: "_shop", ..Case::new() }.verified();
+    case.overdue();
+    "shop".clone_into(&mut case.rotation.overlap.as_mut().unwrap().previous);
+    (case.catalog.twin, case.results.has_logged_in) = (role(false), false);
+    case.results
+        .failures
+        .push((Duty::Provision, Cause::Failed(DatabaseReason::CredentialRefused, String::new())));
+    let revocation_opens_owner = |case: &mut Case| {
+        case.database.requests.revoke = Some("1".to_owned());
+        let Some(Action::StoreNext(rotation)) = case.next() else { panic!("{:?}", case.next()) };
+        case.database.requests.revoke = None;
+        rotation.method == Method::Reset { ends_sessions: true, opens_owner: true }
+    };
+    assert_eq!(case.next(), Some(Action::CloseLastLogin));
+    (case.catalog.role, case.rotation.has_closed_last_login) = (role(false), true);
+    assert_eq!(case.next(), Some(Action::Retire(Some("shop".to_owned()))));
+    assert!(revocation_opens_owner(&mut case));
+    case.rotation.overlap = None;
+    assert_eq!(case.next(), Some(Action::ClearOwnerPassword));
+    assert!(revocation_opens_owner(&mut case));
+    case.catalog.role = role(true);
+    let Some(Action::StoreState(settled)) = case.next() else { panic!("{:?}", case.next()) };
+    // An administrator locks the team out.
+    (case.rotation, case.catalog.role) = (settled, role(false));
+    assert!(case.next().is_none() && !revocation_opens_owner(&mut case));
+}
+
+#[test]
 fn max_overlap_counts_from_the_release_if_no_delivery_was_recorded() {
     let close = Action::Retire(Some("_shop".to_owned()));
     for (released_at, expected) in [("1970-01-01T02:00:00Z", None), ("1970-01-01T01:00:00Z", Some(close))] {

@@ -1,0 +1,56 @@
+//! Says what helps when the server refuses the stored password, and warns of role attributes that would defeat a new one.
+
+use jiff::Timestamp;
+
+use crate::api::postgresql_tenant::requests::Request;
+use crate::controller::database::ownership::Ownership;
+use crate::controller::database::server::CatalogRole;
+use crate::format::sql::identifier;
+use crate::rules::conditions::time;
+
+/// The cause and the remedy for the refused password of the Database `name`. `overlap_end` is when `maxOverlap` closes the
+/// old login.
+pub(crate) fn refusal(name: &str, ownership: &Ownership, overlap_end: Option<Timestamp>) -> String {
+    let advice = if ownership.has_open_login() {
+        // A changed password looks the same as a lost revocation, after which `rotate` would leave the intruder's session.
+        expiry(ownership).unwrap_or_else(|| format!(
+                "The password was changed on the server, or a failover or restore has undone a change, so an earlier \
+                 password may work. To set a new one and end all sessions: {}",
+Request::Revoke.on_database(name)))
+    } else {
+        format!(
+            "No role has LOGIN, which a new password does not change. Unless this is intended, an administrator of the \
+             server runs: ALTER ROLE {} LOGIN;",
+            identifier(&ownership.owner.name)
+        )
+    };
+    match overlap_end {
+        Some(end) => {
+            format!("The old login is closed at {} (maxOverlap), even if no other works. {advice}", time(end))
+        }
+        None => advice,
+    }
+}
+
+/// The advice for roles whose `VALID UNTIL` has passed.
+pub(crate) fn expiry(ownership: &Ownership) -> Option<String> {
+    let statements = alter(ownership, |role| role.is_expired, "VALID UNTIL 'infinity'")?;
+    Some(format!(
+        "A role's VALID UNTIL has passed, which a new password does not change. An administrator of the server runs: {statements}"
+    ))
+}
+
+/// The advice for roles that Covenant may not alter.
+pub(crate) fn privileges(ownership: &Ownership) -> Option<String> {
+    let statements = alter(ownership, |role| role.needs_superuser, "NOSUPERUSER NOREPLICATION")?;
+    Some(format!(
+        "A role has SUPERUSER or REPLICATION, so its password cannot be revoked or rotated. A superuser runs: {statements}"
+    ))
+}
+
+fn alter(ownership: &Ownership, is_affected: fn(&CatalogRole) -> bool, options: &str) -> Option<String> {
+    let affected = ownership.roles().filter(|role| role.ours().is_some_and(is_affected));
+    let statements: Vec<_> =
+        affected.map(|role| format!("ALTER ROLE {} {options};", identifier(&role.name))).collect();
+    (!statements.is_empty()).then(|| statements.join(" "))
+}
