@@ -346,7 +346,7 @@ fn password_changed_by_the_team_is_reported_and_not_reset() {
         world.kill();
         world.start();
         let refused = world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialRefused");
-        assert!(message(&refused).contains("/rotate="), "{}", message(&refused));
+        assert!(message(&refused).contains("/revoke="), "{}", message(&refused));
         world.lab.until_reason(TENANT, "shop", "CredentialRefused");
         assert!(world.server.psql_as(user, "their own", "shop", "SELECT 1").is_success());
         world.rotate("shop", "again");
