@@ -10,10 +10,14 @@ pub mod contract_facts;
 #[cfg(feature = "cli")]
 pub(crate) mod discovery;
 pub mod events;
+#[cfg(feature = "controller")]
+pub(crate) mod fair;
 pub mod fence;
 pub mod injection;
 mod kubeconfig;
 pub mod lease;
+#[cfg(feature = "controller")]
+pub(crate) mod limit;
 pub mod objects;
 pub mod pages;
 mod proxy;

@@ -195,7 +195,12 @@ pub(super) async fn exchange(
         Box::pin(policy.read(target, |target| send_once(client, Method::GET, target, media_types, None)))
             .await?
     } else {
-        let reply = tokio::time::timeout(TIME_LIMIT, send_once(client, method, target, media_types, body));
+        // The timer starts when this is first polled, and so after the wait for a permit.
+        let reply = Box::pin(async {
+            tokio::time::timeout(TIME_LIMIT, send_once(client, method, target, media_types, body)).await
+        });
+        #[cfg(feature = "controller")]
+        let reply = super::limit::when_permitted(reply);
         reply.await.map_err(|_| RequestError::timeout(TIME_LIMIT))??
     };
     Ok((reply.code, reply.body))

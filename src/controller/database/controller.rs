@@ -15,9 +15,10 @@ use super::objects::{Metadata, ObjectKey, Resource};
 use super::store::{Affected, Store};
 use crate::api::names;
 use crate::cluster::events::Events;
+use crate::cluster::fair::FairSemaphore;
+use crate::cluster::limit::RequestLimit;
 use crate::controller::ObjectName;
 use crate::controller::metrics::Metrics;
-use crate::controller::runtime::fair::FairSemaphore;
 use crate::process::health::Checks;
 use crate::rules::Installation;
 
@@ -90,6 +91,9 @@ pub(super) struct Shared {
     /// The cached objects and backend results. Never hold this lock across an `await`.
     pub(super) store: Mutex<Store>,
     pub(super) api_permits: FairSemaphore,
+    /// The limit for the requests of backend calls. With `api_permits`, a call that holds a PostgreSQL connection would wait
+    /// for whole reconciles before each request.
+    pub(super) backend_requests: RequestLimit,
     queues: HashMap<Resource, UnboundedSender<ObjectName>>,
 }
 
@@ -101,6 +105,7 @@ impl Shared {
         Self {
             store: Mutex::new(Store::new(controller.inspect_interval)),
             api_permits: FairSemaphore::new(API_PERMITS),
+            backend_requests: RequestLimit::new(API_PERMITS),
             queues,
             controller,
         }

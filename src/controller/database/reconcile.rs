@@ -16,10 +16,10 @@ use super::objects::{Metadata, ObjectKey, Resource};
 use super::store::{BackendCall, Plan};
 use crate::api::Kind;
 use crate::cluster::events::Importance;
+use crate::cluster::fair::Permit;
 use crate::cluster::request::RequestError;
 use crate::controller::ObjectName;
 use crate::controller::runtime::engine::{Next, Reconciler};
-use crate::controller::runtime::fair::Permit;
 use crate::controller::runtime::retry;
 use crate::rules::facts::ReadFailure;
 
@@ -40,7 +40,7 @@ pub(super) struct KindReconciler {
 
 impl Reconciler for KindReconciler {
     // Unlimited, so that reconciles waiting for an unreachable PostgreSQL server cannot starve the others. `api_permits`
-    // limits the load on the API server instead.
+    // and `backend_requests` limit the load on the API server instead.
     const CONCURRENCY: usize = usize::MAX;
 
     async fn reconcile(&self, name: &ObjectName) -> Result<Next, RequestError> {
@@ -115,7 +115,10 @@ impl<'a> Reconcile<'a> {
                 }
                 Plan::Wait => return self.back_off(),
                 Plan::ReadCrds => self.read_crds().await,
-                Plan::Run(action) => Box::pin(self.run_action(*action)).await,
+                Plan::Run(action) => {
+                    let (limit, namespace) = (&self.shared.backend_requests, self.namespace());
+                    limit.scope(namespace, Box::pin(self.run_action(*action))).await;
+                }
                 Plan::Write(write) if self.failed_write == Some(write.name) => return self.back_off(),
                 // Before a write, re-read the objects that it depends on from the API server. Plan again after each read,
                 // because the result may change the plan.
@@ -154,15 +157,19 @@ impl<'a> Reconcile<'a> {
         self.error.map_or(Ok(Next::After(pause)), Err)
     }
 
-    /// Acquires a permit to call the API server, unless this reconcile has one. Permits are shared fairly between
-    /// namespaces. A Database is cluster-scoped, so it counts towards its Tenant's namespace.
+    /// The namespace whose share of the API server this reconcile uses. A Database is cluster-scoped, so it counts towards
+    /// its Tenant's namespace.
+    fn namespace(&self) -> String {
+        match self.shared.store.lock().graph().get(&self.key) {
+            Some(Object::Database(database)) => database.tenant_namespace().to_owned(),
+            _ => self.key.1.namespace.clone(),
+        }
+    }
+
+    /// Acquires a permit to call the API server, unless this reconcile has one.
     async fn acquire_permit(&mut self) {
         if self.permit.is_none() {
-            let namespace = match self.shared.store.lock().graph().get(&self.key) {
-                Some(Object::Database(database)) => database.tenant_namespace().to_owned(),
-                _ => self.key.1.namespace.clone(),
-            };
-            self.permit = Some(self.shared.api_permits.acquire(&namespace).await);
+            self.permit = Some(self.shared.api_permits.acquire(&self.namespace()).await);
         }
     }
 

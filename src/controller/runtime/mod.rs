@@ -1,8 +1,7 @@
-//! The machinery that all controllers share: the work queue, the reconcile loop, retry delays, fairness between namespaces,
-//! and the startup check of the CRDs.
+//! The machinery that all controllers share: the work queue, the reconcile loop, retry delays, and
+//! the startup check of the CRDs.
 
 pub(super) mod crds;
 pub(super) mod engine;
-pub(super) mod fair;
 pub(super) mod queue;
 pub(super) mod retry;

@@ -21,6 +21,7 @@ mod ownership;
 mod readiness;
 mod recipes;
 mod requests;
+mod restore_load;
 mod restores;
 mod retired_owner;
 mod revocation;

@@ -16,6 +16,7 @@ mod panics;
 mod provisioning;
 mod registered;
 pub(crate) mod renewal;
+mod restore;
 mod retried;
 mod rights;
 mod rotation;
@@ -46,6 +47,7 @@ pub(crate) fn all() -> Vec<Row> {
         texts::rows(),
         registered::rows(),
         renewal::rows(),
+        restore::rows(),
         retried::rows(),
         rights::rows(),
         rotation::rows(),

@@ -39,7 +39,7 @@ const NEIGHBOUR_WAITS: Duration = Duration::from_secs(3);
 const CONNECTIONS: usize = 2;
 /// How often the controller's metrics are polled. Keep this slow: each scrape uses controller CPU time, which inflates the
 /// cost per Tenant.
-const SCRAPE_INTERVAL: Duration = Duration::from_millis(500);
+pub(super) const SCRAPE_INTERVAL: Duration = Duration::from_millis(500);
 const TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Builds the `psql` script that creates one role and its database. The script connects as the administrator, and ends with
@@ -72,7 +72,8 @@ fn by_psql(server: &PostgreSql) -> Duration {
     begun.elapsed()
 }
 
-fn register(cluster: &Cluster, server: &PostgreSql) {
+/// Creates the Instance for `server`, and waits until it is Ready.
+pub(super) fn register(cluster: &Cluster, server: &PostgreSql) {
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "h2", "namespace": names::NAMESPACE},
         "stringData": {"username": server.administrator, "password": server.administrator_password,
             "ca.crt": server.authority}});
@@ -83,10 +84,14 @@ fn register(cluster: &Cluster, server: &PostgreSql) {
     cluster
         .wait(cluster.rest.post(&collection(Kind::PostgreSQLInstance, ""), &instance))
         .success("an Instance");
+    cluster
+        .covenant
+        .kubectl(&["wait", "--for=condition=Ready", "postgresqlinstance/h2", "--timeout=60s"])
+        .success();
 }
 
 /// Creates `count` Tenants, named `<namespace>0`, `<namespace>1` and so on.
-fn create(cluster: &Cluster, namespace: &str, count: usize) {
+pub(super) fn create(cluster: &Cluster, namespace: &str, count: usize) {
     let tenants = collection(Kind::PostgreSQLTenant, namespace);
     let spec = json!({"provision": {"instanceRef": {"name": "h2"}}});
     let user = |user: usize| {
@@ -139,10 +144,6 @@ fn many(_: &Rig) -> Outcome {
 fn measure(cluster: &Cluster, server: &PostgreSql, port: u16) -> Outcome {
     until_leading(port);
     register(cluster, server);
-    cluster
-        .covenant
-        .kubectl(&["wait", "--for=condition=Ready", "postgresqlinstance/h2", "--timeout=60s"])
-        .success();
     let ready = || {
         let text = ask(port, "/metrics").unwrap_or_default().1;
         let count = |line: &str| line.strip_prefix("covenant_tenants{phase=\"Ready\"}")?.trim().parse().ok();

@@ -16,6 +16,7 @@ mod inspect;
 mod job;
 mod live;
 mod logins;
+mod markers;
 mod namespace;
 mod outcome;
 mod overlap;

@@ -7,10 +7,10 @@ use parking_lot::Mutex;
 
 use super::Unusable;
 use super::access::Access;
+use crate::cluster::fair::{FairSemaphore, Permit};
 use crate::controller::database::objects::Instance;
 use crate::controller::database::postgres::{Login, PgError, Session};
-use crate::controller::database::server::ServerInfo;
-use crate::controller::runtime::fair::{FairSemaphore, Permit};
+use crate::controller::database::server::{ServerInfo, marked_uid};
 
 /// The most connections to a server at once.
 const MAX_CONNECTIONS: usize = 2;
@@ -39,6 +39,10 @@ struct State {
     /// The UIDs of the Databases whose retired owner has had its password removed since then. A restart may be a restore,
     /// which brings such a password back.
     cleared_owners: HashSet<String>,
+    /// The UIDs in the roles' markers, as of the last inspection.
+    marked_uids: HashSet<String>,
+    /// The marked UIDs whose Databases are known to be gone.
+    orphaned_uids: HashSet<String>,
 }
 
 struct AdminSession {
@@ -103,12 +107,25 @@ impl Pool {
         state.access = access.or(state.access.take());
         let silence = result.as_ref().err().filter(|unusable| !unusable.can_end_access());
         state.error = silence.map(|unusable| unusable.message.clone());
-        if let Ok(info) = result
-            && info.started_at != state.started_at
-        {
+        let Ok(info) = result else { return };
+        state.marked_uids =
+            info.roles.iter().filter_map(|role| marked_uid(&role.comment)).map(str::to_owned).collect();
+        if info.started_at != state.started_at {
             state.started_at.clone_from(&info.started_at);
             state.cleared_owners.clear();
         }
+    }
+
+    pub(super) fn marked_uids(&self) -> HashSet<String> {
+        self.state.lock().marked_uids.clone()
+    }
+
+    pub(super) fn is_orphaned(&self, uid: &str) -> bool {
+        self.state.lock().orphaned_uids.contains(uid)
+    }
+
+    pub(super) fn record_orphaned(&self, uids: HashSet<String>) {
+        self.state.lock().orphaned_uids = uids;
     }
 
     pub(super) fn has_cleared_owner(&self, uid: &str) -> bool {

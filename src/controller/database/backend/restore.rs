@@ -26,7 +26,7 @@ impl Worker<'_> {
     ) -> Result<Predecessor, Stop> {
         let (store, Inquiry { uid, tries_login }) = (&self.backend.credentials, inquiry);
         let stored = store.read(&uid).await?;
-        let existing = store.database_with(&uid, stored.as_ref()).await?;
+        let existing = self.database_with(&uid, stored.as_ref()).await?;
         let Some(stored) = stored else { return Ok(Predecessor { uid, existing, credential: None }) };
         let logs_in =
             if tries_login { Some(self.is_accepted(connection, &stored.credential).await?) } else { None };

@@ -1,7 +1,11 @@
 //! Decides which *live reads* a reconcile must make before a write, and when it must repeat them. A live read goes to the
 //! API server instead of the watch cache, which may be stale.
+//!
+//! The API server goes through the whole collection for each list, even with a field selector. So provisioning, restoring
+//! and handing back, which happen to many objects at once, read only by name.
 
 use super::claims::{ClaimState, Claims};
+use super::database::is_hand_back_accepted;
 use super::graph::{Graph, Object};
 use super::index::Link;
 use super::step::{StepName, Write};
@@ -114,7 +118,10 @@ impl LiveReads {
         databases.extend(graph.carrying(&metadata.uid).map(|database| database.metadata.name.clone()));
         for name in databases {
             reads.push(Read::Object(Resource::Database.key(&name)));
-            if let Some(database) = graph.database(&name).filter(|database| database.may_change_hands()) {
+            if let Some(database) = graph.database(&name)
+                && database.may_change_hands()
+                && !is_hand_back_accepted(database)
+            {
                 reads.push(list(Resource::Tenant, "status.databaseRef.uid", &database.metadata.uid));
             }
         }
@@ -129,6 +136,11 @@ impl LiveReads {
 
     fn of_database(&self, graph: &Graph, database: &Database, reads: &mut Vec<Read>) {
         let Database { metadata, .. } = database;
+        if is_hand_back_accepted(database) {
+            // A deleted Lease stays in the cache until the watch or a read says otherwise.
+            return reads
+                .extend(graph.restored_claim(database).map(|lease| Read::Object(lease.metadata.key())));
+        }
         let mut tenants: Vec<ObjectName> = Vec::new();
         if database.may_change_hands() {
             reads.push(list(Resource::Tenant, "status.databaseRef.uid", &metadata.uid));
@@ -144,18 +156,21 @@ impl LiveReads {
             tenants.extend(made_for.map(|tenant| tenant.metadata.key().1));
         }
         reads.extend(tenants.into_iter().map(|tenant| Read::Object((Resource::Tenant, tenant))));
-        // Several Databases may name the same Tenant. If that Tenant is gone or being deleted, list them from the API
-        // server. Otherwise the cache is enough, because a change to one of these Databases enqueues the others.
-        if let Some(bound) = &database.tenant_ref {
-            let lives = |tenant: &Tenant| tenant.metadata.uid == bound.uid && !tenant.metadata.is_deleting;
-            if !graph.tenant_of(database).is_some_and(lives) {
-                reads.push(list(Resource::Database, "spec.tenantRef.uid", &bound.uid));
-                let siblings = graph.carrying(&bound.uid).map(|sibling| &sibling.metadata.name);
-                reads.extend(siblings.map(|name| Read::Object(Resource::Database.key(name))));
-            }
+        // If several Databases name the same Tenant, a deletion drops none of them. So list them before a deletion is
+        // recorded. Otherwise the cache is enough: a change to one of these Databases enqueues the others, and a Tenant that
+        // has vanished always leaves its data.
+        if let Some(bound) = &database.tenant_ref
+            && graph.bound_tenant(database).map_or(metadata.is_deleting, |tenant| tenant.metadata.is_deleting)
+        {
+            reads.push(list(Resource::Database, "spec.tenantRef.uid", &bound.uid));
+            reads.extend(graph.carrying(&bound.uid).map(|sibling| Read::Object(sibling.metadata.key())));
         }
+        // A hand-back must not give the Tenant a second Database. Covenant binds it only to the Database that it names, or
+        // hands back one that was kept for its name.
         if let Some(tenant) = graph.tenant_of(database).filter(|_| database.wants_hand_back) {
-            reads.push(list(Resource::Database, "spec.tenantRef.uid", &tenant.metadata.uid));
+            reads.extend(tenant.named_database().map(|name| Read::Object(Resource::Database.key(&name))));
+            let kept = graph.databases_by(Link::Tenant(tenant.metadata.key().1));
+            reads.extend(kept.map(|kept| Read::Object(kept.metadata.key())));
         }
         self.of_claims(graph, graph.database_claims(database), reads);
     }

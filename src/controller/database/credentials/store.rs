@@ -3,6 +3,8 @@
 //! Reads try the Secret first, so a credential in a Secret can be read while OpenBao is down. A credential that is being
 //! moved briefly exists in both stores. The move takes effect atomically when the Secret is created or deleted.
 
+use std::collections::HashMap;
+
 use kube::Client;
 
 use super::{Credential, Entry, OpenBao, import, secret_store, secrets};
@@ -203,13 +205,21 @@ impl CredentialStore {
         if let Some(credential) = credential {
             return import::user_of(&self.client, credential).await;
         }
+        Ok(self.database_names().await?.remove(uid))
+    }
+
+    /// The names of all PostgreSQLDatabases, by UID.
+    pub(crate) async fn database_names(&self) -> Result<HashMap<String, String>, StoreError> {
         let databases =
             objects::list(&self.client, &objects::collection(Kind::PostgreSQLDatabase, None), &[]).await;
         let databases = databases.map_err(|error| {
             StoreError::Unavailable(format!("the PostgreSQLDatabases cannot be listed: {error}"))
         })?;
-        let found = databases.iter().find(|database| raw::text(database.get("metadata"), "uid") == Some(uid));
-        Ok(found.and_then(|database| raw::text(database.get("metadata"), "name")).map(str::to_owned))
+        let names = databases.iter().filter_map(|database| {
+            let text = |field| raw::text(database.get("metadata"), field).map(str::to_owned);
+            text("uid").zip(text("name"))
+        });
+        Ok(names.collect())
     }
 
     /// Deletes the credential that is stored under `uid`, the former UID of a recreated PostgreSQLDatabase. Call this after

@@ -82,6 +82,11 @@ fn is_released(planner: &Planner<'_>) -> bool {
         && claims.is_some_and(|claims| claims.iter().all(|claim| claim.state == ClaimState::Held))
 }
 
+/// Whether only the last two writes of a hand-back are left. They depend on no other Tenant or Database.
+pub(crate) fn is_hand_back_accepted(database: &Database) -> bool {
+    database.wants_hand_back && !database.metadata.is_deleting && accepted_tenant(database).is_some()
+}
+
 /// If this Database is being returned to a recreated Tenant, returns that Tenant. At this stage, only the Database's status
 /// names the new Tenant. `spec.tenantRef` is updated later.
 fn accepted_tenant(database: &Database) -> Option<TenantRef> {

@@ -43,6 +43,7 @@ use crate::rules::conditions::time;
 pub use duties::plan;
 #[cfg(any(test, feature = "controller"))]
 pub(crate) use duties::plan_duties;
+pub(super) use hand_back::is_hand_back_accepted;
 pub(super) use left::binding_left;
 
 /// The next step of the binding protocol.

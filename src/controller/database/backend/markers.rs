@@ -1,0 +1,31 @@
+//! Finds out whether the Database in a role's marker still exists.
+//!
+//! Without its stored credential, which has its name, that takes a list of all Databases. After a restore every Database may
+//! have this question, so one list answers it for all markers of the server.
+
+use super::job::Worker;
+use crate::controller::database::credentials::{StoreError, Stored};
+
+impl Worker<'_> {
+    /// The name of the PostgreSQLDatabase with this UID, or `None` if there is none. `credential` is its stored credential.
+    pub(super) async fn database_with(
+        &self,
+        uid: &str,
+        credential: Option<&Stored>,
+    ) -> Result<Option<String>, StoreError> {
+        let store = &self.backend.credentials;
+        if credential.is_some() {
+            return store.database_with(uid, credential).await;
+        }
+        if self.pool.is_orphaned(uid) {
+            return Ok(None);
+        }
+        // Take the markers before the list. A Database is older than its marker and no UID is used twice, so one that the
+        // list lacks is gone for good.
+        let mut orphaned = self.pool.marked_uids();
+        let mut existing = store.database_names().await?;
+        orphaned.retain(|marked| !existing.contains_key(marked));
+        self.pool.record_orphaned(orphaned);
+        Ok(existing.remove(uid))
+    }
+}
