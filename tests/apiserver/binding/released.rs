@@ -193,13 +193,8 @@ fn another_instance_of_that_name_is_not_trusted() {
     lab.create(TENANT, "store", &spec);
     lab.until_reason(TENANT, "store", "Conflict");
     lab.check();
-    // Tell the Database to accept the recreated Instance, by setting the annotation that its status message suggests.
-    let text = message(&lab.get(DATABASE, "orders"));
-    let (_, annotation) = text.rsplit_once(' ').unwrap();
-    let (key, value) = annotation.split_once('=').unwrap();
-    assert_eq!(value, uid(&lab.get(INSTANCE, "main")));
     lab.verified();
-    lab.patch(DATABASE, "orders", &json!({"metadata": {"annotations": {key: value}}})).unwrap();
+    lab.follow(&message(&lab.get(DATABASE, "orders")), "confirmed-instance-uid");
     lab.until_reason(DATABASE, "orders", "Bound");
     lab.until_bound("shop");
     lab.check();

@@ -7,6 +7,10 @@ use std::sync::Arc;
 use covenant::cluster::fence::Fence;
 use covenant::controller::database::DatabaseController;
 use covenant::controller::database::backend::PostgresBackend;
+use kube::ResourceExt as _;
+use kube::api::{
+    Api, DeleteParams, DynamicObject, ListParams, ObjectMeta, Patch, PatchParams, PostParams, TypeMeta,
+};
 use serde_json::{Value, json};
 
 use super::world::{World, majors, new_database, store};
@@ -56,14 +60,6 @@ fn import(world: &World, name: &str) -> Value {
     json!({"databaseRef": {"name": name}})
 }
 
-/// Runs the `kubectl annotate` command suggested at the end of the object's Ready message.
-fn run_advice(world: &World, object: &Value) {
-    let message = message(object);
-    let (_, command) = message.rsplit_once("kubectl annotate ").unwrap_or_else(|| panic!("{message}"));
-    let arguments: Vec<&str> = ["annotate"].into_iter().chain(command.split(' ')).collect();
-    world.lab.kubectl(&arguments, None);
-}
-
 fn until_annotation_is_removed(world: &World, database: &str) -> Value {
     let is_removed = |database: &Value| database["metadata"]["annotations"][HAND_BACK].is_null();
     world.lab.until(DATABASE, database, "the annotation is removed", is_removed)
@@ -86,7 +82,7 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
     let waiting = lab.until_reason(TENANT, "shop", "Conflict");
     assert!(message(&waiting).contains("former PostgreSQLTenant of this name"), "{}", message(&waiting));
 
-    run_advice(&world, &waiting);
+    lab.follow(&message(&waiting), HAND_BACK);
     lab.until_reason(TENANT, "shop", "Ready");
     assert_eq!((world.database_of("shop"), world.secret("shop")), (database.clone(), secret));
     assert_eq!(as_tenant(&world, "shop", "SELECT name FROM rows"), "shop");
@@ -102,43 +98,60 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
 /// Returns the cluster's objects in the order in which Velero restores them: Secrets first, then the other kinds
 /// alphabetically.
 pub(super) fn back_up(world: &World) -> Vec<Value> {
-    let selections: [&[&str]; 6] = [
-        &["secrets", "-n", CREDENTIALS],
-        &["secrets", "-n", &world.lab.namespace],
-        &["leases", "-n", "covenant-system"],
-        &["pgdb"],
-        &["pgi"],
-        &["pgt", "-n", &world.lab.namespace],
+    let (lab, ours) = (&world.lab, format!("{GROUP}/v1alpha1"));
+    let collections = [
+        ("v1", "Secret", Some(CREDENTIALS)),
+        ("v1", "Secret", Some(&lab.namespace)),
+        ("coordination.k8s.io/v1", "Lease", Some("covenant-system")),
+        (&ours, DATABASE, None),
+        (&ours, INSTANCE, None),
+        (&ours, TENANT, Some(&lab.namespace)),
     ];
-    let list = |selection: &[&str]| {
-        let list = world.lab.kubectl(&[&["get", "-o", "json"], selection].concat(), None);
-        serde_json::from_str::<Value>(&list).unwrap()["items"].as_array().unwrap().clone()
-    };
-    selections.into_iter().flat_map(list).collect()
+    let mut backup = Vec::new();
+    for (api_version, kind, namespace) in collections {
+        let types = TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() };
+        let list = lab.wait(api(world, &types, namespace).list(&ListParams::default())).unwrap();
+        backup.extend(
+            list.into_iter().map(|object| json!(DynamicObject { types: Some(types.clone()), ..object })),
+        );
+    }
+    backup
 }
 
-/// Serializes the objects as a List, without cluster-specific metadata such as UIDs and owner references.
-fn stripped(backup: &[Value]) -> String {
-    let mut objects = backup.to_vec();
-    for object in &mut objects {
-        let metadata = object["metadata"].as_object_mut().unwrap();
-        metadata.retain(|field, _| {
-            ["name", "namespace", "labels", "annotations", "finalizers"].contains(&&**field)
-        });
-    }
-    json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string()
+fn api(world: &World, types: &TypeMeta, namespace: Option<&str>) -> Api<DynamicObject> {
+    let (group, version) = types.api_version.split_once('/').unwrap_or(("", &types.api_version));
+    world.lab.api(group, version, &types.kind, namespace)
+}
+
+/// The object without cluster-specific metadata such as its UID and owner references, and a client for it.
+fn stripped(world: &World, object: &Value) -> (Api<DynamicObject>, DynamicObject) {
+    let mut object: DynamicObject = serde_json::from_value(object.clone()).unwrap();
+    let ObjectMeta { name, namespace, labels, annotations, finalizers, .. } = object.metadata;
+    object.metadata =
+        ObjectMeta { name, namespace, labels, annotations, finalizers, ..ObjectMeta::default() };
+    (api(world, object.types.as_ref().unwrap(), object.metadata.namespace.as_deref()), object)
 }
 
 /// Simulates losing the cluster by force-deleting the backed-up objects. The controller must already be stopped.
 pub(super) fn lose(world: &World, backup: &[Value]) {
-    let (all, no_finalizers) = (stripped(backup), r#"{"metadata":{"finalizers":null}}"#);
-    world.lab.kubectl(&["patch", "-f", "-", "--type=merge", "-p", no_finalizers], Some(&all));
-    world.lab.kubectl(&["delete", "-f", "-", "--ignore-not-found", "--wait=false"], Some(&all));
+    let no_finalizers = Patch::Merge(json!({"metadata": {"finalizers": null}}));
+    for (api, object) in backup.iter().map(|object| stripped(world, object)) {
+        let deleted = world.lab.wait(async {
+            api.patch(&object.name_any(), &PatchParams::default(), &no_finalizers).await?;
+            api.delete(&object.name_any(), &DeleteParams::default()).await
+        });
+        match deleted {
+            Err(kube::Error::Api(status)) if status.code == 404 => {}
+            result => drop(result.unwrap()),
+        }
+    }
 }
 
 /// Recreates the objects as Velero does: with new UIDs and without owner references.
 pub(super) fn restore(world: &World, backup: &[Value]) {
-    world.lab.kubectl(&["create", "-f", "-"], Some(&stripped(backup)));
+    for (api, object) in backup.iter().map(|object| stripped(world, object)) {
+        world.lab.wait(api.create(&PostParams::default(), &object)).unwrap();
+    }
 }
 
 /// Restores each object's status in a separate request, as Velero does when it is configured to restore status.
@@ -286,7 +299,7 @@ fn a_database_that_was_never_provisioned_is_not_handed_back() {
     lab.kubectl(&["annotate", "pgdb", "--all", &format!("{HAND_BACK}=now")], None);
     assert_ne!(until_annotation_is_removed(&world, &unused)["spec"]["tenantRef"]["uid"], uid(&waiting));
 
-    lab.delete(DATABASE, &unused);
+    lab.follow(&message(&waiting), "delete pgdb");
     lab.until_reason(TENANT, "other", "ProvisioningFailed");
     assert_eq!(world.database_of("other"), format!("tenant-{}", uid(&waiting)));
 }
@@ -307,10 +320,7 @@ fn a_hand_back_never_adopts_the_role_of_another_database() {
     lose(&world, &backup);
     restore(&world, &backup);
     world.start();
-    run_advice(
-        &world,
-        &lab.until(DATABASE, &unused, "it is offered", |found| message(found).contains(HAND_BACK)),
-    );
+    lab.follow(&world.until_says(DATABASE, &unused, HAND_BACK), HAND_BACK);
     lab.until_reason(TENANT, "other", "ProvisioningFailed");
     assert_eq!(marker(), before);
 }
@@ -382,8 +392,7 @@ fn an_import_that_was_restored_from_a_dump_is_confirmed_with_one_command() {
     let lost = message(&lab.until_reason(TENANT, "dumped", "DatabaseLost"));
     assert!(lost.contains("does not exist any more. If an administrator restores it"), "{lost}");
     world.sql("postgres", "CREATE DATABASE dumped OWNER dumped");
-    let is_found = |tenant: &Value| message(tenant).contains("was dropped and created again");
-    run_advice(&world, &lab.until(TENANT, "dumped", "the new database is found", is_found));
+    lab.follow(&world.until_says(TENANT, "dumped", "was dropped and created again"), "annotate");
     lab.until_reason(DATABASE, "dumped", "Bound");
     lab.until_reason(TENANT, "dumped", "Ready");
 }

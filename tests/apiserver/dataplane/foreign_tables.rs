@@ -12,7 +12,7 @@ use crate::binding::lab::{TENANT, message};
 #[ignore = "slow"]
 fn tables_of_other_roles_are_reported_with_sql_to_transfer_them() {
     on_each("foreign-tables", |world| {
-        let follow_note = |tenant: &str, database: &str, count: &str| {
+        let follow_note = |tenant: &str, database: &str, count: &str, statement: &str| {
             let secret = world.secret(tenant);
             let text = |key: &str| secret[key].as_str().unwrap();
             assert!(
@@ -22,8 +22,7 @@ fn tables_of_other_roles_are_reported_with_sql_to_transfer_them() {
                     .is_success()
             );
             let note = world.until_says(TENANT, tenant, count);
-            let (_, statement) = note.split_once("runs in the database: ").unwrap();
-            world.sql(database, statement.split(" Note: ").next().unwrap());
+            world.follow_sql(database, &note, statement);
             world.sql_as(&secret, "INSERT INTO orders DEFAULT VALUES");
             world.restart_with(Vec::new());
             world.lab.until(TENANT, tenant, "without the note", |tenant| !message(tenant).contains("in all"));
@@ -38,13 +37,13 @@ fn tables_of_other_roles_are_reported_with_sql_to_transfer_them() {
         );
         world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
         world.restart_with(Vec::new());
-        follow_note("old", "old", "of \"postgres\" and 1 more (3 in all)");
+        follow_note("old", "old", "of \"postgres\" and 1 more (3 in all)", "ALTER TABLE");
 
         world.tenant("shop", &rotating_database());
         world.ask(TENANT, "shop", "rotate", "1");
         world.sql_as(&world.until_rotated("shop", "1"), "SET ROLE NONE; CREATE TABLE orders ()");
         world.ask(TENANT, "shop", "rotate", "2");
         world.until_rotated("shop", "2");
-        follow_note("shop", "shop", "of \"_shop\" (1 in all)");
+        follow_note("shop", "shop", "of \"_shop\" (1 in all)", "REASSIGN OWNED");
     });
 }

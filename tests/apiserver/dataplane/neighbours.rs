@@ -37,11 +37,16 @@ fn open_transactions_hold_up_only_their_own_rotation_and_no_drop() {
 #[ignore = "slow"]
 fn the_instance_names_what_keeps_template1_from_being_copied() {
     let world = World::inspected_often("template", *majors().last().unwrap());
-    let session = world.session(&world.tenant("first", &new_database()), "template1", "SELECT 1");
-    world.until_says(INSTANCE, "main", "template1 has sessions, now from \"first\"");
+    let first = world.tenant("first", &new_database());
+    let session = world.session(&first, "template1", "SELECT 1");
+    let note = world.until_says(INSTANCE, "main", "template1 has sessions, now from \"first\"");
     world.lab.create(TENANT, "shop", &new_database());
     world.until_says(TENANT, "shop", "There is 1 other session using the database");
     drop(session);
+    world.follow_sql("postgres", &note, "REVOKE");
+    assert!(
+        !world.logs_in(&json!({"username": "first", "password": first["password"], "database": "template1"}))
+    );
     world.lab.until_reason(TENANT, "shop", "Ready");
 }
 
@@ -51,7 +56,7 @@ fn an_import_that_is_open_to_all_roles_has_a_note() {
     let world = World::new("public", *majors().last().unwrap());
     import(&world);
     let message = world.until_says(DATABASE, "old", "Every role of the server may connect");
-    world.sql("postgres", message.split_at(message.find("REVOKE").unwrap()).1);
+    world.follow_sql("postgres", &message, "REVOKE");
     world.lab.patch(DATABASE, "old", &json!({"spec": {"reclaimPolicy": "Retain"}})).unwrap();
     world.lab.until(DATABASE, "old", "without the note", |database| {
         !database["status"].to_string().contains("REVOKE")

@@ -25,9 +25,9 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         let assert_login_unchanged = || assert!(world.secret("shop") == first && world.logs_in(&first));
 
         world.sql("postgres", "CREATE ROLE _shop LOGIN PASSWORD 'theirs'");
-        until_blocked(world, "1", "which another role has");
+        let taken = until_blocked(world, "1", "which another role has");
         assert!(world.logs_in(&json!({"username": "_shop", "password": "theirs", "database": "postgres"})));
-        world.sql("postgres", "DROP ROLE _shop");
+        world.follow_sql("postgres", &taken, "RENAME");
 
         world.pod("chart", &["password"]);
         world.pod("url", &["URL"]);

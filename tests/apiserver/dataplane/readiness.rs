@@ -83,7 +83,7 @@ fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
     world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace], None);
     let tenant = world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
     assert_eq!(ready(&tenant).unwrap().0, "False");
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.lab.follow(&message(&tenant), "annotate");
     until_usable(&world);
 }
 
@@ -96,9 +96,8 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
     world.sql("postgres", "CREATE ROLE shop LOGIN; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop");
     let message = world.until_says(TENANT, "shop", "COMMENT ON ROLE");
     assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "CredentialRefused");
-    world.sql("postgres", message.split_at(message.find("COMMENT ON ROLE").unwrap()).1);
-    world.until_says(TENANT, "shop", "To set a new one");
-    world.rotate("shop", "1");
+    world.follow_sql("postgres", &message, "COMMENT ON ROLE");
+    world.lab.follow(&world.until_says(TENANT, "shop", "To set a new one"), "annotate");
     until_usable(&world);
 }
 
@@ -134,7 +133,7 @@ fn twin_works_again_once_its_recreated_owner_has_the_marker() {
         "CREATE ROLE shop; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop";
     world.sql("postgres", &format!("DROP DATABASE shop; DROP ROLE shop; {again}"));
     let message = world.until_says(TENANT, "shop", "COMMENT ON ROLE");
-    world.sql("postgres", message.split_at(message.find("COMMENT ON ROLE").unwrap()).1);
+    world.follow_sql("postgres", &message, "COMMENT ON ROLE");
     world.lab.until_reason(TENANT, "shop", "Ready");
     world.sql_as(&world.secret("shop"), "CREATE TABLE t ()");
 
@@ -174,9 +173,8 @@ fn an_expired_ca_ends_readiness() {
 fn an_extension_that_an_administrator_has_installed_is_noticed() {
     let world = world("installed");
     world.lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["earthdistance"]}})).unwrap();
-    let statement = "CREATE EXTENSION \"earthdistance\" CASCADE";
-    world.until_says(TENANT, "shop", statement);
-    world.sql("shop", statement);
+    let tenant = world.lab.until_reason(TENANT, "shop", "ExtensionNotAvailable");
+    world.follow_sql("shop", &message(&tenant), "CREATE EXTENSION");
     until_usable(&world);
 }
 

@@ -180,12 +180,7 @@ fn reopening_without_a_twin_has_a_note_until_its_command_is_run() {
     assert!(message(&world.reopen("shop")).contains(note) && world.logs_in(&former));
     world.tenant("next", &json!({"databaseRef": {"name": database}}));
     let bound = message(&world.lab.until_reason(DATABASE, &database, "Bound"));
-    let command = bound.split_once("end all sessions: ").expect(&bound).1;
-    let (plane, mut shell) = (world.lab.plane(), Command::new("sh"));
-    shell.args(["-c", &format!("kubectl() {{ \"$0\" \"$@\"; }}; {command}")]).arg(plane.kubectl_binary());
-    shell.env("KUBECONFIG", plane.kubeconfig()).env("KUBECACHEDIR", plane.folder().join("kubectl-cache"));
-    let ran = run(&mut shell, "");
-    assert_eq!(ran.code, 0, "{command}: {}", ran.err);
+    world.lab.follow(&bound, "/revoke=");
     assert!(!world.logs_in(&former) && !message(&world.lab.get(DATABASE, &database)).contains(note));
 }
 
@@ -267,7 +262,7 @@ fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
     world.ask(TENANT, "shop", "revoke", "1");
     let note = world.until_says(TENANT, "shop", "a superuser runs: ");
     assert!(note.contains("the revocation is not done") && world.logs_in(&leaked), "{note}");
-    world.sql("postgres", note.split_once("a superuser runs: ").unwrap().1);
+    world.follow_sql("postgres", &note, "NOREPLICATION");
     assert_eq!(world.wait_for_shop("2m").code, 0);
     assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
 }

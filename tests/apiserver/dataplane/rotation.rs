@@ -103,7 +103,7 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
         lab.patch(TENANT, "shop", &edit).unwrap();
     };
     ask(json!("1"));
-    lab.until(TENANT, "shop", "has the note", |tenant| message(tenant).contains("no effect on a tenant"));
+    let note = world.until_says(TENANT, "shop", "no effect on a tenant");
     let mut status = Command::new(COVENANT);
     status.args(["status", "pgt", "shop", "-n", &lab.namespace]).env("KUBECONFIG", lab.plane().kubeconfig());
     let output = run(&mut status, "");
@@ -114,6 +114,8 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
     ask(Value::Null);
     lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));
     assert!(world.logs_in(&secret));
+    lab.follow(&note, "/rotate=");
+    assert!(!world.logs_in(&secret));
 }
 
 #[test]

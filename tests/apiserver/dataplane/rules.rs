@@ -183,12 +183,7 @@ fn replaced_server_blocks_all_writes() {
         world.lab.quiet();
         let roles = "SELECT count(*) FROM pg_roles WHERE rolname IN ('shop', 'cart')";
         assert_eq!(other.psql("postgres", roles).success().trim(), "0");
-        let identifier = "SELECT system_identifier FROM pg_control_system()";
-        let identifier = other.psql("postgres", identifier).success();
-        world
-            .lab
-            .patch(INSTANCE, "main", &annotate("confirmed-system-identifier", identifier.trim()))
-            .unwrap();
+        world.lab.follow(&message(&changed), "confirmed-system-identifier");
         world.lab.until_reason(INSTANCE, "main", "Ready");
         world.lab.until_reason(TENANT, "cart", "Ready");
         world.lab.until_reason(DATABASE, &database, "DatabaseLost");

@@ -70,10 +70,8 @@ fn a_new_database_is_ready_only_when_its_role_can_create_a_table() {
 
         world.sql("template1", "ALTER SCHEMA public OWNER TO postgres");
         world.lab.create(TENANT, "wiki", &new_database());
-        let grant = "GRANT USAGE, CREATE ON SCHEMA public TO \"wiki\"";
         let tenant = world.lab.until_reason(TENANT, "wiki", "ProvisioningFailed");
-        assert!(message(&tenant).contains(grant), "{}", message(&tenant));
-        world.sql("wiki", grant);
+        world.follow_sql("wiki", &message(&tenant), "GRANT USAGE, CREATE ON SCHEMA public");
         world.lab.until_reason(TENANT, "wiki", "Ready");
         create_table(&world.secret("wiki"));
 

@@ -62,21 +62,16 @@ fn a_server_that_cannot_be_used_says_why() {
     let world = World::new("unfit", *majors().last().unwrap());
     let reload = "SELECT pg_reload_conf();";
     for (wrong, right, reason, hint) in [
-        (
-            "ALTER ROLE administrator NOCREATEDB NOCREATEROLE;",
-            "ALTER ROLE administrator CREATEDB CREATEROLE;",
-            "RightsMissing",
-            "CREATEDB CREATEROLE",
-        ),
+        ("ALTER ROLE administrator NOCREATEDB NOCREATEROLE;", None, "RightsMissing", "CREATEDB CREATEROLE"),
         (
             "ALTER ROLE administrator SET default_transaction_read_only = on;",
-            "ALTER ROLE administrator RESET default_transaction_read_only;",
+            Some("ALTER ROLE administrator RESET default_transaction_read_only;"),
             "ServerReadOnly",
             "is read-only",
         ),
         (
             "ALTER ROLE administrator CONNECTION LIMIT 0;",
-            "ALTER ROLE administrator CONNECTION LIMIT -1;",
+            Some("ALTER ROLE administrator CONNECTION LIMIT -1;"),
             "ServerUnreachable",
             "two are needed",
         ),
@@ -87,7 +82,10 @@ fn a_server_that_cannot_be_used_says_why() {
         world.start();
         let instance = world.lab.until_reason(INSTANCE, "main", reason);
         assert!(message(&instance).contains(hint), "{}", message(&instance));
-        world.sql("postgres", right);
+        match right {
+            Some(statement) => world.sql("postgres", statement),
+            None => world.follow_sql("postgres", &message(&instance), hint),
+        };
         world.sql("postgres", reload);
         world.lab.until_reason(INSTANCE, "main", "Ready");
     }
@@ -103,8 +101,7 @@ fn foreign_secret_with_the_same_name_is_left_alone() {
     world.lab.kubectl(&taken, None);
     world.lab.create(TENANT, "shop", &new_database());
     let tenant = world.lab.until_reason(TENANT, "shop", "SecretNameTaken");
-    assert!(message(&tenant).contains("main-shop-postgresql"), "{}", message(&tenant));
-    world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &namespace], None);
+    world.lab.follow(&message(&tenant), "delete secret main-shop-postgresql");
     world.lab.until_reason(TENANT, "shop", "Ready");
     // The controller must restore the Tenant's Secret after a user deletes it, or edits it and makes it immutable.
     let before = world.secret("shop");

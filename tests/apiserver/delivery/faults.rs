@@ -7,6 +7,7 @@ use covenant::controller::database::delivery::{DeliveryError, check_guard, deliv
 use serde_json::json;
 
 use super::{Delivered, Team, credential};
+use crate::dataplane::advice;
 use crate::fault::{Fault, Write};
 use crate::shipped::User;
 use crate::support::{Finished as _, cluster, eventually, kubectl};
@@ -81,8 +82,8 @@ fn missing_permissions_name_the_role_to_bind() {
     let role =
         "bind the ClusterRole covenant-controller-delivery to the controller: kubectl create rolebinding";
     let deliver = || team.runtime.block_on(deliver(&client, &team.delivery(&login)));
-    let error = deliver().unwrap_err();
-    assert!(matches!(&error, DeliveryError::Refused(why) if why.contains(role)), "{error:?}");
+    let undelivered = deliver().unwrap_err();
+    assert!(matches!(&undelivered, DeliveryError::Refused(why) if why.contains(role)), "{undelivered:?}");
     // `check_guard` probes the admission policy by creating a namespace in a dry run. Without RBAC permission for that, it
     // must report that it cannot tell whether the policy is active.
     let error = team.runtime.block_on(check_guard(&client)).unwrap_err();
@@ -99,11 +100,10 @@ fn missing_permissions_name_the_role_to_bind() {
     let read = || team.runtime.block_on(store.read("nobody"));
     let error = read().unwrap_err();
     assert!(matches!(&error, StoreError::Refused(why) if why.contains(role)), "{error:?}");
-    for namespace in [team.namespace.as_str(), "covenant-credentials"] {
-        let name = format!("delivery-{}", team.namespace);
-        let account = format!("--serviceaccount={account}");
-        let role = "--clusterrole=covenant-controller-delivery";
-        kubectl(&["create", "rolebinding", &name, "--namespace", namespace, role, &account]).success();
+    for message in [undelivered.to_string(), error.to_string()] {
+        // The controller of this test has its service account in the team's namespace.
+        let command = advice::shell(&message, "rolebinding").replace("covenant-system", &team.namespace);
+        kubectl(&command.split(' ').skip(1).collect::<Vec<_>>()).success();
     }
     eventually("the store can be read", || read().ok());
     eventually("the Secret is delivered", || deliver().ok());

@@ -109,6 +109,7 @@ fn a_rotation_waits_while_the_operator_could_not_deliver_it() {
         "CredentialStoreFailed",
         "ClusterSecretStore covenant is not Ready",
     );
+    assert!(lab.follow(&message(&lab.get(DATABASE, &database)), "describe").contains("ClusterSecretStore"));
     assert!(world.logs_in(&first));
     assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "Ready");
 
@@ -254,7 +255,7 @@ fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
     for (kind, name) in objects {
         platform.until_says(TENANT, "shop", "SecretNameTaken", &format!("kubectl delete {kind} {name}"));
         assert!(platform.object(kind, name)["metadata"]["ownerReferences"].is_null());
-        platform.delete(kind, name);
+        lab.follow(&message(&lab.get(TENANT, "shop")), name);
     }
     lab.until_reason(TENANT, "shop", "Ready");
     let uid_of = |kind, name| platform.object(kind, name)["metadata"]["uid"].as_str().map(str::to_owned);

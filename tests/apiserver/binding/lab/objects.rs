@@ -9,13 +9,7 @@ use super::{DATABASE, GROUP, INSTANCE, Lab, TENANT};
 use crate::support::eventually;
 
 impl Lab {
-    pub(super) fn api(
-        &self,
-        group: &str,
-        version: &str,
-        kind: &str,
-        namespace: Option<&str>,
-    ) -> Api<DynamicObject> {
+    pub fn api(&self, group: &str, version: &str, kind: &str, namespace: Option<&str>) -> Api<DynamicObject> {
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
         let resource = match kind {
             TENANT | DATABASE | INSTANCE => {

@@ -30,6 +30,11 @@ pub fn sql<'a>(message: &'a str, part: &str) -> &'a str {
     find(message, &SQL, part)
 }
 
+/// All shell commands and SQL statements in `message`.
+pub(super) fn all(message: &str) -> Vec<&str> {
+    [commands(message, &SHELL), commands(message, &SQL)].concat()
+}
+
 #[track_caller]
 fn find<'a>(message: &'a str, keywords: &[&str], part: &str) -> &'a str {
     let found = commands(message, keywords).into_iter().find(|command| command.contains(part));

@@ -1,6 +1,8 @@
 //! Follows the advice in Covenant's messages: takes a command out of a message, and runs it unchanged.
 
+mod coverage;
 mod extract;
+mod repairs;
 
 use std::process::Command;
 

@@ -151,10 +151,6 @@ fn revoke_that_waits_for_a_recreated_instance_names_the_command_that_helps() {
         message.contains("revo") && message.contains("confirmed-instance-uid=")
     });
     assert!(password_works(&world, &leaked));
-    let confirmation = regex::Regex::new(r"\S+/confirmed-instance-uid=[0-9a-f-]+").unwrap();
-    lab.kubectl(
-        &["annotate", "pgdb", &database, confirmation.find(&message(&waiting)).unwrap().as_str()],
-        None,
-    );
+    lab.follow(&message(&waiting), "confirmed-instance-uid");
     until_password_is_refused(&world, &leaked, "confirmed");
 }
