@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::reader::LIBRARY;
-use super::record::{Consumer, Fate, Obligation, Record, Task};
+use super::record::{Consumer, Obligation, Task};
 use super::run::Run;
 use super::state::Stage;
 use super::steps::{Action, Annotation, Application, Damage, Name, Outage, Policy, Rotation};
@@ -14,7 +14,7 @@ use crate::support::eventually;
 /// The finalizer of some other controller.
 pub const FINALIZER: &str = "example.com/hold";
 /// A database that belongs to no Tenant.
-const REPORTS: &str = "reports";
+pub const REPORTS: &str = "reports";
 
 impl Run<'_> {
     pub fn act(&mut self, name: Name, action: Action) {
@@ -38,12 +38,7 @@ impl Run<'_> {
                 self.take_back(name, annotation, to);
             }
             Action::Start(application) => self.start_application(name, application),
-            Action::Stop => {
-                let consumer = self[name].consumers.remove(0);
-                if consumer.has_pod {
-                    self.clients.delete_pod(&format!("pod-{}", consumer.step));
-                }
-            }
+            Action::Stop => self.stop_application(name),
             Action::ReceiveGrant => {
                 if !self.last_catalog.databases.values().any(|database| database == REPORTS) {
                     self.clients.as_superuser("postgres", &format!("CREATE DATABASE {REPORTS}"));
@@ -76,6 +71,7 @@ impl Run<'_> {
                 lab.delete(DATABASE, &self[name].database);
             }
             Action::Abandon => self.annotate_database(name, "abandon", "true"),
+            Action::ReuseNames => self.reuse_names(name),
             Action::Reopen => self.reopen(name),
             Action::Recreate => self.recreate(name),
             Action::HandBack => {
@@ -87,12 +83,10 @@ impl Run<'_> {
     }
 
     fn create(&mut self, name: Name, rotation: Rotation) {
-        let former = std::mem::take(&mut self[name]);
         // The names are free again only after a complete drop.
-        let owner =
-            if former.must_be_dropped { former.owner } else { format!("{}{}", name.as_str(), self.step) };
-        self.retained.extend(former.data.filter(|_| former.fate == Fate::Stays));
-        self[name] = Record { owner, consumers: former.consumers, ..Record::default() };
+        let freed = self[name].must_be_dropped.then(|| self[name].owner.clone());
+        self.retire(name);
+        self[name].owner = freed.unwrap_or_else(|| format!("{}{}", name.as_str(), self.step));
         self[name].database = format!("tenant-{}", uid(&self.new_team(name, rotation)));
     }
 
@@ -194,6 +188,13 @@ impl Run<'_> {
         self[name].consumers.push(consumer);
     }
 
+    pub fn stop_application(&mut self, name: Name) {
+        let consumer = self[name].consumers.remove(0);
+        if consumer.has_pod {
+            self.clients.delete_pod(&format!("pod-{}", consumer.step));
+        }
+    }
+
     fn set_policy(&self, name: Name, policy: Policy) {
         let edit = json!({"spec": {"reclaimPolicy": format!("{policy:?}")}});
         if policy != self.state[name].policy {
@@ -247,7 +248,7 @@ impl Run<'_> {
         self[name].owed.iter().filter(is_shown).cloned().collect()
     }
 
-    fn until_released(&mut self, name: Name) {
+    pub fn until_released(&mut self, name: Name) {
         self.until(|_, snapshot| {
             let objects = snapshot.of(name);
             require(objects.tenant.is_null() && objects.phase() == "Released", "the Database is Released")

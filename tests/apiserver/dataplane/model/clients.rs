@@ -28,6 +28,7 @@ pub struct Login {
     pub username: String,
     pub password: String,
     pub database: String,
+    pub port: u16,
 }
 
 impl Login {
@@ -38,6 +39,7 @@ impl Login {
             username: text("username")?,
             password: text("password")?,
             database: text("database")?,
+            port: text("port")?.parse().ok()?,
         })
     }
 }
@@ -48,6 +50,12 @@ struct Watched {
     logins: Vec<Login>,
     /// The logins that came back to a Secret after it had replaced them.
     relapses: Vec<Login>,
+    /// The Secrets for which that is expected, because the test restores them from an older backup.
+    restored: Vec<String>,
+    /// The current port in each Secret, by the Secret's UID.
+    ports: HashMap<Option<String>, u16>,
+    /// The Secrets whose port was changed, each with its former port.
+    redirections: Vec<(String, u16)>,
     bookmark: Option<String>,
 }
 
@@ -57,10 +65,15 @@ impl Watched {
             self.bookmark = secret.metadata.resource_version;
             return;
         };
+        let former_port =
+            self.ports.insert(secret.metadata.uid, login.port).filter(|port| *port != login.port);
+        self.redirections.extend(former_port.map(|port| (login.secret.clone(), port)));
         let last = self.logins.iter().rfind(|known| known.secret == login.secret);
         if self.logins.iter().all(|known| known.password != login.password) {
             self.logins.push(login);
-        } else if last.is_some_and(|last| last.password != login.password) {
+        } else if last.is_some_and(|last| last.password != login.password)
+            && !self.restored.contains(&login.secret)
+        {
             self.relapses.push(login);
         }
     }
@@ -155,6 +168,16 @@ impl Clients {
         self.watched.lock().unwrap().relapses.first().cloned()
     }
 
+    pub fn allow_relapses(&self, secrets: &[String]) {
+        self.watched.lock().unwrap().restored.extend_from_slice(secrets);
+    }
+
+    /// Returns the name of a Secret in which `port` was overwritten.
+    pub fn redirected_from(&self, port: u16) -> Option<String> {
+        let watched = self.watched.lock().unwrap();
+        watched.redirections.iter().find(|(_, former)| *former == port).map(|(secret, _)| secret.clone())
+    }
+
     /// Reads the Secret from the API server and returns its current login.
     pub fn login_in(&self, secret: &str) -> Option<Login> {
         Login::of(&self.runtime.block_on(self.secrets.get_opt(secret)).unwrap()?)
@@ -174,25 +197,36 @@ impl Clients {
         self.runtime.block_on(self.pods.delete(name, &DeleteParams::default())).unwrap();
     }
 
-    /// Opens a PostgreSQL session. Returns `None` if the server refuses the login.
-    pub fn connect(&self, user: &str, password: &str, database: &str) -> Option<Client> {
+    fn try_connect(
+        &self,
+        user: &str,
+        password: &str,
+        database: &str,
+    ) -> Result<Client, tokio_postgres::Error> {
         let mut config = tokio_postgres::Config::new();
         config.host("127.0.0.1").port(self.port).user(user).password(password).dbname(database);
+        let (client, connection) = self.runtime.block_on(config.connect(NoTls))?;
+        self.runtime.spawn(connection);
+        Ok(client)
+    }
+
+    /// Opens a PostgreSQL session. Returns `None` if the server refuses the login.
+    pub fn connect(&self, user: &str, password: &str, database: &str) -> Option<Client> {
         // Only authentication, permission and unknown-database errors count as a refusal. Retry on any other error, such as
         // a session that is terminated during startup.
+        let is_refused = |code: &str| code.starts_with("28") || ["3D000", "42501"].contains(&code);
         eventually("the server accepts or refuses a login", || {
-            match self.runtime.block_on(config.connect(NoTls)) {
-                Ok((client, connection)) => {
-                    self.runtime.spawn(connection);
-                    Some(Some(client))
-                }
-                Err(error) => {
-                    let is_refused =
-                        |code: &str| code.starts_with("28") || ["3D000", "42501"].contains(&code);
-                    error.code().is_some_and(|code| is_refused(code.code())).then_some(None)
-                }
+            match self.try_connect(user, password, database) {
+                Ok(client) => Some(Some(client)),
+                Err(error) => error.code().is_some_and(|code| is_refused(code.code())).then_some(None),
             }
         })
+    }
+
+    /// Returns the marker row of `database`, if `login` can read it.
+    pub fn read_marker(&self, login: &Login, database: &str) -> Option<String> {
+        let session = self.try_connect(&login.username, &login.password, database).ok()?;
+        self.query(&session, "TABLE marker").ok()?.pop()
     }
 
     /// Runs the statements and returns the first column of each result row.
@@ -256,6 +290,11 @@ impl Clients {
     pub fn roles_with(&mut self, password: &str, catalog: &Catalog) -> Vec<String> {
         let open = catalog.roles.iter().filter(|role| role.can_login && role.verifier.is_some());
         open.filter(|role| self.logs_in(role, password)).map(|role| role.name.clone()).collect()
+    }
+
+    /// Call this after a failover, because the new server uses the lost row versions again.
+    pub fn forget_attempts(&mut self) {
+        self.attempts.clear();
     }
 
     /// Logins take most of the test's time, so this tries one only if earlier attempts leave the result open.

@@ -8,6 +8,20 @@ use super::{SEEDS, STEPS, draw, parse_seeds};
 
 /// Describes a step without its numbers and flags. A drop and a re-opening count as other kinds while the twin is in use.
 fn kind(step: Step, before: &State, after: &State) -> String {
+    match step {
+        Step::RestoreOlder { .. } => {
+            let backup = before.older_backup.unwrap();
+            let is_released = backup.stage == Stage::Released;
+            let case = if backup.are_names_reused && !is_released {
+                "reused names".to_owned()
+            } else {
+                format!("{:?}", backup.stage)
+            };
+            return format!("{step:?} of {case}");
+        }
+        Step::Failover => return format!("Failover to {:?}", before.standby),
+        _ => {}
+    }
     let Step::On(name, action) = step else {
         let text = format!("{step:?}").replace("true", "").replace("false", "");
         return text.replace(|character| ('1'..='9').contains(&character), "");

@@ -5,18 +5,21 @@
 //!
 //! - `steps` defines the actions and outages, and `draw` generates a sequence of them from a seed.
 //! - `state` predicts their result according to the manual.
-//! - `run` executes them, with `actions`, `obstacles`, `reader` and `restores`.
-//!   `faults` makes the controller's requests fail.
+//! - `run` executes them, with `actions`, `obstacles`, `reader`, `restores`, `older_backup` and `failover`.
+//!   `faults` makes the controller's requests fail, and `administrator` follows the advice in its messages.
 //! - `record` tracks *obligations*: effects that a step has requested and that Covenant has yet to produce.
-//! - `promises` checks what must always hold, and `waiting` checks what must eventually happen.
+//! - `promises` and `teams` check what must always hold, and `waiting` checks what must eventually happen.
 //! - `clients` observes the Secrets and the server for those checks.
 
 mod actions;
+mod administrator;
 mod clients;
 mod coverage;
 mod draw;
+mod failover;
 mod faults;
 mod obstacles;
+mod older_backup;
 mod promises;
 mod reader;
 mod record;
@@ -24,6 +27,7 @@ mod restores;
 mod run;
 mod state;
 mod steps;
+mod teams;
 mod waiting;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -36,7 +40,7 @@ use steps::Step;
 
 /// The default seeds. Together they have every kind of step, which `coverage` checks, and many different pairs of a request
 /// and an obstacle. A change of the weights in `draw` changes the steps of every seed.
-const SEEDS: &str = "7269,9061,9383,9981,8014,199,7530,130";
+const SEEDS: &str = "3868,4192,3148,1967,5238,3384,5050,4220";
 const STEPS: usize = 40;
 
 /// Parses a list of seeds, such as `7` or `7,100-139`.

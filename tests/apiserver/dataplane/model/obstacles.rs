@@ -8,6 +8,7 @@ use super::record::Fate;
 use super::run::Run;
 use super::state::Stage;
 use super::steps::{Damage, Name, Outage};
+use super::waiting::{has_reason, require};
 use crate::binding::lab::{DATABASE, INSTANCE, Narrowing, uid};
 use crate::dataplane::accidents::CREDENTIALS;
 use crate::dataplane::world::instance_spec;
@@ -20,6 +21,13 @@ impl Run<'_> {
         match outage {
             Outage::Store { after_writes } => self.faults.plan().store_writes = Some(after_writes),
             Outage::Server => self.stop_server(),
+            Outage::WrongEndpoint => {
+                self.set_port(self.closed_port.local_addr().unwrap().port());
+                self.until(|_, _| {
+                    let instance = world.lab.get(INSTANCE, "main");
+                    require(has_reason(&instance, "ServerUnreachable"), "the Instance reports the wrong port")
+                });
+            }
             Outage::SlowServer { at_change } => self.wire.stall(at_change),
             Outage::RolesLocked => {
                 let (session, roles) =
@@ -47,6 +55,13 @@ impl Run<'_> {
         match self.state.outage.expect("an outage") {
             Outage::Store { .. } => self.faults.plan().store_writes = None,
             Outage::Server => world.server.restart().unwrap(),
+            Outage::WrongEndpoint => {
+                self.set_port(self.wire.port);
+                // A Secret that was created meanwhile may have the wrong port.
+                for record in &mut self.records {
+                    record.has_hidden_work = true;
+                }
+            }
             Outage::SlowServer { .. } => self.wire.resume(),
             Outage::RolesLocked => self.lock = None,
             Outage::Privilege => self.sql(&format!("ALTER ROLE {} CREATEDB", world.server.administrator)),
@@ -65,7 +80,11 @@ impl Run<'_> {
         self.clients.as_superuser("postgres", statements);
     }
 
-    fn stop_server(&mut self) {
+    fn set_port(&self, port: u16) {
+        self.world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"port": port}}})).unwrap();
+    }
+
+    pub fn stop_server(&mut self) {
         self.read_catalog();
         for record in &mut self.records {
             record.lose_sessions();

@@ -50,6 +50,9 @@ impl Run<'_> {
             if let Some(catalog) = &snapshot.catalog {
                 self.check_data(name, snapshot.of(name), catalog);
                 self.check_no_lock_out(name, delivered.last(), catalog);
+                if let Some(latest) = delivered.last() {
+                    self.check_isolation(name, latest, catalog);
+                }
                 self.check_disabled_login(name, catalog);
                 self.check_complete_rotation(name, &snapshot.of(name).tenant, &delivered, catalog);
                 self.remember_roles(name, catalog);
@@ -64,10 +67,7 @@ impl Run<'_> {
                     "Access ends: a password that step {step} ended logs in again as {roles:?}"
                 );
             }
-            for data in &self.retained {
-                let stays = catalog.databases.contains_key(&data.database_oid);
-                assert!(stays, "Data is dropped only on request: the retained {} is gone", data.marker);
-            }
+            self.check_retained(catalog);
         }
         snapshot
     }
@@ -165,6 +165,11 @@ impl Run<'_> {
         if let Some((lasting, latest)) = self[name].lasting.as_ref().zip(delivered.last()) {
             let is_kept = lasting.password == latest.password;
             assert!(is_kept, "No lock-out: {:?} has a new password, but no request was due", latest.secret);
+        }
+        if let Some(secret) = self.clients.redirected_from(self.wire.port) {
+            panic!(
+                "No lock-out: the working port in {secret:?} was replaced with one at which no server answers"
+            );
         }
         if let Some(login) = self.clients.relapse() {
             panic!("No lock-out: {:?} went back to a password that it had replaced", login.secret);

@@ -123,6 +123,11 @@ impl Record {
         self.tenants.last().map_or("", String::as_str)
     }
 
+    /// The data, unless it was dropped or may be.
+    pub fn retained(&self) -> Option<&Data> {
+        self.data.as_ref().filter(|_| self.fate == Fate::Stays)
+    }
+
     pub fn allow_lock_out(&mut self) {
         (self.may_lock_out, self.lasting) = (true, None);
         self.unprotect_consumers();

@@ -30,7 +30,7 @@ impl Run<'_> {
     }
 
     /// Stops the controller, removes the objects by force, and returns them.
-    fn lose(&self, scope: Scope) -> Vec<Value> {
+    pub fn lose(&self, scope: Scope) -> Vec<Value> {
         let lab = &self.world.lab;
         self.world.kill();
         eventually("no write is on its way", || lab.rig.is_answered().then_some(()));

@@ -1,20 +1,24 @@
 //! Executes test steps against a real API server and PostgreSQL server, and records the effects that each step requires.
 
+use std::collections::HashSet;
 use std::ops::{Index, IndexMut};
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::json;
+use tokio::net::TcpSocket;
 use tokio_postgres::Client;
 
 use super::clients::{Catalog, Clients, Login};
 use super::faults::Faults;
-use super::record::{Data, Fate, Obligation, Record, Task};
+use super::older_backup::OlderBackup;
+use super::record::{Fate, Obligation, Record, Task};
 use super::restores::Backup;
 use super::state::{Stage, State};
 use super::steps::{Annotation, Damage, Name, Outage, Rotation, Step};
 use crate::binding::lab::AdmissionAway;
 use crate::dataplane::accidents::CREDENTIALS;
+use crate::dataplane::standby::Standby;
 use crate::dataplane::wire::{Fault, Wire};
 use crate::dataplane::world::{World, plain_server};
 
@@ -25,11 +29,18 @@ pub struct Run<'a> {
     pub records: [Record; 2],
     /// Logins that must never work again, each with the number of the step that invalidated it.
     pub ended: Vec<(usize, Login)>,
-    /// The databases whose PostgreSQLDatabase was deleted without a drop. They must stay.
-    pub retained: Vec<Data>,
+    /// The databases that have no PostgreSQLDatabase any more.
+    pub former: Vec<Record>,
+    /// Each password with the other teams' marker rows that it has failed to read.
+    pub tried_markers: HashSet<(String, String)>,
     /// The catalog as it was last read.
     pub last_catalog: Catalog,
     pub backup: Option<Backup>,
+    pub older_backup: Option<OlderBackup>,
+    /// The standby, and the number of the step that stopped its replication.
+    pub standby: Option<(usize, Standby)>,
+    /// Reserves the port of [`Outage::WrongEndpoint`]. It does not listen, so connections are refused.
+    pub closed_port: TcpSocket,
     /// The number of the step that began the last outage.
     pub outage_step: usize,
     /// The open transaction of [`Outage::RolesLocked`].
@@ -59,14 +70,20 @@ impl<'a> Run<'a> {
         );
         let account = json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "app"}});
         lab.post("", "v1", "ServiceAccount", Some(&lab.namespace), &account);
+        let closed_port = TcpSocket::new_v4().unwrap();
+        closed_port.bind(([127, 0, 0, 1], 0).into()).unwrap();
         let run = Self {
             step: 0,
             state: State::default(),
             records: Default::default(),
             ended: Vec::new(),
-            retained: Vec::new(),
+            former: Vec::new(),
+            tried_markers: HashSet::new(),
             last_catalog: Catalog::default(),
             backup: None,
+            older_backup: None,
+            standby: None,
+            closed_port,
             outage_step: 0,
             lock: None,
             webhook_outage: None,
@@ -88,6 +105,10 @@ impl<'a> Run<'a> {
             Step::On(name, action) => self.act(name, action),
             Step::Restore { scope, with_status } => self.restore(scope, with_status),
             Step::RestoreAgain => self.restore_again(),
+            Step::BackUp => self.back_up(),
+            Step::RestoreOlder { with_status } => self.restore_older(with_status),
+            Step::StopReplication => self.standby = Some((self.step, Standby::of(&self.world.server))),
+            Step::Failover => self.fail_over(),
             Step::Begin(outage) => self.begin(outage),
             Step::Recover => self.recover(),
             Step::Restart => self.world.kill(),
@@ -135,7 +156,12 @@ impl<'a> Run<'a> {
                 // Only a revocation delays the deletion, and only while the server answers.
                 let is_silent = matches!(
                     self.state.outage,
-                    Some(Outage::Server | Outage::SlowServer { .. } | Outage::InstanceReplaced)
+                    Some(
+                        Outage::Server
+                            | Outage::WrongEndpoint
+                            | Outage::SlowServer { .. }
+                            | Outage::InstanceReplaced
+                    )
                 );
                 let record = &mut self[name];
                 if !record.owed.is_empty() {

@@ -66,6 +66,8 @@ pub struct Database {
     pub is_noticed: bool,
     /// Whether the Database was restored from a backup, and damage has kept Covenant from verifying it since.
     pub is_unverified: bool,
+    /// Whether a complete drop has freed the names of the database and its role.
+    pub has_free_names: bool,
 }
 
 impl Database {
@@ -192,12 +194,21 @@ impl Database {
                 self.policy = policy;
                 self.delete();
             }
+            Action::ReuseNames => self.has_free_names = false,
             Action::Abandon => {
                 self.is_abandoned = true;
                 if self.stage == Stage::Dropping {
                     self.delete();
                 }
             }
+        }
+    }
+
+    /// The advice after a failover leaves values on the Database that the model does not know.
+    fn fail_over(&mut self) {
+        self.uses_twin = false;
+        for annotation in [Annotation::DatabaseRotate, Annotation::DatabaseRevoke] {
+            self.annotations[annotation as usize].current = None;
         }
     }
 
@@ -208,7 +219,10 @@ impl Database {
             Stage::Releasing => return,
             Stage::Dropping if self.damage == Some(Damage::OwnerChanged) => return,
             Stage::Dropping if self.has_grant => self.damage = None,
-            Stage::Dropping | Stage::Leaving => (self.stage, self.damage) = (Stage::Absent, None),
+            Stage::Dropping | Stage::Leaving => {
+                self.has_free_names = self.stage == Stage::Dropping;
+                (self.stage, self.damage) = (Stage::Absent, None);
+            }
             _ => {}
         }
         let is_reset = self.awaits_reset();
@@ -242,18 +256,44 @@ impl Database {
     }
 }
 
+/// What became of [`Name::Shop`] since [`Step::BackUp`]. This guides the choice of steps, and no check relies on it.
+#[derive(Clone, Copy, Debug)]
+pub struct SinceBackup {
+    /// Its stage in the backup.
+    pub stage: Stage,
+    pub are_names_reused: bool,
+}
+
+/// What a standby has missed since [`Step::StopReplication`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standby {
+    Current,
+    LacksRequest(Annotation),
+    LacksHandBack,
+}
+
 #[derive(Clone, Debug, Default)]
 pub struct State {
     databases: [Database; 2],
     pub outage: Option<Outage>,
     /// Whether the backup of the last restore is complete and still up to date.
     pub has_backup: bool,
+    pub older_backup: Option<SinceBackup>,
+    pub standby: Option<Standby>,
 }
 
 impl State {
     /// Whether the controller cannot change anything on the server, and has been unable to since the outage began.
     pub fn is_frozen(&self) -> bool {
-        matches!(self.outage, Some(Outage::Controller | Outage::Server | Outage::SlowServer { at_change: 0 }))
+        matches!(
+            self.outage,
+            Some(
+                Outage::Controller
+                    | Outage::Server
+                    | Outage::WrongEndpoint
+                    | Outage::SlowServer { at_change: 0 }
+            )
+        )
     }
 
     /// Whether the controller has all that it needs to close a login: the right server, and an answer from it.
@@ -269,6 +309,7 @@ impl State {
             ) => true,
             Some(
                 Outage::Server
+                | Outage::WrongEndpoint
                 | Outage::SlowServer { .. }
                 | Outage::RolesLocked
                 | Outage::Controller
@@ -292,8 +333,21 @@ impl State {
             Step::Recover => matches!(self.outage, Some(Outage::Server | Outage::Controller)),
             _ => false,
         };
+        self.standby = match step {
+            Step::StopReplication => Some(Standby::Current),
+            Step::On(_, Action::Request(annotation, _)) => {
+                self.standby.and(Some(Standby::LacksRequest(annotation)))
+            }
+            Step::Restore { .. } => self.standby.and(Some(Standby::LacksHandBack)),
+            _ => None,
+        };
         match step {
             Step::On(name, action) => {
+                if let (Name::Shop, Action::Create(_) | Action::ReuseNames, Some(backup)) =
+                    (name, action, &mut self.older_backup)
+                {
+                    backup.are_names_reused |= self.databases[name as usize].has_free_names;
+                }
                 self.databases[name as usize].apply(action, self.outage);
                 self.has_backup = false;
                 // The administrator does the damage in the transaction that holds the lock, and commits it.
@@ -310,9 +364,22 @@ impl State {
                     self.has_backup &= !database.is_unverified && !database.may_hold_overlap();
                 }
             }
+            Step::BackUp => {
+                self.older_backup =
+                    Some(SinceBackup { stage: self[Name::Shop].stage, are_names_reused: false });
+            }
+            Step::RestoreOlder { .. } => *self = Self::default(),
+            Step::Failover => {
+                self.has_backup = false;
+                self[Name::Shop].fail_over();
+            }
             Step::Begin(outage) => self.outage = Some(outage),
             Step::Recover => self.outage = None,
-            Step::RestoreAgain | Step::Restart | Step::Crash { .. } | Step::CrashAtCommit { .. } => {}
+            Step::RestoreAgain
+            | Step::StopReplication
+            | Step::Restart
+            | Step::Crash { .. }
+            | Step::CrashAtCommit { .. } => {}
         }
         for database in &mut self.databases {
             database.is_noticed |= restarts;

@@ -112,6 +112,8 @@ pub enum Outage {
         after_writes: u32,
     },
     Server,
+    /// The Instance has a typo in its port.
+    WrongEndpoint,
     /// The server keeps the controller waiting, from change number `at_change` on. With zero, it does so at once.
     SlowServer {
         at_change: u32,
@@ -232,6 +234,8 @@ pub enum Action {
     /// Sets the reclaim policy and deletes the Database, which has no Tenant.
     DeleteDatabase(Policy),
     Abandon,
+    /// A team in another namespace takes the names of the dropped database, and leaves its own data under them.
+    ReuseNames,
 }
 
 /// The objects that are lost and restored.
@@ -252,6 +256,16 @@ pub enum Step {
     },
     /// Repeats the last restore, from the same backup.
     RestoreAgain,
+    /// Takes the backup for [`Self::RestoreOlder`].
+    BackUp,
+    /// Loses the cluster and restores that backup. The administrator follows the advice, revokes, and deletes what was restored.
+    RestoreOlder {
+        with_status: bool,
+    },
+    /// The server's standby receives no further transactions.
+    StopReplication,
+    /// That standby takes over. The administrator follows the advice, and then revokes.
+    Failover,
     Begin(Outage),
     Recover,
     Restart,

@@ -20,9 +20,9 @@ const TICK: Duration = Duration::from_millis(40);
 /// The test polls after this many ticks at the latest.
 const TICKS: usize = 4;
 /// The controller counts as idle after this time without a write to the API server.
-const IDLE: Duration = Duration::from_millis(300);
+pub const IDLE: Duration = Duration::from_millis(300);
 /// The same while a request is waiting. This leaves time for the controller's first retry.
-const IDLE_WITH_REQUEST: Duration = Duration::from_secs(1);
+pub const IDLE_WITH_REQUEST: Duration = Duration::from_secs(1);
 /// The same after a request that meets a lock. The controller gives up waiting for a lock after two seconds.
 const IDLE_WITH_LOCK: Duration = Duration::from_millis(2600);
 /// The longest wait for something that need not happen, such as a write or an idle controller.
@@ -102,7 +102,7 @@ impl Run<'_> {
     }
 
     /// Gives the controller time to do something wrong. On a busy machine this may end too early, so no check may rely on it.
-    fn until_idle(&mut self, time: Duration) {
+    pub fn until_idle(&mut self, time: Duration) {
         let begun = Instant::now();
         let mut last = (self.faults.plan().writes, begun);
         self.until(|run, _| {
@@ -223,7 +223,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    fn only_latest_login_works(&mut self, name: Name, snapshot: &Snapshot) -> Progress {
+    pub fn only_latest_login_works(&mut self, name: Name, snapshot: &Snapshot) -> Progress {
         let mut older = self.clients.delivered(&self[name].tenants);
         older.pop();
         match snapshot.catalog.as_ref().and_then(|catalog| self.still_open(&older, catalog)) {
@@ -275,6 +275,7 @@ impl Run<'_> {
     /// intact. The first call for a database writes that row.
     pub fn use_database(&mut self, name: Name) -> Progress {
         let login = self.clients.login_in(self[name].tenant()).ok_or("the Tenant has a Secret")?;
+        require(login.port == self.wire.port, "the Secret has the server's port")?;
         let marker = format!("{} of step {}", name.as_str(), self.step);
         let create = if self[name].data.is_none() {
             format!("CREATE TABLE IF NOT EXISTS marker AS SELECT '{marker}';")

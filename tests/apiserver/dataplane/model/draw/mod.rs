@@ -2,6 +2,8 @@
 //! steps that advance its lifecycle, and towards requests that meet an obstacle. Even a short run therefore reaches the late
 //! stages.
 
+mod rollbacks;
+
 use super::state::{Database, Stage, State};
 use super::steps::{
     Access, Action, Annotation, Application, Damage, Name, Outage, Policy, Remedy, Rotation, Scope, Step,
@@ -15,9 +17,13 @@ pub fn steps(seed: u64, count: usize) -> Vec<Step> {
         let is_over = drawn >= count;
         // The manual promises little for a restored Database that was never verified, so the remedy comes next.
         let mut urgent = Name::ALL.into_iter().filter(|name| is_over || state[*name].is_unverified);
-        let step = match urgent.find_map(|name| Some(Step::On(name, remedy(&state[name], &mut random)?))) {
+        let remedy = urgent.find_map(|name| Some(Step::On(name, remedy(&state[name], &mut random)?)));
+        let step = match remedy.or_else(|| rollbacks::during_lag(&state, &mut random)) {
             _ if is_over && state.outage.is_some() => Step::Recover,
             Some(step) => step,
+            None if is_over && rollbacks::can_restore_older(&state) => {
+                Step::RestoreOlder { with_status: random.coin() }
+            }
             None if is_over => return steps,
             None => next(&state, &mut random),
         };
@@ -50,6 +56,7 @@ impl Reader {
         let is_possible = shop.stage == Stage::Bound
             && shop.damage.is_none()
             && state.outage.is_none()
+            && state.standby.is_none()
             && !state.has_backup;
         let (rarity, access) = match self.access {
             None => (2, self.random.pick(&[(1, Access::Granted), (1, Access::Refused)])),
@@ -141,6 +148,7 @@ fn next(state: &State, random: &mut Random) -> Step {
         (when(is_running, 35), Step::Crash { at_write: 1 + random.below(6), is_applied: random.coin() }),
         (when(is_running, 20), Step::CrashAtCommit { skipped: random.below(2) }),
     ]);
+    choices.extend(rollbacks::choices(state, random));
     random.pick(&choices)
 }
 
@@ -150,6 +158,7 @@ fn outage(database: &Database, random: &mut Random) -> Outage {
     random.pick(&[
         (6, Outage::Store { after_writes }),
         (3, Outage::Server),
+        (when(exists, 4), Outage::WrongEndpoint),
         (5, Outage::SlowServer { at_change: 0 }),
         (4, Outage::SlowServer { at_change }),
         (when(exists, if database.damage.is_some() { 12 } else { 4 }), Outage::RolesLocked),
@@ -186,9 +195,12 @@ fn is_possible(action: Action, database: &Database, outage: Option<Outage>) -> b
             outage == Outage::RolesLocked
                 && !revocations.any(|annotation| database.values(annotation).is_open)
         }
-        Action::Suffer(_) | Action::Repair | Action::ReceiveGrant | Action::DropOwned | Action::Read(_) => {
-            false
-        }
+        Action::Suffer(_)
+        | Action::Repair
+        | Action::ReceiveGrant
+        | Action::DropOwned
+        | Action::Read(_)
+        | Action::ReuseNames => false,
         Action::Request(..)
         | Action::Start(_)
         | Action::Stop
@@ -220,7 +232,13 @@ fn actions(state: &State, name: Name, random: &mut Random) -> Vec<(u32, Action)>
         }
         _ if database.is_delayed => {}
         Stage::Leaving => {}
-        Stage::Absent => actions.push((90, Action::Create(rotation))),
+        Stage::Absent => actions.extend([
+            (90, Action::Create(rotation)),
+            (
+                when(database.has_free_names, if state.older_backup.is_some() { 120 } else { 10 }),
+                Action::ReuseNames,
+            ),
+        ]),
         Stage::Releasing => actions.push((25, request(database, Annotation::TenantRevoke, random))),
         Stage::Released => actions.extend([
             (when(is_intact, if database.uses_twin { 70 } else { 25 }), Action::Reopen),
