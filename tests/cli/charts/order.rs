@@ -115,3 +115,23 @@ fn a_tenant_is_never_advised_as_a_hook() {
     let finding = report.assert(0, &["warning MakerTooLate all.yaml:9"]).json["findings"][0].to_string();
     assert!(finding.contains("a Sync hook in a later wave. Never make a Tenant a hook"), "{finding}");
 }
+
+#[test]
+fn a_secret_that_is_absent_at_some_event_is_not_fine() {
+    let repository = Repository::new("order-absent");
+    for (user, of_user, of_secret, result) in [
+        ("Deployment/z", "", "helm.sh/hook: pre-upgrade", "MakerPresumed"),
+        ("Deployment/z", "", "argocd.argoproj.io/hook: Skip", "MakerPresumed"),
+        ("Job/z", "helm.sh/hook: 'pre-install,pre-upgrade'", TEMPORARY, "MakerPresumed"),
+        ("Job/z", "helm.sh/hook: post-delete", "", "MakerPresumed"),
+        ("Job/z", "helm.sh/hook: pre-delete", "", "Ok"),
+        ("Job/z", PRE, TEMPORARY, "Ok"),
+    ] {
+        repository.file(
+            "all.yaml",
+            &(workload(user, of_user, "name: db, key: pin") + &secret("db", of_secret, "pin")),
+        );
+        let report = repository.run(&["scan", "all.yaml", "-o", "json"]).json();
+        assert_eq!(report["secrets"][0]["result"], result, "{of_user}; {of_secret}");
+    }
+}

@@ -7,6 +7,7 @@ use super::guess::{self, Guess, Inputs};
 use super::model::VALUES;
 use super::prepared::Prepared;
 use super::release::{DEFAULTS, Values};
+use super::undeployed::is_variant;
 use crate::api::Message;
 use crate::cli::helm::{Cause, RenderError};
 use crate::cli::input::builds::argument;
@@ -71,7 +72,10 @@ impl Prepared<'_> {
             Cause::TooSlow | Cause::TooMuchMemory | Cause::TooMuchOutput => {
                 "look for an endless loop".to_owned()
             }
-            Cause::Refused | Cause::MissingValue if self.release.variant.as_deref() == Some(DEFAULTS) => {
+            Cause::Refused | Cause::MissingValue
+                if self.release.variant.as_deref() == Some(DEFAULTS)
+                    && !self.chart.files.keys().any(|path| is_variant(path)) =>
+            {
                 format!("put example values into the chart's ci/NAME-values.yaml. {repeat}")
             }
             _ => repeat,

@@ -101,6 +101,10 @@ impl<'a> Lines<'a> {
         for (line, number) in node.text().unwrap_or_default().lines().zip(1..) {
             self.words.add(line, &Node::at(number).embedded_in(node));
         }
+        // A value that is no single word, such as an invalid name, is found as a whole.
+        if let Some(text) = node.text().filter(|text| !text.chars().all(is_in_word)) {
+            self.words.0.entry(text).or_default().push(node.clone());
+        }
         // A smaller collection can be equal by chance.
         if node.depth() > 1 || node.entries().len() > 1 {
             self.collections.entry(node.weight()).or_default().push(node);

@@ -105,7 +105,11 @@ impl Build {
     /// Reports an error, but only if no unsupported step has been skipped so far. For example, skipping a remote base leaves
     /// out its objects. A later error could then be a false alarm.
     pub fn report_failure(&mut self, kind: ProblemKind, node: &Node, message: Message) {
-        if !self.problems.iter().any(|problem| problem.kind.is_unsupported()) {
+        // The target of a patch may be in a file that is missing.
+        let explains = |earlier: ProblemKind| {
+            earlier.is_unsupported() || (earlier, kind) == (ProblemKind::Missing, ProblemKind::Patch)
+        };
+        if !self.problems.iter().any(|problem| explains(problem.kind)) {
             self.report(kind, node, message);
         }
     }

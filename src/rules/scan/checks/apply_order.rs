@@ -3,7 +3,6 @@
 use super::Scope;
 use crate::api::Kind;
 use crate::rules::scan::collect::order::{Phase, Timing};
-use crate::rules::scan::handling::Installer;
 use crate::rules::scan::makers::{Maker, Role};
 use crate::rules::scan::{Finding, ObjectRef, Row, ScanReason, Use, Way};
 
@@ -63,15 +62,7 @@ impl<'a> Pair<'a> {
     fn new(scope: &Scope<'_>, user: &'a ObjectRef, maker: &'a Maker) -> Option<Self> {
         let order = &scope.facts.order;
         let schedules = [user, &maker.object].map(|object| order.schedule_of(object));
-        let asks_for_argo = schedules.iter().any(|schedule| schedule.has_argo_annotation);
-        let is_argo = match order.common_installer(user, &maker.object)? {
-            _ if schedules[0].is_idle => return None,
-            Installer::ArgoCd => true,
-            Installer::Helm => false,
-            Installer::AnyForChart | Installer::Unknown => asks_for_argo,
-            Installer::AnyForFolder if asks_for_argo => true,
-            Installer::AnyForFolder | Installer::Unordered => return None,
-        };
+        let is_argo = order.is_ordered_by_argo(user, &maker.object).filter(|_| !schedules[0].is_idle)?;
         let [needed, made] = schedules.map(|schedule| if is_argo { schedule.argo } else { schedule.helm });
         (!needed.phases.is_empty() && !made.phases.is_empty()).then_some(Self {
             is_argo,

@@ -100,6 +100,7 @@ pub struct Schedule {
     pub has_argo_annotation: bool,
     /// Whether a workload starts no Pod when it is applied.
     pub is_idle: bool,
+    pub runs_after_deletion: bool,
 }
 
 /// The order in which the objects are applied.
@@ -132,6 +133,9 @@ impl Order {
             helm: Timing::under_helm(annotations),
             argo: Timing::under_argo(annotations),
             has_argo_annotation: [ARGO_HOOK, ARGO_WAVE].iter().any(|name| annotations.get(name).is_some()),
+            runs_after_deletion: list(annotations, HELM_HOOK)
+                .chain(list(annotations, ARGO_HOOK))
+                .any(|event| matches!(event, "post-delete" | "PostDelete")),
             is_idle: spec("replicas").is_some_and(|it| it == 0)
                 || spec("suspend").is_some_and(|it| it == true),
         };
@@ -155,8 +159,34 @@ impl Order {
         self.schedules.get(&object.id).cloned().unwrap_or_default()
     }
 
+    /// Whether Argo CD, and not Helm, orders the two objects. `None` if neither does.
+    pub fn is_ordered_by_argo(&self, one: &ObjectRef, other: &ObjectRef) -> Option<bool> {
+        let asks_for_argo = [one, other].iter().any(|object| self.schedule_of(object).has_argo_annotation);
+        match self.common_installer(one, other)? {
+            Installer::ArgoCd => Some(true),
+            Installer::Helm => Some(false),
+            Installer::AnyForChart | Installer::Unknown => Some(asks_for_argo),
+            Installer::AnyForFolder if asks_for_argo => Some(true),
+            Installer::AnyForFolder | Installer::Unordered => None,
+        }
+    }
+
+    /// Whether `user` runs at an event for which `maker` is not applied, or no longer exists.
+    pub(super) fn may_miss(&self, user: &ObjectRef, maker: &ObjectRef) -> bool {
+        let Some(is_argo) = self.is_ordered_by_argo(user, maker) else { return false };
+        let schedules = [user, maker].map(|object| self.schedule_of(object));
+        let runs_after_deletion = schedules[0].runs_after_deletion;
+        let [needed, made] = schedules.map(|schedule| if is_argo { schedule.argo } else { schedule.helm });
+        let is_installed =
+            |timing: &Timing| timing.phases.first().is_some_and(|phase| *phase <= Phase::After);
+        let has_other_event = needed.phases.iter().any(|phase| !made.phases.contains(phase));
+        is_installed(&needed) && !is_installed(&made)
+            || runs_after_deletion && !made.is_hook
+            || !is_argo && made.is_deleted_on_success && has_other_event
+    }
+
     /// What applies both objects. `None` if they belong to different releases or Applications.
-    pub fn common_installer(&self, one: &ObjectRef, other: &ObjectRef) -> Option<Installer> {
+    fn common_installer(&self, one: &ObjectRef, other: &ObjectRef) -> Option<Installer> {
         let installation = self.installation_of(one);
         let is_same_release = self.releases.get(&one.id) == self.releases.get(&other.id);
         (is_same_release && installation == self.installation_of(other)).then_some(installation.1)

@@ -44,6 +44,8 @@ pub struct Row<'a> {
     is_literal: bool,
     /// Whether the Secret is made in only some of the environments that use it.
     is_made_in_part: bool,
+    /// A user that runs at an event, such as the first install, for which no maker is applied.
+    unserved_user: Option<&'a User>,
 }
 
 /// Whether a Secret exists or will be created.
@@ -163,6 +165,7 @@ impl Row<'_> {
         let is_decided = |used: &Use| used.key.as_ref().is_none_or(|key| self.lists(key) || self.lacks(key));
         match self.presence {
             Presence::Unread => Evaluation::NotReadable,
+            Presence::Made if self.unserved_user.is_some() => Evaluation::MakerPresumed,
             Presence::Made if self.is_made_in_part && self.is_required() => Evaluation::NoMaker,
             Presence::Made | Presence::Stored if !uses.all(is_decided) => Evaluation::KeysUnknown,
             Presence::Made | Presence::Stored => Evaluation::Compared,
@@ -322,6 +325,22 @@ impl Facts {
         }
     }
 
+    fn unserved_user<'a>(
+        &self,
+        secret: &SecretName,
+        users: &[(&'a User, Vec<&Use>)],
+        makers: &[&Maker],
+    ) -> Option<&'a User> {
+        if self.order.is_trivial() || self.settings.made_elsewhere.iter().any(|it| it.covers(secret)) {
+            return None;
+        }
+        let requiring = users.iter().filter(|(_, references)| references.iter().any(|it| !it.optional));
+        requiring.map(|(user, _)| *user).find(|user| {
+            let mut all = makers.iter().copied().chain(self.order.temporary_copies(secret));
+            all.all(|maker| self.order.may_miss(&user.object, &maker.object))
+        })
+    }
+
     fn row<'a>(&'a self, secret: &'a SecretName, users: Vec<(&'a User, Vec<&'a Use>)>) -> Row<'a> {
         let (makers, ineffective) = self.makers_of(secret);
         let is_made_elsewhere = self.declarations(secret, &makers).next().is_some();
@@ -339,6 +358,7 @@ impl Facts {
         };
         let is_open = matches!(presence, Presence::NoMaker | Presence::Absent) && makers.is_empty();
         let presumed = self.presumed_maker(secret).filter(|_| is_open && ineffective.is_empty());
+        let unserved_user = self.unserved_user(secret, &users, &makers);
         Row {
             secret,
             users,
@@ -352,6 +372,7 @@ impl Facts {
             possible: self.links.possible.get(secret),
             temporary_copies: self.order.temporary_copies(secret),
             is_literal: self.is_literal(),
+            unserved_user,
             is_made_in_part: !is_made_elsewhere
                 && self.links.borrowed.get(secret).is_some_and(|it| it.is_partial),
         }
