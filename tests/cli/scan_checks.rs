@@ -138,6 +138,7 @@ fn whether_a_value_is_wrong_depends_on_how_it_is_taken() {
     let key = ["BEGIN", "END"].map(|word| format!("-----{word} OPENSSH PRIVATE KEY-----")).join("\nCANARY\n");
     for (secret, as_variable, as_file) in [
         (binary, WARNING, ""),
+        (secret("mail", json!({"TOKEN": null, "LOGIN": "ENC[AES256_GCM,data:x]"})), "", ""),
         (secret("mail", json!({"TOKEN": null})), WARNING, ""),
         (secret("mail", json!({"TOKEN": key})), "", WARNING),
         (secret("mail", json!({"TOKEN": format!("{key}\n")})), "", ""),

@@ -23,6 +23,8 @@ fn secrets_that_exist_are_not_always_fine() {
     create(plane, "default", &definitions);
     plane.wait_for_definitions();
     failing_makers_are_named_with_their_reasons(plane);
+    certificates_fail_only_if_stuck_or_unhandled(plane);
+    a_new_tenant_conflicts_with_a_secret_of_someone_else(plane);
     ciphertext_and_certificates_for_other_hosts_are_warnings(plane);
     failed_pull_without_a_login_is_a_warning(plane);
     changed_database_password_gets_its_own_advice(plane);
@@ -127,6 +129,53 @@ fn failing_makers_are_named_with_their_reasons(plane: &ControlPlane) {
         status.contains("describe sealedsecret sealed") && status.contains("sealed for another name"),
         "{status}"
     );
+}
+
+fn certificates_fail_only_if_stuck_or_unhandled(plane: &ControlPlane) {
+    let certificate = |name: &str, conditions: Value| {
+        object(
+            "cert-manager.io/v1",
+            "Certificate",
+            name,
+            json!({"spec": {"secretName": name}, "status": {"conditions": conditions}}),
+        )
+    };
+    let ready = condition("Ready", "True", "Ready", "");
+    let mut just_started = condition("Issuing", "True", "RequestChanged", "");
+    just_started["lastTransitionTime"] = json!(covenant::process::clock::now().to_string());
+    let unhandled = [certificate("unhandled", json!([])), pod("unhandled", "unhandled")];
+    let mut objects = vec![
+        certificate("issued", json!([ready, condition("Issuing", "False", "Issued", "")])),
+        certificate("changed", json!([condition("Ready", "False", "RequestChanged", ""), just_started])),
+        certificate("stuck", json!([ready, condition("Issuing", "True", "Renewing", "")])),
+    ];
+    for name in ["issued", "changed", "stuck"] {
+        objects.extend([secret(name, json!({"token": "CANARY"})), pod(name, name)]);
+    }
+    objects.extend(unhandled.clone());
+    start(plane, "issuing", &objects);
+
+    let (found, messages) = scan(plane, "issuing");
+    assert_eq!(found, ["error SecretNotMade unhandled", "warning MakerFailing stuck"], "{messages}");
+    assert!(messages.contains("is cert-manager running?"), "{messages}");
+    assert_eq!(scan_with_cluster(plane, "issuing", &unhandled), ["error SecretNotMade unhandled"]);
+}
+
+fn a_new_tenant_conflicts_with_a_secret_of_someone_else(plane: &ControlPlane) {
+    let mut secrets = ["delivered", "taken"].map(|name| secret(name, json!({"uri": "CANARY"})));
+    secrets[0]["metadata"]["labels"] = json!({"app.kubernetes.io/managed-by": "covenant"});
+    start(plane, "tenants", &secrets);
+    let tenant = |name: &str| {
+        let spec = json!({"spec": {"provision": {"instanceRef": {"name": "main"}}, "secretName": name}});
+        object("database.ayatori.ddupan.top/v1alpha1", "PostgreSQLTenant", name, spec)
+    };
+    let input = [tenant("delivered"), tenant("taken"), pod("web", "taken")];
+    assert_eq!(scan_with_cluster(plane, "tenants", &input), ["error MakerConflict taken"]);
+}
+
+fn scan_with_cluster(plane: &ControlPlane, namespace: &str, input: &[Value]) -> Vec<String> {
+    let list = json!({"apiVersion": "v1", "kind": "List", "items": input});
+    findings(&run(plane, namespace, &["scan", "-", "--server"], &list.to_string())).0
 }
 
 fn ciphertext_and_certificates_for_other_hosts_are_warnings(plane: &ControlPlane) {

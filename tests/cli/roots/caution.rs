@@ -136,3 +136,38 @@ fn makers_in_two_roots_conflict_only_in_one_cluster() {
         assert_eq!(repository.scan(&[]), expected(0, findings), "{second}{more}");
     }
 }
+
+#[test]
+fn a_plain_folder_may_deploy_each_overlay_to_its_own_cluster() {
+    let repository = Repository::new("rivals-of-plain-folder");
+    for (are_overlays, findings) in [(true, ""), (false, "warning MakerConflict two/mail.yaml:1 [two]")] {
+        for folder in ["one", "two"] {
+            let name = if are_overlays { "web" } else { folder };
+            let [web, worker] = [name, &format!("{name}-worker")]
+                .map(|it| in_namespace("shop", &deployment(it, "mail", folder)));
+            repository.kustomization(
+                folder,
+                "",
+                &[("web.yaml", &web), ("worker.yaml", &worker), ("mail.yaml", &maker("mail", folder))],
+            );
+            repository.file(&format!("cluster/{folder}.yaml"), &flux(folder, folder, ""));
+        }
+        assert_eq!(repository.scan(&[]), expected(0, findings));
+    }
+}
+
+#[test]
+fn a_broken_root_says_nothing_about_other_namespaces() {
+    let repository = Repository::new("broken-elsewhere");
+    repository
+        .kustomization("app", "", &[("web.yaml", &web())])
+        .file("app/mail.yaml", &maker("mail", "token"));
+    for (namespace, warning) in [("shop", ""), ("billing", "warning MakerLeftOut app/web.yaml:10 [app]; ")] {
+        repository.kustomization(
+            "other",
+            "- nowhere.yaml\n",
+            &[("mail.yaml", &in_namespace(namespace, &external("mail", "token")))],
+        );
+        assert_eq!(repository.scan(&[]), expected(0, &format!("{warning}note RootBroken")));
+    }
+}

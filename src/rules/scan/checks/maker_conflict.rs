@@ -23,8 +23,7 @@ fn second_owner(facts: &Facts, row: &Row<'_>) -> Option<Finding> {
     let (mut owners, others): (Vec<_>, Vec<_>) = facts.own_makers(row.secret).into_iter().partition(is_owner);
     owners.sort_by_key(|maker| maker.object.id);
     let [first, second, ..] = owners.as_slice() else { return None };
-    let uses = row.users.iter().flat_map(|(_, uses)| uses);
-    let taken = uses.filter(|used| !used.optional && used.severity() == Severity::Error);
+    let taken = row.uses().filter(|used| !used.optional && used.severity() == Severity::Error);
     let taken: BTreeSet<_> = taken.filter_map(|used| used.key.as_ref()).collect();
     let suffices = |owner: &&Maker| {
         let has = |key: &&String| {
@@ -85,16 +84,9 @@ pub(super) fn of_tenants(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
         };
         let summary = format!("{} cannot deliver {secret}, because {cause}", tenant.object);
         let remedy = "give the Tenant another spec.secretName, or save what you need of the other Secret and remove it";
-        Some(
-            Finding::error(ScanReason::MakerConflict, &tenant.object, summary, remedy)
-                .about(&secret, None)
-                .related_to(other),
-        )
+        let finding = Finding::error(ScanReason::MakerConflict, &tenant.object, summary, remedy);
+        Some(finding.about(&secret, None).related_to(other))
     };
-    facts
-        .makers
-        .iter()
-        .filter(|it| it.reach == Reach::Namespace && it.object.is_tenant())
-        .filter_map(finding)
-        .collect()
+    let tenants = facts.makers.iter().filter(|it| it.reach == Reach::Namespace && it.object.is_tenant());
+    tenants.filter_map(finding).collect()
 }

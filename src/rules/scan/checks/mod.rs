@@ -42,7 +42,7 @@ use super::makers::{Maker, has_row};
 use super::roots::{Root, Roots};
 use super::{Finding, ObjectRef, Row, SecretName};
 
-/// All checks. The findings about an object are reported in this order.
+/// All checks, in the order in which they run.
 const CHECKS: &[Check] = &[
     Check::Object(template_field::check),
     Check::Object(sealed_secret::check),

@@ -12,34 +12,27 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
         return Vec::new();
     }
     let Some(secret) = manifest.secret() else { return Vec::new() };
+    let error = |key: &str, field: &str, flaw: &str, remedy: &str| {
+        let (quoted, shown) = (quote_bounded(key), quote_bounded(&format!(".{field}")));
+        let summary = format!("the template of {reference} reads {shown} for the key {quoted}, but {flaw}");
+        Finding::error(ScanReason::TemplateFieldMissing, reference, summary, remedy).about(&secret, Some(key))
+    };
     let mut findings = Vec::new();
     let hyphenated = template::hyphenated_fields(object);
     for (key, field) in &hyphenated {
-        let (quoted, shown) = (quote_bounded(key), quote_bounded(&format!(".{field}")));
-        let summary = format!(
-            "the template of {reference} reads {shown} for the key {quoted}, but a field cannot have a hyphen"
-        );
         let remedy = format!("write {{{{ index . {} }}}}", quote_bounded(field));
-        findings.push(
-            Finding::error(ScanReason::TemplateFieldMissing, reference, summary, &remedy)
-                .about(&secret, Some(key)),
-        );
+        findings.push(error(key, field, "a field cannot have a hyphen", &remedy));
     }
     let fetched = template::fetched(object);
     for (key, field) in template::unknown_fields(object).into_iter().filter(|it| !hyphenated.contains(it)) {
         if fetched.iter().any(|name| facts.is_unknown_text(name) && may_be(name, field)) {
             continue;
         }
-        let (quoted, shown) = (quote_bounded(key), quote_bounded(&format!(".{field}")));
-        let summary = format!(
-            "the template of {reference} reads {shown} for the key {quoted}, but spec.data does not fetch it"
-        );
         let remedy = match nearest(field, fetched.iter().copied()).map(quote_bounded) {
             Some(meant) => format!("is {meant} meant? Write {{{{ index . {meant} }}}}"),
             None => "add it to spec.data, or correct the template".to_owned(),
         };
-        let finding = Finding::error(ScanReason::TemplateFieldMissing, reference, summary, &remedy);
-        findings.push(finding.about(&secret, Some(key)));
+        findings.push(error(key, field, "spec.data does not fetch it", &remedy));
     }
     findings
 }

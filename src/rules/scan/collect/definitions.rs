@@ -5,6 +5,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use serde_json::Value;
 
+use crate::rules::plausibility::is_sops_ciphertext;
 use crate::rules::scan::makers::{Maker, Makers, has_row};
 use crate::rules::scan::{Identity, ObjectRef, SecretName, template};
 
@@ -48,11 +49,9 @@ impl Definitions {
         if !has_row(reference.group(), &reference.kind) || makers.of_object(reference).is_empty() {
             return;
         }
-        let maps = || ["data", "stringData"].into_iter().filter_map(|map| object.get(map)?.as_object());
-        for (key, _) in
-            maps().flatten().filter(|(key, _)| maps().filter_map(|map| map.get(*key)).all(Value::is_null))
-        {
-            self.null_keys.entry(reference.id).or_default().push(key.clone());
+        let null_keys = null_keys(object);
+        if !null_keys.is_empty() {
+            self.null_keys.insert(reference.id, null_keys);
         }
         self.specs.insert(reference.identity(), fingerprints(object));
         let mut hasher = DefaultHasher::new();
@@ -97,6 +96,16 @@ impl Definitions {
         let of_kind = self.objects.range(identity..).take_while(|[_, kind, ..]| *kind == stored.kind);
         of_kind.map(|[.., name]| name).any(|name| *name == stored.name)
     }
+}
+
+/// The keys of a Secret's manifest that have no value. An encrypted manifest has none: its text is what SOPS wrote, and not
+/// what is applied.
+fn null_keys(object: &Value) -> Vec<String> {
+    let maps = || ["data", "stringData"].into_iter().filter_map(|map| object.get(map)?.as_object());
+    let is_null = |key: &&String| maps().filter_map(|map| map.get(*key)).all(Value::is_null);
+    let keys: Vec<_> = maps().flatten().map(|(key, _)| key).filter(is_null).cloned().collect();
+    let is_encrypted = || maps().flatten().filter_map(|(_, value)| value.as_str()).any(is_sops_ciphertext);
+    if keys.is_empty() || is_encrypted() { Vec::new() } else { keys }
 }
 
 /// Hashes each scalar and each list length in the object's `spec`, together with its field path. The resulting sets are used

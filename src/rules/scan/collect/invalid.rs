@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use crate::format::{dns_subdomain, secret_key};
+use crate::rules::scan::makers::Maker;
 use crate::rules::scan::pointer::find_strings;
 use crate::rules::scan::{SecretName, Use, Way};
 
@@ -49,6 +50,13 @@ pub(super) fn extract(object: &Value, references: &mut Vec<Use>) -> BTreeSet<Inv
         }
     }
     invalid
+}
+
+/// Removes the invalid keys from the Secrets of `makers`, so that no list of keys shows them.
+pub(super) fn remove_keys(makers: &mut [Maker]) {
+    for keys in makers.iter_mut().filter_map(|maker| maker.keys.as_mut()) {
+        keys.retain(|key| !is_invalid_key(key));
+    }
 }
 
 fn is_invalid_name(name: &str) -> bool {

@@ -88,12 +88,8 @@ impl Facts {
         }
         let mut mentions = Mentions::of_object(object, reference);
         let mut makers = Maker::with_outputs(object, reference, std::mem::take(&mut mentions.outputs));
-        for keys in makers
-            .iter_mut()
-            .filter_map(|maker| maker.keys.as_mut())
-            .filter(|_| reference.is_external_secret())
-        {
-            keys.retain(|key| !invalid::is_invalid_key(key));
+        if reference.is_external_secret() {
+            invalid::remove_keys(&mut makers);
         }
         let is_maker = !makers.is_empty();
         self.order.add(object, reference);
@@ -107,8 +103,8 @@ impl Facts {
             self.order.add_temporary_copies(std::mem::take(&mut replaced));
         }
         self.context.add(object, reference);
-        self.tenants.add(object, reference, &self.makers);
         self.context.mounted_classes.extend(mentions.mounted_classes.drain(..));
+        self.tenants.add(object, reference, &self.makers);
         self.definitions.add_template(object, reference, &self.makers);
         if !self.settings.is_cluster {
             self.definitions.add(object, reference, &self.makers, replaced.first());
@@ -163,9 +159,8 @@ impl Facts {
 
     /// Records the result of reading a Secret from the cluster.
     pub fn add_stored(&mut self, name: SecretName, secret: Lookup<SecretFacts>) {
-        self.cluster
-            .secrets
-            .insert(name, secret.map(|secret| Content::of_secret(secret, self.settings.contracts_at)));
+        let content = secret.map(|secret| Content::of_secret(secret, self.settings.contracts_at));
+        self.cluster.secrets.insert(name, content);
     }
 
     /// Records that an object such as an ExternalSecret is failing in the cluster. `object` is the cluster's copy. The

@@ -56,6 +56,11 @@ impl Inventory {
         self.0.intersection(&other.0).count()
     }
 
+    /// Whether at least half of the smaller set's objects are in the other too, as with two overlays of one application.
+    pub fn resembles(&self, other: &Self) -> bool {
+        2 * self.shared_with(other) >= self.0.len().min(other.0.len())
+    }
+
     /// Returns one flag per root. The flag is true if another root defines any of the same objects.
     pub fn have_alternatives<'a>(roots: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
         let mut holders: HashMap<u64, usize> = HashMap::new();

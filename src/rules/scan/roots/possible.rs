@@ -22,6 +22,15 @@ pub(crate) struct RootMaker<'a> {
     pub target: SecretName,
 }
 
+impl RootMaker<'_> {
+    fn may_write(&self, secret: &SecretName) -> bool {
+        // Repairing a broken build does not move its Secrets out of the namespace that they state.
+        let stays = self.root.unbuilt.is_some() && self.maker.reach == Reach::Namespace;
+        let stated = self.maker.namespace.as_ref().filter(|it| stays && dns_label(it).is_empty());
+        self.target.may_be(secret) && stated.is_none_or(|namespace| may_be(namespace, &secret.namespace))
+    }
+}
+
 /// Finds the makers that may write a Secret, without comparing it with every maker.
 #[derive(Default)]
 pub(crate) struct Index<'a> {
@@ -69,7 +78,7 @@ impl<'a> Index<'a> {
         let (writing, ineffective) = root.facts().makers_of(secret);
         let certain: HashSet<usize> = writing.iter().chain(&ineffective).map(|it| it.object.id).collect();
         lists.into_iter().flatten().filter(move |entry| {
-            entry.target.may_be(target)
+            entry.may_write(target)
                 && !certain.contains(&entry.maker.object.id)
                 && (std::ptr::eq(root, entry.root) || root.borrows_from(entry.root))
         })

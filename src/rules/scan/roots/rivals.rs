@@ -51,9 +51,7 @@ fn compete(
     is_entry_stray: bool,
 ) -> bool {
     // A plain folder may hold the deployers of several clusters, of which someone applies one to each.
-    if std::ptr::eq(root, other_root)
-        || is_entry_stray && root.inventory.is_alternative_to(&other_root.inventory)
-    {
+    if std::ptr::eq(root, other_root) || is_entry_stray && root.inventory.resembles(&other_root.inventory) {
         return false;
     }
     let identity = maker.identity();
