@@ -38,7 +38,10 @@ fn a_control_plane_ends_with_the_process_that_started_it() {
     make_room();
     let file = std::env::temp_dir().join(format!("covenant-test-holder-{}", std::process::id()));
     let mut holder = Command::new(std::env::current_exe().unwrap());
-    holder.args([std::thread::current().name().unwrap(), "--exact"]).env(HOLDER, &file).stdout(Stdio::null());
+    holder
+        .args([std::thread::current().name().unwrap(), "--exact", "--include-ignored"])
+        .env(HOLDER, &file)
+        .stdout(Stdio::null());
     let mut holder = holder.spawn().unwrap();
     let folder = eventually("the holder tells its folder", || std::fs::read_to_string(&file).ok());
     std::fs::remove_file(file).unwrap();

@@ -160,7 +160,7 @@ impl Worker<'_> {
             Action::RecordDelivery(at) => state.store(self.record_delivery(state.needed()?, at).await?),
             Action::CloseLastLogin => {
                 self.close(connection, &[&self.database.login_role], state.stored(), Record::LastLogin)
-                    .await?
+                    .await?;
             }
             Action::Retire(role) => {
                 if let Some(stored) = self.retire(connection, state.stored(), role.as_deref()).await? {

@@ -20,7 +20,7 @@ pub fn choices(state: &State, random: &mut Random) -> [(u32, Step); 4] {
     let shop = &state[Name::Shop];
     let is_restorable = |database: &Database| match database.stage {
         Stage::Bound | Stage::Released => !database.is_abandoned,
-        stage => stage == Stage::Absent,
+        other => other == Stage::Absent,
     };
     let can_back_up =
         state.older_backup.is_none() && shop.stage != Stage::Absent && is_calm(state, is_restorable);
