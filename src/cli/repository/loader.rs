@@ -17,7 +17,7 @@ use crate::cli::input::yaml::{self, Dialect, Node, Tree, Unreadable};
 const GIT_CRYPT: &[u8] = b"\0GITCRYPT";
 const ENCRYPTED: Message = Message::new("is encrypted by git-crypt", "run git-crypt unlock to include it");
 
-pub const TOO_MUCH_INPUT: Message =
+const TOO_MUCH_INPUT: Message =
     Message::new("all manifests together are larger than 100 MiB", "check them in parts");
 
 /// The result of parsing a YAML or JSON file.
@@ -115,7 +115,7 @@ impl<'a> Loader<'a> {
     /// Adds `bytes` to the total size of the loaded files. Fails if the total would exceed the limit.
     pub fn keep(&mut self, file: &str, bytes: usize) -> Result<(), Problem> {
         if self.loaded_bytes.saturating_add(bytes) > MAX_BYTES {
-            return Err(self.problem(ProblemKind::Limit, file, 1, TOO_MUCH_INPUT));
+            return Err(self.problem(ProblemKind::TotalSize, file, 1, TOO_MUCH_INPUT));
         }
         self.loaded_bytes += bytes;
         Ok(())
@@ -132,7 +132,7 @@ impl<'a> Loader<'a> {
                 self.other_files.insert((*file).to_owned());
             }
             if total > MAX_BYTES {
-                return Err(self.problem(ProblemKind::Limit, file, 1, TOO_MUCH_INPUT));
+                return Err(self.problem(ProblemKind::TotalSize, file, 1, TOO_MUCH_INPUT));
             }
         }
         Ok(())

@@ -32,6 +32,8 @@ pub enum ProblemKind {
     Outside,
     /// A build exceeds a limit on its size or work.
     Limit,
+    /// All manifests together exceed the limit on their size.
+    TotalSize,
     /// Kustomize would reject a field of a kustomization, or an object.
     Invalid,
     /// A file is a template, and is not valid YAML until it is rendered.
@@ -70,7 +72,9 @@ impl ProblemKind {
             Self::Encrypted | Self::Template | Self::Syntax if is_broken => &[Unknown::File, Unknown::Names],
             // In a kustomization, the file may be a patch.
             Self::Encrypted if is_kustomized => &[Unknown::File, Unknown::Fields],
-            Self::Missing | Self::Cycle | Self::Outside | Self::Limit | Self::Invalid if is_broken => {
+            Self::Missing | Self::Cycle | Self::Outside | Self::Limit | Self::TotalSize | Self::Invalid
+                if is_broken =>
+            {
                 &[Unknown::Names]
             }
             Self::Encrypted
@@ -81,6 +85,7 @@ impl ProblemKind {
             | Self::Cycle
             | Self::Outside
             | Self::Limit
+            | Self::TotalSize
             | Self::Invalid => &[Unknown::File],
         }
     }

@@ -5,8 +5,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::loader::TOO_MUCH_INPUT;
-use super::problem::Problem;
+use super::problem::{Problem, ProblemKind};
 use super::resource::Resource;
 use crate::cli::exit::Failure;
 use crate::cli::input::object::Object;
@@ -34,8 +33,8 @@ pub struct Repository {
 impl Repository {
     /// Fails if the folder was not read because its manifests are too large.
     pub(crate) fn require_within_limit(&self) -> Result<(), Failure> {
-        if self.problems.iter().any(|problem| problem.message == TOO_MUCH_INPUT) {
-            return Err(Failure::unusable(TOO_MUCH_INPUT.to_string()));
+        if let Some(problem) = self.problems.iter().find(|problem| problem.kind == ProblemKind::TotalSize) {
+            return Err(Failure::unusable(problem.message.to_string()));
         }
         Ok(())
     }

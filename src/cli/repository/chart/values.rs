@@ -66,20 +66,20 @@ impl Overrides {
 
     fn add(&mut self, loader: &mut Loader<'_>, source: &Values) -> Result<(), Problem> {
         match source {
-            Values::File { folder, path, is_optional } => match find(loader, folder, path) {
-                Ok(file) => {
+            Values::File { folder, path, is_optional } => match find(loader, folder, path)? {
+                Some(file) => {
                     self.add_documents(&loader.parse(&file))?;
                     self.files.push(file);
                     Ok(())
                 }
-                Err(problem) if *is_optional && problem.message == PATH_MISSING => Ok(()),
-                Err(problem) => Err(problem),
+                None if *is_optional => Ok(()),
+                None => Err(missing(path)),
             },
             Values::Inline(text) if text.text().is_some() => self.add_documents(&Parsed::inline(text)),
             Values::Inline(values) => self.add_map(values),
             Values::Set { name, value, is_string } => self.set(name, set::typed(value, *is_string)),
             Values::SetFile { name, folder, path } => {
-                let file = find(loader, folder, path)?;
+                let file = find(loader, folder, path)?.ok_or_else(|| missing(path))?;
                 let text = loader.text(&file).map_err(unreadable)?;
                 self.files.push(file);
                 self.set(name, path.with_text(&text))
@@ -115,7 +115,8 @@ impl Overrides {
     }
 }
 
-fn find(loader: &mut Loader<'_>, folder: &str, path: &Node) -> Result<String, Problem> {
+/// Resolves the path of a file. `None` if it is certain not to exist.
+fn find(loader: &mut Loader<'_>, folder: &str, path: &Node) -> Result<Option<String>, Problem> {
     let written = path.text().unwrap_or_default();
     // Helm would download a URL, or start a plugin for a scheme such as `secrets://`. A placeholder hides the real name.
     let is_local = !["://", "{{", "$", "*"].iter().any(|mark| written.contains(mark));
@@ -126,12 +127,14 @@ fn find(loader: &mut Loader<'_>, folder: &str, path: &Node) -> Result<String, Pr
             .is_some_and(|it| files.is_ignored(&it) || files.is_outside_checkout(&it))
     };
     match guard::resolve(&mut loader.paths, folder, written) {
-        Ok((file, FileKind::File)) => Ok(file),
-        Ok(_) | Err(Unresolved::Missing) if is_local && !is_elsewhere() => {
-            Err(Problem::at(ProblemKind::Render, path, PATH_MISSING))
-        }
+        Ok((file, FileKind::File)) => Ok(Some(file)),
+        Ok(_) | Err(Unresolved::Missing) if is_local && !is_elsewhere() => Ok(None),
         _ => Err(Problem::at(ProblemKind::ChartInput, path, NOT_IN_REPOSITORY)),
     }
+}
+
+fn missing(path: &Node) -> Problem {
+    Problem::at(ProblemKind::Render, path, PATH_MISSING)
 }
 
 fn unreadable(problem: Problem) -> Problem {

@@ -122,7 +122,11 @@ impl Build {
 
     /// Adds the objects and problems of a base to this build. `entry` is the item of `resources` that names the base.
     pub fn include(&mut self, base: &Self, entry: &Node) -> Result<(), Stop> {
-        if let Some(limit) = base.problems.iter().find(|problem| problem.kind == ProblemKind::Limit) {
+        if let Some(limit) = base
+            .problems
+            .iter()
+            .find(|problem| matches!(problem.kind, ProblemKind::Limit | ProblemKind::TotalSize))
+        {
             return Err(Stop(limit.clone()));
         }
         self.steps.spend(base.problems.len() + base.fields.len() + base.files.len(), entry)?;
