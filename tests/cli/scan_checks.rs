@@ -77,6 +77,72 @@ fn a_reference_in_a_field_that_pods_do_not_have_is_an_error() {
 }
 
 #[test]
+fn a_password_is_not_printed_for_a_maker_or_for_resembling_a_placeholder() {
+    for password in
+        ["Zq9xv<Tr0>b", "Zq9xv%Tr0%", "zq9xv-KWPT-7h2m", "$Zq9xv", "-Zq9xv!", "Zq9xv${A}", "Zq9xv"]
+    {
+        let mut objects = vec![
+            secret(password, json!({"a": "changeme"})),
+            external("mail", "a", json!({"name": password})),
+            web(taking(password, &["b"])),
+        ];
+        while !objects.is_empty() {
+            assert_not_printed("q9xv", &objects);
+            objects.remove(0);
+        }
+    }
+    for key in ["Zq9xv<Tr0>b", "Zq9xv%Tr0%"] {
+        assert_not_printed("q9xv", &[mail(), web(taking("mail", &[key]))]);
+        assert_not_printed("q9xv", &[external("mail", key, json!({})), web(taking("mail", &["a"]))]);
+    }
+    assert_eq!(found(&[], &[web(taking("zq9xv-KWPT-7h2m", &["a"]))]), "note MakerUnknown");
+    for name in ["${APP}-db", "db-$ENV", "{{.name}}", "<secret-name>", "__name__", "db-%ENV%", "-db"] {
+        assert_eq!(scan(&["-o", "json"], &[web(taking(name, &["a"]))]).json()["secrets"][0]["name"], name);
+    }
+}
+
+fn assert_not_printed(part: &str, objects: &[Value]) {
+    for format in ["text", "json", "markdown", "sarif", "junit", "github"] {
+        let run = scan(&["--all", "--complete", "-o", format], objects);
+        assert!(run.code < 2 && !run.out.contains(part) && !run.err.contains(part), "{}{}", run.out, run.err);
+    }
+}
+
+#[test]
+fn the_invalid_name_of_a_maker_is_located() {
+    for maker in [secret("Zq9xv", json!({})), external("mail", "a", json!({"name": "Zq9xv"}))] {
+        let objects = [maker];
+        let line = text(&objects).lines().position(|line| line.contains("Zq9xv")).unwrap() + 1;
+        assert_eq!(scan(&["-o", "json"], &objects).json()["findings"][0]["line"], line);
+    }
+}
+
+#[test]
+fn a_misplaced_or_empty_reference_is_not_fine() {
+    let (error, warning) = ("error InvalidReference", "warning InvalidReference");
+    let source = json!({"secretRef": {"name": "mail"}});
+    let with_value = |value: &str| {
+        let mut pod = taking("mail", &["TOKEN"]);
+        pod["containers"][0]["env"][0]["value"] = json!(value);
+        web(pod)
+    };
+    for (workload, expected) in [
+        (web(json!({"containers": [], "envFrom": [source]})), warning),
+        (with_container(json!({"volumes": [{"name": "v", "secret": {"secretName": "mail"}}]})), warning),
+        (with_container(json!({"envFrom": source})), error),
+        (with_container(json!({"envFrom": {}, "imagePullSecrets": []})), ""),
+        (with_value("CANARY"), error),
+        (with_value(""), ""),
+        (web(taking("", &["TOKEN"])), warning),
+        (mounting(json!({"name": "v", "secret": {"secretName": null}}), json!({})), warning),
+        (web(json!({"containers": [], "imagePullSecrets": [{"name": ""}]})), ""),
+    ] {
+        assert_eq!(found(&[], &[mail(), workload.clone()]), expected, "{workload}");
+    }
+    assert_eq!(found(&[], &[with_container(json!({"imagePullSecrets": [{"name": "pull"}]}))]), warning);
+}
+
+#[test]
 fn only_an_empty_value_that_comes_last_overrides_a_secret_by_mistake() {
     let (from_secret, defaults) =
         (json!({"secretRef": {"name": "mail"}}), json!({"configMapRef": {"name": "defaults"}}));

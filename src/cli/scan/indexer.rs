@@ -16,7 +16,7 @@ use crate::rules::scan::collect::Facts;
 use crate::rules::scan::handling::{Deployment, Installer};
 use crate::rules::scan::makers::Maker;
 use crate::rules::scan::roots::Unlisted;
-use crate::rules::scan::{self, Estate, ObjectRef, SecretName, Settings, Use};
+use crate::rules::scan::{self, Estate, ObjectRef, SecretName, Settings, Use, redact};
 
 /// Indexes which objects use and create Secrets, and where they are in the input.
 #[derive(Default)]
@@ -181,7 +181,8 @@ impl Indexer {
     }
 
     fn report(&mut self, object: &Object, findings: Vec<Finding>) {
-        self.entries.push(Entry::of_object(object, &self.namespace, findings));
+        let name = object.name().map(|name| redact::object_name(object.kind(), name).to_owned());
+        self.entries.push(Entry { name, ..Entry::of_object(object, &self.namespace, findings) });
     }
 }
 

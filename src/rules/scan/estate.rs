@@ -142,8 +142,9 @@ impl Estate {
     pub(crate) fn fields_to_locate(&self, object: &Value, reference: &ObjectRef) -> Vec<&str> {
         let identity = user_identity(object, reference);
         let findings = self.object_findings.get(&identity).into_iter().flatten();
-        let config_maps = self.facts.users.pods.get(&identity).into_iter().flat_map(|pod| &pod.config_maps);
-        findings.filter_map(|it| it.field.as_deref()).chain(config_maps.map(|it| it.field.as_str())).collect()
+        let pod = self.facts.users.pods.get(&identity).into_iter();
+        let of_pod = pod.flat_map(|pod| pod.config_maps.iter().map(|it| &it.field).chain(&pod.empty_names));
+        findings.filter_map(|it| it.field.as_deref()).chain(of_pod.map(String::as_str)).collect()
     }
 
     pub(super) fn object_findings(&self) -> impl Iterator<Item = &Finding> {

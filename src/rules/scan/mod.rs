@@ -25,6 +25,7 @@ pub(crate) mod grade;
 pub(crate) mod handling;
 pub mod makers;
 mod pointer;
+pub(crate) mod redact;
 pub(crate) mod references;
 pub(crate) mod roots;
 mod similar;
@@ -77,7 +78,7 @@ impl SecretName {
 /// Formats the name as `Secret "web"`, without the namespace.
 impl fmt::Display for SecretName {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "Secret {}", quote_bounded(&self.name))
+        write!(formatter, "Secret {}", quote_bounded(redact::name(&self.name)))
     }
 }
 
@@ -115,6 +116,10 @@ impl ObjectRef {
         self.api_version.split_once('/').map_or("", |(group, _)| group)
     }
 
+    pub(crate) fn printable_name(&self) -> &str {
+        redact::object_name(&self.kind, &self.name)
+    }
+
     fn is_tenant(&self) -> bool {
         Kind::of(&self.api_version, &self.kind) == Some(Kind::PostgreSQLTenant)
     }
@@ -136,7 +141,7 @@ type Identity = [String; 4];
 /// Formats the reference as `Deployment "web"`, without the namespace.
 impl fmt::Display for ObjectRef {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{} {}", visible(&self.kind), quote_bounded(&self.name))
+        write!(formatter, "{} {}", visible(&self.kind), quote_bounded(self.printable_name()))
     }
 }
 

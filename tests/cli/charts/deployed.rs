@@ -314,3 +314,26 @@ fn environments_are_in_the_namespace_that_their_bootstrap_chart_names() {
         .file("root/values-prod.yaml", "replicas: 2\n");
     repository.scan(&[]).assert(1, &["error KeyNotMade web/values.yaml:3"]);
 }
+
+#[test]
+fn a_missing_values_file_is_skipped_only_if_it_is_optional() {
+    let repository = Repository::with_chart("optional-values");
+    repository.deploy("{valueFiles: [gone.yaml], ignoreMissingValueFiles: true}");
+    assert_eq!(repository.scan(&[]).secrets(), ["shop/mail Ok"]);
+    repository.deploy("{valueFiles: [gone.yaml]}");
+    let report = repository.scan(&[]).json.to_string();
+    assert!(report.contains("does not exist"), "{report}");
+}
+
+#[test]
+fn an_empty_name_is_reported_only_if_the_release_is_known() {
+    let repository = Repository::with_chart("empty-name");
+    let is_reported = |name: &str| {
+        repository.file("web/templates/pod.yaml", &pod(name, "token"));
+        repository.scan(&[]).findings().iter().any(|it| it.starts_with("warning InvalidReference"))
+    };
+    assert!(!is_reported("{{ .Values.mistyped }}"));
+    repository.deploy_with_flux("");
+    assert!(is_reported("{{ .Values.mistyped }}"));
+    assert!(!is_reported(r#"{{ (lookup "v1" "ConfigMap" "shop" "names").kind }}"#));
+}

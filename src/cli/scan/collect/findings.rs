@@ -7,7 +7,7 @@ use crate::cli::input::object::Place;
 use crate::cli::report::{Entry, Finding};
 use crate::cli::scan::indexer::Sources;
 use crate::rules::scan::roots::{Role, Root};
-use crate::rules::scan::{self, Evaluated, ObjectRef, ScanReason, SecretName};
+use crate::rules::scan::{self, Evaluated, ObjectRef, ScanReason, SecretName, redact};
 
 /// Accumulates the findings of all overlays, merging duplicates.
 pub struct MergedFindings<'a> {
@@ -135,7 +135,7 @@ impl<'a> MergedFindings<'a> {
             api_version: Some(object.api_version.clone()),
             kind: Some(object.kind.clone()),
             namespace: Some(object.namespace.clone()).filter(|namespace| !namespace.is_empty()),
-            name: Some(object.name.clone()),
+            name: Some(object.printable_name().to_owned()),
             ..self.sources.get(&object.id).map(|source| Entry::at(&source.place)).unwrap_or_default()
         }
     }
@@ -157,9 +157,10 @@ impl<'a> MergedFindings<'a> {
             None => finding,
         };
         let secret = found.secret.as_ref().filter(|secret| !self.unprintable.contains(secret));
-        let place = secret.map(|secret| format!("{}/{}", secret.namespace, secret.name));
+        let place = secret.map(|secret| format!("{}/{}", secret.namespace, redact::name(&secret.name)));
         // The position of a removed maker is one of the base revision.
         let other_end = self.related(found).filter(|_| found.reason != ScanReason::MakerRemoved).cloned();
-        Finding { key: found.key.clone(), place, hint, other_end, ..finding }
+        let key = found.key.as_deref().map(|key| redact::key(key).to_owned());
+        Finding { key, place, hint, other_end, ..finding }
     }
 }

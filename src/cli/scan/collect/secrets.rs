@@ -7,7 +7,7 @@ use crate::cli::scan::report::{JsonObject, Outcome, Secret};
 use crate::rules::finding::Severity;
 use crate::rules::scan::roots::{Role, Root};
 use crate::rules::scan::unknown::is_unknown;
-use crate::rules::scan::{Declaration, Evaluated, Evaluation, Finding, ObjectRef, Row, SecretName};
+use crate::rules::scan::{Declaration, Evaluated, Evaluation, Finding, ObjectRef, Row, SecretName, redact};
 
 /// Accumulates the Secrets that the overlays use.
 pub struct MergedSecrets<'a> {
@@ -93,7 +93,7 @@ impl<'a> MergedSecrets<'a> {
             let place = self.sources.get(&object.id).map(|source| source.place_of(Some(row.secret), None));
             JsonObject {
                 kind: object.kind.clone(),
-                name: object.name.clone(),
+                name: object.printable_name().to_owned(),
                 file: place.map(|place| place.file.to_string()),
                 line: place.map(|place| place.line),
             }
@@ -108,11 +108,12 @@ impl<'a> MergedSecrets<'a> {
             (_, Evaluation::Optional) => Outcome::Optional,
             (_, Evaluation::Compared) => Outcome::Ok,
         };
+        let keys = row.keys.as_ref().filter(|keys| !keys.iter().any(|key| is_unknown(key)));
         Secret {
             namespace: row.secret.namespace.clone(),
-            name: row.secret.name.clone(),
+            name: redact::name(&row.secret.name).to_owned(),
             result,
-            keys: row.keys.clone().filter(|keys| !keys.iter().any(|key| is_unknown(key))).map(Vec::from_iter),
+            keys: keys.map(|keys| keys.iter().map(|key| redact::key(key).to_owned()).collect()),
             made_by: row.made_by().into_iter().map(object).collect(),
             made_elsewhere: row.is_made_elsewhere,
             used_by: row.users.iter().map(|(user, _)| object(&user.object)).collect(),

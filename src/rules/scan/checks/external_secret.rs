@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use super::Manifest;
 use crate::format::secret_key;
 use crate::go::quote::quote_bounded;
-use crate::rules::scan::{Finding, ScanReason, items_at, keys_at, word};
+use crate::rules::scan::{Finding, ScanReason, items_at, keys_at, redact, word};
 
 /// The levels of an ExternalSecret, each with the fields that shape the Secret and belong there.
 const LEVELS: [(&str, &[&str]); 3] = [
@@ -53,7 +53,7 @@ pub(super) fn repeated_keys(manifest: &Manifest<'_>) -> Vec<Finding> {
         if entries.insert(key, entry).is_some_and(|earlier| earlier != entry) && secret_key(key).is_empty() {
             let summary = format!(
                 "{reference} fetches two values for the key {}, so the first is lost",
-                quote_bounded(key)
+                quote_bounded(redact::key(key))
             );
             let finding = warning(manifest, summary, "give each entry of spec.data its own secretKey");
             findings.push(Finding {

@@ -7,7 +7,7 @@ use crate::rules::facts::{Container, PodTemplate, Volume};
 use crate::rules::scan::collect::paths::{MountedPath, containers, literal_paths, origin, segments};
 use crate::rules::scan::collect::row::row_of;
 use crate::rules::scan::unknown::may_be;
-use crate::rules::scan::{Finding, ScanReason, SecretName};
+use crate::rules::scan::{Finding, ScanReason, SecretName, redact};
 use crate::rules::suggestion::nearest;
 use crate::rules::text::first_of;
 
@@ -27,14 +27,15 @@ pub(super) fn missing_files(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Findi
         if files.iter().any(|name| may_be(name, file)) {
             return None;
         }
-        let present = first_of(files.iter().map(|name| quote_bounded(name)), MAX_LISTED);
+        let quote = |name: &str| quote_bounded(if listed.is_empty() { redact::key(name) } else { name });
+        let present = first_of(files.iter().map(|name| quote(name)), MAX_LISTED);
         let present = if files.is_empty() { "is empty".to_owned() } else { format!("has only {present}") };
         let summary = format!(
             "in {user}, {origin} names the file {} in the mount of {secret}, which {present}",
             quote_bounded(file)
         );
         let remedy = match nearest(file, files.iter().take(256).map(String::as_str)) {
-            Some(meant) => format!("is {} meant?", quote_bounded(meant)),
+            Some(meant) => format!("is {} meant?", quote(meant)),
             None if listed.is_empty() => {
                 "correct the path, or add the key where the Secret is made".to_owned()
             }

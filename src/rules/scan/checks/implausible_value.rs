@@ -9,7 +9,7 @@ use crate::rules::scan::collect::Facts;
 use crate::rules::scan::collect::content::Content;
 use crate::rules::scan::collect::row::row_of;
 use crate::rules::scan::collect::values::Suspicion;
-use crate::rules::scan::{Finding, ObjectRef, Presence, Row, ScanReason, SecretName, User, Way};
+use crate::rules::scan::{Finding, ObjectRef, Presence, Row, ScanReason, SecretName, User, Way, redact};
 
 /// Reports suspicious values in all Secrets of the scanned manifests, and in the cluster's Secrets that are referenced.
 pub(super) fn check(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Finding> {
@@ -22,8 +22,11 @@ pub(super) fn check(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Finding> {
         let Some(object) = object_to_edit(facts, secret, row) else { continue };
         for (key, suspicion) in &content.suspicions {
             let Some((implausible, effect)) = confirm(facts, *suspicion, key, row) else { continue };
-            let summary =
-                format!("the key {} of {secret} {}{effect}", quote_bounded(key), implausible.error());
+            let summary = format!(
+                "the key {} of {secret} {}{effect}",
+                quote_bounded(redact::key(key)),
+                implausible.error()
+            );
             let finding =
                 Finding::warning(ScanReason::ImplausibleValue, object, summary, implausible.remedy());
             findings.push(finding.about(secret, Some(key)));
@@ -45,7 +48,7 @@ pub(super) fn null_values(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
         {
             let summary = format!(
                 "the key {} of {} is null, so kubectl apply leaves it out",
-                quote_bounded(key),
+                quote_bounded(redact::key(key)),
                 row.secret
             );
             let remedy = "set a value, or write \"\" for an empty one; in a Helm template, add | quote";

@@ -1,27 +1,19 @@
 //! `InvalidReference`: a reference cannot work, whatever Secrets exist.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
-use super::Manifest;
+use super::{Manifest, Scope};
 use crate::api::raw;
 use crate::format::dns_subdomain;
+use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
 use crate::rules::scan::collect::invalid::InvalidText;
+use crate::rules::scan::collect::syntax::{ENV, Level, PULL_SECRETS, SYNTAXES, Syntax, has_standard_pod};
 use crate::rules::scan::pointer::find_in_pod;
-use crate::rules::scan::{Finding, ScanReason, SecretName, word_at};
-
-/// How an item of a list in a Pod refers to a Secret.
-struct Syntax {
-    list: &'static str,
-    /// The fields from the item down to the Secret's name.
-    path: &'static [&'static str],
-}
-
-const SYNTAXES: [Syntax; 3] = [
-    Syntax { list: "env", path: &["valueFrom", "secretKeyRef", "name"] },
-    Syntax { list: "envFrom", path: &["secretRef", "name"] },
-    Syntax { list: "volumes", path: &["secret", "secretName"] },
-];
+use crate::rules::scan::unknown::is_unknown;
+use crate::rules::scan::{Finding, ScanReason, SecretName, word, word_at};
 
 /// The fields with which people refer to a Secret. Each is right in some places only.
 const FIELDS: [&str; 4] = ["secretKeyRef", "secretRef", "secret", "secretName"];
@@ -46,16 +38,13 @@ pub(super) fn names_and_keys(&Manifest { reference, collected, .. }: &Manifest<'
     collected.invalid.iter().map(finding).collect()
 }
 
-/// Reports the references that are written in fields which a Pod does not have. Custom resources may have their own syntax.
+/// Reports the references that are written in fields which a Pod does not have.
 pub(super) fn fields(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<Finding> {
-    if !matches!(
-        (reference.group(), reference.kind.as_str()),
-        ("apps" | "batch", _) | ("", "Pod") | ("argoproj.io", "Rollout")
-    ) {
+    if !has_standard_pod(reference) {
         return Vec::new();
     }
     let mut findings = Vec::new();
-    for Syntax { list, path } in SYNTAXES {
+    for Syntax { list, path, .. } in SYNTAXES {
         for (item, (wrong, value)) in
             find_in_pod(object, &reference.kind, list, |item| wrong_field(item, list, path))
         {
@@ -99,4 +88,97 @@ fn wrong_field<'a>(
         return Some((path.iter().copied().take(depth).chain([wrong]).collect(), value));
     }
     None
+}
+
+/// Reports the references in a list that is at the wrong level of a Pod, or that is written as a map.
+pub(super) fn lists(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<Finding> {
+    if !has_standard_pod(reference) {
+        return Vec::new();
+    }
+    let mut findings = Vec::new();
+    for (level, pointer, parent) in pod_parts(object, &reference.kind) {
+        for syntax in SYNTAXES.into_iter().chain([PULL_SECRETS]) {
+            let list = syntax.list;
+            let Some(value) = parent.get(list) else { continue };
+            // Some deployers drop an unknown field, and the Pod may work without it.
+            let (severity, flaw, remedy) = match (level, syntax.level) {
+                (Level::Pod, Level::Container) => {
+                    (Severity::Warning, "only a container has", "move it into a container")
+                }
+                (Level::Container, Level::Pod) => {
+                    (Severity::Warning, "a container does not have", "move it to the Pod's spec")
+                }
+                _ if value.is_object() => (Severity::Error, "must be a list", "begin each item with a dash"),
+                _ => continue,
+            };
+            let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+            let names: BTreeSet<_> = items.iter().filter_map(|item| syntax.name_in(item)?.as_str()).collect();
+            for name in names.into_iter().filter(|name| !name.is_empty()) {
+                let secret = SecretName::new(&reference.namespace, name);
+                let summary = format!("{reference} refers to {secret} in {list}, which {flaw}");
+                let finding = Finding::error(ScanReason::InvalidReference, reference, summary, remedy);
+                findings.push(
+                    finding.with_severity(severity).about(&secret, None).at(&format!("{pointer}/{list}")),
+                );
+            }
+        }
+    }
+    findings
+}
+
+/// The pod spec and its containers, each with its JSON pointer.
+fn pod_parts<'a>(object: &'a Value, kind: &str) -> Vec<(Level, String, &'a Value)> {
+    let path = WorkloadFacts::pod_spec_path(kind);
+    let Some(spec) = path.iter().try_fold(object, Value::get) else { return Vec::new() };
+    let pointer = format!("/{}", path.join("/"));
+    let mut parts = Vec::new();
+    for group in ["initContainers", "containers"] {
+        for container in raw::items(Some(spec), group) {
+            parts.push((Level::Container, format!("{pointer}/{group}/{}", container.index), container.value));
+        }
+    }
+    parts.push((Level::Pod, pointer, spec));
+    parts
+}
+
+/// Reports the variables that have both a value and a reference.
+pub(super) fn beside_value(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<Finding> {
+    if !has_standard_pod(reference) {
+        return Vec::new();
+    }
+    let variables = find_in_pod(object, &reference.kind, ENV.list, |variable| {
+        // An empty value is allowed, and a placeholder may become one.
+        word(Some(variable), "value").filter(|value| !is_unknown(value))?;
+        ENV.name_in(variable)?.as_str()
+    });
+    let finding = |(variable, name): (String, &str)| {
+        let secret = SecretName::new(&reference.namespace, name);
+        let summary = format!(
+            "{reference} takes a variable from {secret} and also gives it a value, which the API server refuses"
+        );
+        Finding::error(ScanReason::InvalidReference, reference, summary, "remove value or valueFrom")
+            .about(&secret, None)
+            .at(&format!("{variable}/value"))
+    };
+    variables.into_iter().map(finding).collect()
+}
+
+/// Reports empty names. They are warnings, because a pipeline may set them before it applies the manifest.
+pub(super) fn empty_names(scope: &Scope<'_>) -> Vec<Finding> {
+    // A chart that nothing deploys leaves such names to its users.
+    if scope.root.chart.is_some() {
+        return Vec::new();
+    }
+    let mut findings = Vec::new();
+    for (user, pod) in scope.facts.users.with_pod_details() {
+        for field in &pod.empty_names {
+            let summary = format!("{} refers to a Secret by an empty name", user.object);
+            let remedy =
+                "write the name of the Secret; in a Helm template, check the value that should supply it";
+            findings.push(
+                Finding::warning(ScanReason::InvalidReference, &user.object, summary, remedy).at(field),
+            );
+        }
+    }
+    findings
 }

@@ -7,7 +7,7 @@ use super::wording::consequence;
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
 use crate::rules::scan::collect::Facts;
-use crate::rules::scan::{Finding, Presence, Row, ScanReason, Use, User, Way};
+use crate::rules::scan::{Finding, Presence, Row, ScanReason, Use, User, Way, redact};
 use crate::rules::suggestion::nearest;
 use crate::rules::text::first_of;
 
@@ -86,7 +86,7 @@ fn remedy_for_keys(
     } else if first.is_empty() {
         "name the key, in quotes if it looks like a number or a boolean".to_owned()
     } else if let Some(meant) = nearest(first, keys.iter().take(256).map(String::as_str)) {
-        format!("is {} meant?", quote_bounded(meant))
+        format!("is {} meant?", quote_bounded(redact::key(meant)))
     } else {
         "add the key where the Secret is made, correct the reference, or mark it as optional".to_owned()
     }
@@ -103,5 +103,5 @@ fn taken_keys(keys: &BTreeSet<&str>) -> String {
 }
 
 fn quoted(keys: impl ExactSizeIterator<Item = impl AsRef<str>>) -> String {
-    first_of(keys.map(|key| quote_bounded(key.as_ref())), MAX_LISTED)
+    first_of(keys.map(|key| quote_bounded(redact::key(key.as_ref()))), MAX_LISTED)
 }

@@ -8,7 +8,7 @@ use crate::go::quote::quote_bounded;
 use crate::rules::scan::base::BaseRoot;
 use crate::rules::scan::references::Confidence;
 use crate::rules::scan::roots::Root;
-use crate::rules::scan::{Evaluation, Finding, Row, ScanReason, Use};
+use crate::rules::scan::{Evaluation, Finding, Row, ScanReason, Use, redact};
 
 /// `KeyNotMade`: a new key of a Secret whose keys are unknown is one edit away from a key that is already taken from it.
 pub(super) fn mistyped_keys(&Scope { rows, root, change, .. }: &Scope<'_>) -> Vec<Finding> {
@@ -23,11 +23,13 @@ pub(super) fn mistyped_keys(&Scope { rows, root, change, .. }: &Scope<'_>) -> Ve
                 let summary = format!(
                     "{} takes the new key {} of {}, whose keys are not known",
                     user.object,
-                    quote_bounded(key),
+                    quote_bounded(redact::key(key)),
                     row.secret
                 );
-                let remedy =
-                    format!("the key {} is already taken from it: is that meant?", quote_bounded(meant));
+                let remedy = format!(
+                    "the key {} is already taken from it: is that meant?",
+                    quote_bounded(redact::key(meant))
+                );
                 let finding = Finding::warning(ScanReason::KeyNotMade, &user.object, summary, &remedy);
                 findings.push(finding.about(row.secret, Some(key)));
             }

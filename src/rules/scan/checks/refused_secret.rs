@@ -6,7 +6,7 @@ use crate::go::quote::quote_bounded;
 use crate::rules::facts::written_keys;
 use crate::rules::scan::collect::invalid::is_invalid_key;
 use crate::rules::scan::makers::{Maker, Reach};
-use crate::rules::scan::pointer::step;
+use crate::rules::scan::pointer::{find_strings, step};
 use crate::rules::scan::{Finding, ScanReason, items_at, word};
 
 /// The types that require keys. A Secret of such a type needs one key of each inner list.
@@ -22,7 +22,21 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
     if manifest.facts.settings.is_cluster {
         return Vec::new();
     }
-    manifest.makers().iter().filter_map(refusal).collect()
+    let finding = |maker: &Maker| {
+        let finding = refusal(maker)?;
+        let field = invalid_name(maker).and_then(|_| name_field(manifest, maker));
+        Some(Finding { field, ..finding })
+    };
+    manifest.makers().iter().filter_map(finding).collect()
+}
+
+/// A JSON pointer to the field that names the Secret of `maker`. A name in the spec overrides the object's own.
+fn name_field(manifest: &Manifest<'_>, maker: &Maker) -> Option<String> {
+    let fields =
+        find_strings(manifest.object, &|text| text == maker.secret).into_iter().map(|(field, _)| field);
+    fields
+        .filter(|field| field.ends_with("/name") || field.ends_with("/secretName"))
+        .max_by_key(|field| field.starts_with("/spec/"))
 }
 
 /// Reports the invalid keys that an ExternalSecret would write, without quoting them.

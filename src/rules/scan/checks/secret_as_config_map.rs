@@ -7,7 +7,7 @@ use crate::go::quote::quote_bounded;
 use crate::rules::scan::collect::environment::ConfigMapReference;
 use crate::rules::scan::collect::row::row_of;
 use crate::rules::scan::unknown::may_be;
-use crate::rules::scan::{Finding, ObjectRef, ScanReason, SecretName};
+use crate::rules::scan::{Finding, ObjectRef, ScanReason, SecretName, redact};
 
 pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
     // A scan of a cluster does not list its ConfigMaps.
@@ -41,7 +41,7 @@ fn finding(
     }
     let summary = format!(
         "{user} needs ConfigMap {}, which is not in the input, and nothing uses {secret}",
-        quote_bounded(&secret.name)
+        quote_bounded(redact::name(&secret.name))
     );
     let remedy = "if the Secret is meant, write secretRef, secretKeyRef, or a volume with secret.secretName";
     let finding = Finding::warning(ScanReason::SecretAsConfigMap, user, summary, remedy);

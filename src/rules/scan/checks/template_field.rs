@@ -3,7 +3,7 @@
 use super::Manifest;
 use crate::go::quote::quote_bounded;
 use crate::rules::scan::unknown::may_be;
-use crate::rules::scan::{Finding, ScanReason, template};
+use crate::rules::scan::{Finding, ScanReason, redact, template};
 use crate::rules::suggestion::nearest;
 
 pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
@@ -13,7 +13,7 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
     }
     let Some(secret) = manifest.secret() else { return Vec::new() };
     let error = |key: &str, field: &str, flaw: &str, remedy: &str| {
-        let (quoted, shown) = (quote_bounded(key), quote_bounded(&format!(".{field}")));
+        let (quoted, shown) = (quote_bounded(redact::key(key)), quote_bounded(&format!(".{field}")));
         let summary = format!("the template of {reference} reads {shown} for the key {quoted}, but {flaw}");
         Finding::error(ScanReason::TemplateFieldMissing, reference, summary, remedy).about(&secret, Some(key))
     };

@@ -14,6 +14,7 @@ pub(super) mod paths;
 pub(super) mod registry;
 pub(super) mod row;
 mod supply;
+pub(super) mod syntax;
 mod tenants;
 pub(super) mod user;
 pub(super) mod users;

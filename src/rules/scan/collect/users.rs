@@ -8,6 +8,7 @@ use super::Facts;
 use super::environment::{ConfigMapReference, Environment};
 use super::invalid::{self, InvalidText};
 use super::paths::{MountedPath, containers, mounted_paths};
+use super::syntax::empty_names;
 use super::user::{Owners, is_finished};
 use crate::rules::facts::PodTemplate;
 use crate::rules::injection;
@@ -37,6 +38,8 @@ pub(crate) struct PodDetails {
     pub mounted_paths: Vec<MountedPath>,
     pub environments: Vec<Environment>,
     pub config_maps: Vec<ConfigMapReference>,
+    /// JSON pointers to the names of Secrets that are empty.
+    pub empty_names: Vec<String>,
 }
 
 impl PodDetails {
@@ -48,8 +51,12 @@ impl PodDetails {
         let environments: Vec<_> =
             containers.filter_map(|(manifest, it)| Environment::of_container(manifest, it)).collect();
         let config_maps = ConfigMapReference::of_workload(object, kind);
-        let is_empty = mounted_paths.is_empty() && environments.is_empty() && config_maps.is_empty();
-        (!is_empty).then_some(Self { mounted_paths, environments, config_maps })
+        let empty_names = empty_names(object, &user.object);
+        let is_empty = mounted_paths.is_empty()
+            && environments.is_empty()
+            && config_maps.is_empty()
+            && empty_names.is_empty();
+        (!is_empty).then_some(Self { mounted_paths, environments, config_maps, empty_names })
     }
 }
 

@@ -4,7 +4,7 @@ use super::{Case, Explanation};
 use crate::go::quote::quote_bounded;
 use crate::rules::scan::base::Change;
 use crate::rules::scan::roots::Root;
-use crate::rules::scan::{ScanReason, SecretName};
+use crate::rules::scan::{ScanReason, SecretName, redact};
 
 /// The change removes the object that created the Secret.
 pub(super) fn maker_removed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
@@ -39,7 +39,7 @@ pub(super) fn new_unused_maker(&Case { scope, row, .. }: &Case<'_>) -> Option<Ex
     let made = if maker.secret == row.secret.name {
         format!("it in namespace {}", quote_bounded(&maker.target().namespace))
     } else {
-        quote_bounded(&maker.secret)
+        quote_bounded(redact::name(&maker.secret))
     };
     let remedy = format!("the new {} makes {made}, and nothing uses that: is it meant?", maker.object);
     Some(Explanation::new(ScanReason::SimilarSecret, remedy).related_to(&maker.object))
@@ -48,7 +48,7 @@ pub(super) fn new_unused_maker(&Case { scope, row, .. }: &Case<'_>) -> Option<Ex
 /// The name is one edit away from a name that the namespace had in the base revision and still has.
 pub(super) fn mistyped_name(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
     let change = scope.change.filter(|change| is_new_name(change, scope.root, row.secret))?;
-    let meant = quote_bounded(change.spellings.meant_name(scope.root, row.secret)?);
+    let meant = quote_bounded(redact::name(change.spellings.meant_name(scope.root, row.secret)?));
     let remedy = format!("the name is new, and the namespace already has {meant}: is that meant?");
     Some(Explanation::new(ScanReason::SimilarSecret, remedy))
 }

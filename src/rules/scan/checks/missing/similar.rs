@@ -7,7 +7,7 @@ use crate::go::quote::quote_bounded;
 use crate::rules::scan::collect::Facts;
 use crate::rules::scan::makers::{Maker, Reach};
 use crate::rules::scan::similar::{Candidate, Candidates};
-use crate::rules::scan::{Row, ScanReason, SecretName, without_hash};
+use crate::rules::scan::{Row, ScanReason, SecretName, redact, without_hash};
 
 pub(super) fn secret(&Case { scope, row, candidates }: &Case<'_>) -> Option<Explanation> {
     let (facts, secret) = (scope.facts, row.secret);
@@ -92,13 +92,13 @@ fn suggestion(secret: &SecretName, meant: &SecretName, maker: Option<&Maker>, is
         format!(
             "it is generated as {}, and kustomize adds the hash only in fields that it knows: check the position of this \
              field, or set disableNameSuffixHash",
-            quote_bounded(&meant.name)
+            quote_bounded(redact::name(&meant.name))
         )
     } else if meant.namespace == secret.namespace {
         let users = if is_used { "which others use" } else { "which nothing uses" };
         // A manifest names a generated Secret without its hash, and kustomize adds it.
         let name = without_hash(&meant.name).unwrap_or(&meant.name);
-        format!("{made} {}, {users}: is that meant?", quote_bounded(name))
+        format!("{made} {}, {users}: is that meant?", quote_bounded(redact::name(name)))
     } else {
         format!(
             "{made} it in namespace {}, where nothing uses it: is that meant?",
