@@ -9,8 +9,9 @@ use super::Unusable;
 use super::access::Access;
 use crate::cluster::fair::{FairSemaphore, Permit};
 use crate::controller::database::objects::Instance;
+use crate::controller::database::ownership;
 use crate::controller::database::postgres::{Login, PgError, Session};
-use crate::controller::database::server::{ServerInfo, marked_uid};
+use crate::controller::database::server::ServerInfo;
 
 /// The most connections to a server at once.
 const MAX_CONNECTIONS: usize = 2;
@@ -108,8 +109,7 @@ impl Pool {
         let silence = result.as_ref().err().filter(|unusable| !unusable.can_end_access());
         state.error = silence.map(|unusable| unusable.message.clone());
         let Ok(info) = result else { return };
-        state.marked_uids =
-            info.roles.iter().filter_map(|role| marked_uid(&role.comment)).map(str::to_owned).collect();
+        state.marked_uids = ownership::marked_uids(info);
         if info.started_at != state.started_at {
             state.started_at.clone_from(&info.started_at);
             state.cleared_owners.clear();

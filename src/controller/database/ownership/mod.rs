@@ -25,5 +25,5 @@ mod tests;
 mod verdict;
 
 pub(crate) use decide::decide;
-pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor};
+pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor, marked_uids};
 pub(crate) use verdict::{Comparison, Doubt, Entry, Ownership, Role, Verdict};
