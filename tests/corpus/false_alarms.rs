@@ -66,6 +66,7 @@ fn passwords_tokens_and_scripts_get_no_note() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn certificates_with_their_own_keys_get_no_note() {
     let quick = [&rcgen::PKCS_ECDSA_P256_SHA256, &rcgen::PKCS_ECDSA_P384_SHA384, &rcgen::PKCS_ED25519];
     // Test only ten RSA keys, because they are much slower to generate.

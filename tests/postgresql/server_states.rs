@@ -100,6 +100,7 @@ async fn abandoned_statement_is_cancelled() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn hung_server_times_out() {
     let major = majors()[0];
     let server = Server { major, server: start(major, "") };

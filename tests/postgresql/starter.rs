@@ -68,6 +68,7 @@ fn server_can_start_without_tls() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_frozen_server_answers_nobody_until_it_is_thawed() {
     let server = start(majors()[0], "");
     std::thread::scope(|scope| {

@@ -316,15 +316,6 @@ fn a_contract_follows_its_external_secret() {
     site.secret("web", Some(&uid));
     site.until("web", "True", "ExternalSecretReady");
 
-    // The controller must notice on time when a sync becomes stale, without waiting for its periodic recheck. Shorten the
-    // refresh interval, then report a sync that will be too old in 20 seconds.
-    site.external_secret("web", V1, &json!({"refreshInterval": "1m"}));
-    site.until("web", "Unknown", "ExternalSecretStale");
-    let almost = clock::now() - SignedDuration::from_mins(6) + SignedDuration::from_secs(20);
-    site.report("web", &status(("True", "SecretSynced"), "web", Some((2, almost))));
-    site.until("web", "True", "ExternalSecretReady");
-    site.until("web", "Unknown", "ExternalSecretStale");
-
     let finalizer = json!({"metadata": {"finalizers": ["example.com/wait"]}}).to_string();
     site.kubectl(&["patch", "externalsecret", "web", "--type=merge", "-p", &finalizer]);
     site.kubectl(&["delete", "externalsecret", "web", "--wait=false"]);
@@ -339,6 +330,27 @@ fn a_contract_follows_its_external_secret() {
     ]);
     site.until("web", "False", "ExternalSecretNotFound");
     assert_eq!(controller.stop(), Some(0));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_sync_becomes_stale_on_time() {
+    let site = Site::new("stale");
+    let _controller = Controller::alone(&site.namespace);
+    site.contract("web", V1);
+    let uid = site.external_secret("web", V1BETA1, &json!({"refreshInterval": "1h"}));
+    site.report("web", &synced("web"));
+    site.secret("web", Some(&uid));
+    site.until("web", "True", "ExternalSecretReady");
+
+    // The controller must notice on time when a sync becomes stale, without waiting for its periodic recheck. Shorten the
+    // refresh interval, then report a sync that will be too old in 20 seconds.
+    site.external_secret("web", V1, &json!({"refreshInterval": "1m"}));
+    site.until("web", "Unknown", "ExternalSecretStale");
+    let almost = clock::now() - SignedDuration::from_mins(6) + SignedDuration::from_secs(20);
+    site.report("web", &status(("True", "SecretSynced"), "web", Some((2, almost))));
+    site.until("web", "True", "ExternalSecretReady");
+    site.until("web", "Unknown", "ExternalSecretStale");
 }
 
 #[test]

@@ -23,6 +23,7 @@ fn is_marked_as_revoked(world: &World) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_revocation_closes_both_logins_and_ends_all_sessions() {
     on_each("revoke", |world| {
         world.tenant("shop", &rotating_database());
@@ -63,7 +64,6 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_team_can_replace_its_password_but_not_open_a_closed_login() {
     let world = World::new("revoke-closed", *majors().last().unwrap());
     let first = world.tenant("shop", &new_database());

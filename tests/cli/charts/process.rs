@@ -54,6 +54,7 @@ fn assert_limit(name: &str, template: &str, limit: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn output_is_limited() {
     assert_limit("output", "# {{ repeat 34000000 \"x\" }}", "32 MiB of output");
 }

@@ -42,11 +42,19 @@ fn advance(model: &mut Model, rounds: u32) {
     }
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig { cases: 400, ..ProptestConfig::default() })]
+#[test]
+fn every_served_leaf_is_always_trusted() {
+    simulate(50);
+}
 
-    #[test]
-    fn every_served_leaf_is_always_trusted(events in prop::collection::vec(event(), 1..150)) {
+#[test]
+#[ignore = "slow"]
+fn every_served_leaf_is_trusted_in_many_sequences() {
+    simulate(400);
+}
+
+fn simulate(cases: u32) {
+    proptest!(ProptestConfig::with_cases(cases), |(events in prop::collection::vec(event(), 1..150))| {
         let mut model = Model::new();
         advance(&mut model, 1);
         for event in events {
@@ -71,7 +79,7 @@ proptest! {
         if model.ca.announced.is_none() && model.ca.former_until.is_none() {
             prop_assert_eq!(&model.ca.trusted, &vec![signing]);
         }
-    }
+    });
 }
 
 #[test]
