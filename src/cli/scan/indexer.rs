@@ -122,8 +122,9 @@ impl Indexer {
         if is_secret {
             self.add_secret(&object, &reference);
         }
-        let is_encrypted = is_secret && secret::encrypted_keys(&object).is_some();
-        self.index(&object, &reference, Some(Deployment { is_encrypted, ..deployment }));
+        let stays_encrypted =
+            is_secret && deployment.handling.lacks_decryption && secret::encrypted_keys(&object).is_some();
+        self.index(&object, &reference, Some(Deployment { stays_encrypted, ..deployment }));
     }
 
     /// Adds an object of a chart that nothing deploys. The values of its Secrets are meant to be replaced, so they may be

@@ -39,8 +39,8 @@ pub(crate) struct Deployment<'a> {
     /// The kind and name of the object that applies the manifest. Empty if none is known.
     pub(crate) by: &'a str,
     pub(crate) handling: Handling,
-    /// Whether the manifest is a Secret that SOPS encrypted.
-    pub(crate) is_encrypted: bool,
+    /// Whether the object is a Secret that SOPS encrypted, and that is applied without decryption.
+    pub(crate) stays_encrypted: bool,
     pub(crate) substitution: Option<&'a Substitution>,
 }
 

@@ -152,15 +152,15 @@ fn word<'a>(parent: Option<&'a Value>, name: &str) -> Option<&'a str> {
 
 /// The string at a JSON pointer; `None` if it is missing or empty.
 fn word_at<'a>(value: &'a Value, pointer: &str) -> Option<&'a str> {
-    value.pointer(pointer)?.as_str().filter(|text| !text.is_empty())
+    pointer::value_at(value, pointer)?.as_str().filter(|text| !text.is_empty())
 }
 
 /// The items of the list at a JSON pointer.
 fn items_at<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
-    value.pointer(pointer).and_then(Value::as_array).into_iter().flatten()
+    pointer::value_at(value, pointer).and_then(Value::as_array).into_iter().flatten()
 }
 
 /// The keys of the map at a JSON pointer.
 fn keys_at<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a String> + use<'a> {
-    value.pointer(pointer).and_then(Value::as_object).into_iter().flat_map(serde_json::Map::keys)
+    pointer::value_at(value, pointer).and_then(Value::as_object).into_iter().flat_map(serde_json::Map::keys)
 }

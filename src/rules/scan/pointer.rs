@@ -10,6 +10,17 @@ pub(crate) fn steps(pointer: &str) -> Option<impl Iterator<Item = String>> {
     Some(pointer.strip_prefix('/')?.split('/').map(|step| step.replace("~1", "/").replace("~0", "~")))
 }
 
+/// Like [`Value::pointer`], which allocates twice for each step. A scan looks up dozens of fields in every object.
+pub(super) fn value_at<'a>(value: &'a Value, pointer: &str) -> Option<&'a Value> {
+    if !pointer.starts_with('/') || pointer.contains('~') {
+        return value.pointer(pointer);
+    }
+    pointer.split('/').skip(1).try_fold(value, |parent, step| match parent {
+        Value::Array(items) => items.get(step.parse::<usize>().ok()?),
+        _ => parent.get(step),
+    })
+}
+
 /// Escapes a field name as one segment of a JSON pointer, including the leading `/`.
 pub(super) fn step(name: &str) -> String {
     format!("/{}", name.replace('~', "~0").replace('/', "~1"))

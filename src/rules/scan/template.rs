@@ -5,10 +5,15 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::pointer::value_at;
 use super::{items_at, keys_at, word_at};
 use crate::rules::facts::produced_keys;
 
 const TEMPLATE: &str = "/spec/target/template/data";
+
+pub(super) fn has_template(external_secret: &Value) -> bool {
+    value_at(external_secret, "/spec/target/template").is_some()
+}
 
 /// The `secretKey` of each entry in the ExternalSecret's `spec.data`.
 pub(super) fn fetched(external_secret: &Value) -> BTreeSet<&str> {
@@ -31,7 +36,7 @@ pub(super) fn unknown_fields(external_secret: &Value) -> Vec<(&str, &str)> {
     let fetched = fetched(external_secret);
     let mut unknown = Vec::new();
     for key in keys_at(external_secret, TEMPLATE) {
-        let text = external_secret.pointer(TEMPLATE).and_then(|data| data.get(key)?.as_str());
+        let text = value_at(external_secret, TEMPLATE).and_then(|data| data.get(key)?.as_str());
         let fields = fields(text.unwrap_or_default());
         unknown.extend(fields.difference(&fetched).map(|field| (key.as_str(), *field)));
     }
@@ -41,7 +46,7 @@ pub(super) fn unknown_fields(external_secret: &Value) -> Vec<(&str, &str)> {
 /// Finds the fields with a hyphen, as in `{{ .api-key }}`, which Go cannot parse. Returns (template key, field) pairs.
 pub(super) fn hyphenated_fields(external_secret: &Value) -> Vec<(&str, &str)> {
     let mut found = Vec::new();
-    for (key, text) in external_secret.pointer(TEMPLATE).and_then(Value::as_object).into_iter().flatten() {
+    for (key, text) in value_at(external_secret, TEMPLATE).and_then(Value::as_object).into_iter().flatten() {
         let (mut fields, mut rest) = (BTreeSet::new(), text.as_str().unwrap_or_default());
         while let Some((_, action)) = rest.split_once("{{") {
             rest = read_action(action, &mut fields);

@@ -103,7 +103,6 @@ impl<'p, 'a> Composer<'p, 'a> {
             anchors: HashMap::new(),
             alias_weight: 0,
             repeated: Vec::new(),
-
             texts,
         }
     }

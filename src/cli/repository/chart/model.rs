@@ -1,5 +1,6 @@
 //! A chart as it lies in the repository: its files, its default values and its dependencies.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -24,6 +25,15 @@ pub struct Chart {
     pub size: usize,
     /// Why Helm cannot load the chart.
     pub problem: Option<Problem>,
+    /// Set at the first render, for all releases of the chart.
+    pub cluster_queries: OnceCell<ClusterQueries>,
+}
+
+/// What the templates of a chart and its subcharts may ask the cluster.
+#[derive(Clone, Copy)]
+pub struct ClusterQueries {
+    pub api_versions: bool,
+    pub lookup: bool,
 }
 
 #[derive(Clone)]

@@ -51,8 +51,7 @@ pub(super) fn substituted(manifest: &Manifest<'_>) -> Vec<Finding> {
 }
 
 pub(super) fn not_decrypted(&Manifest { reference, deployment, .. }: &Manifest<'_>) -> Vec<Finding> {
-    let Some(Deployment { by, .. }) = deployment.filter(|it| it.is_encrypted && it.handling.lacks_decryption)
-    else {
+    let Some(Deployment { by, .. }) = deployment.filter(|it| it.stays_encrypted) else {
         return Vec::new();
     };
     let summary = format!("{reference} is encrypted by SOPS, but {by} applies it without decryption");

@@ -96,7 +96,9 @@ pub(super) fn lists(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<F
         return Vec::new();
     }
     let mut findings = Vec::new();
-    for (level, pointer, parent) in pod_parts(object, &reference.kind) {
+    let path = WorkloadFacts::pod_spec_path(&reference.kind);
+    for (container, parent) in pod_parts(path.iter().try_fold(object, Value::get)) {
+        let level = if container.is_some() { Level::Container } else { Level::Pod };
         for syntax in SYNTAXES.into_iter().chain([PULL_SECRETS]) {
             let list = syntax.list;
             let Some(value) = parent.get(list) else { continue };
@@ -111,34 +113,27 @@ pub(super) fn lists(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<F
                 _ if value.is_object() => (Severity::Error, "must be a list", "begin each item with a dash"),
                 _ => continue,
             };
+            let below = container.map(|(group, index)| format!("/{group}/{index}")).unwrap_or_default();
+            let field = format!("/{}{below}/{list}", path.join("/"));
             let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
             let names: BTreeSet<_> = items.iter().filter_map(|item| syntax.name_in(item)?.as_str()).collect();
             for name in names.into_iter().filter(|name| !name.is_empty()) {
                 let secret = SecretName::new(&reference.namespace, name);
                 let summary = format!("{reference} refers to {secret} in {list}, which {flaw}");
                 let finding = Finding::error(ScanReason::InvalidReference, reference, summary, remedy);
-                findings.push(
-                    finding.with_severity(severity).about(&secret, None).at(&format!("{pointer}/{list}")),
-                );
+                findings.push(finding.with_severity(severity).about(&secret, None).at(&field));
             }
         }
     }
     findings
 }
 
-/// The pod spec and its containers, each with its JSON pointer.
-fn pod_parts<'a>(object: &'a Value, kind: &str) -> Vec<(Level, String, &'a Value)> {
-    let path = WorkloadFacts::pod_spec_path(kind);
-    let Some(spec) = path.iter().try_fold(object, Value::get) else { return Vec::new() };
-    let pointer = format!("/{}", path.join("/"));
-    let mut parts = Vec::new();
-    for group in ["initContainers", "containers"] {
-        for container in raw::items(Some(spec), group) {
-            parts.push((Level::Container, format!("{pointer}/{group}/{}", container.index), container.value));
-        }
-    }
-    parts.push((Level::Pod, pointer, spec));
-    parts
+/// The containers, each with its list and index, and then the pod spec itself.
+fn pod_parts(spec: Option<&Value>) -> impl Iterator<Item = (Option<(&'static str, usize)>, &Value)> {
+    let containers = ["initContainers", "containers"].into_iter().flat_map(move |group| {
+        raw::items(spec, group).map(move |container| (Some((group, container.index)), container.value))
+    });
+    containers.chain(spec.map(|spec| (None, spec)))
 }
 
 /// Reports the variables that have both a value and a reference.

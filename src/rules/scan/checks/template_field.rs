@@ -8,7 +8,7 @@ use crate::rules::suggestion::nearest;
 
 pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
     let &Manifest { object, reference, facts, .. } = manifest;
-    if !reference.is_external_secret() {
+    if !reference.is_external_secret() || !template::has_template(object) {
         return Vec::new();
     }
     let Some(secret) = manifest.secret() else { return Vec::new() };

@@ -71,6 +71,7 @@ impl Definitions {
     /// Records the keys that the template of an ExternalSecret omits. Does nothing for other objects.
     pub(super) fn add_template(&mut self, object: &Value, reference: &ObjectRef, makers: &Makers) {
         if reference.is_external_secret()
+            && template::has_template(object)
             && let Some(maker) = makers.of_object(reference).first()
         {
             let replaced = template::replaced_keys(object, &maker.secret);

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use crate::rules::scan::handling::Installer;
 use crate::rules::scan::makers::Maker;
+use crate::rules::scan::pointer::value_at;
 use crate::rules::scan::{ObjectRef, SecretName, word};
 
 const HELM_HOOK: &str = "helm.sh/hook";
@@ -103,6 +104,27 @@ pub struct Schedule {
     pub runs_after_deletion: bool,
 }
 
+impl Schedule {
+    /// `None` for the default schedule, which most objects have.
+    fn of_object(object: &Value) -> Option<Self> {
+        let is_idle = value_at(object, "/spec/replicas").is_some_and(|it| it == 0)
+            || value_at(object, "/spec/suspend").is_some_and(|it| it == true);
+        let Some(annotations) = value_at(object, "/metadata/annotations") else {
+            return is_idle.then(|| Self { is_idle, ..Self::default() });
+        };
+        let schedule = Self {
+            helm: Timing::under_helm(annotations),
+            argo: Timing::under_argo(annotations),
+            has_argo_annotation: [ARGO_HOOK, ARGO_WAVE].iter().any(|name| annotations.get(name).is_some()),
+            is_idle,
+            runs_after_deletion: list(annotations, HELM_HOOK)
+                .chain(list(annotations, ARGO_HOOK))
+                .any(|event| matches!(event, "post-delete" | "PostDelete")),
+        };
+        (schedule != Self::default()).then_some(schedule)
+    }
+}
+
 /// The order in which the objects are applied.
 #[derive(Debug, Default)]
 pub struct Order {
@@ -127,22 +149,10 @@ impl Order {
         if installer == Installer::Unordered {
             return;
         }
-        let annotations = object.pointer("/metadata/annotations").unwrap_or(&Value::Null);
-        let spec = |field| object.get("spec").and_then(|spec| spec.get(field));
-        let schedule = Schedule {
-            helm: Timing::under_helm(annotations),
-            argo: Timing::under_argo(annotations),
-            has_argo_annotation: [ARGO_HOOK, ARGO_WAVE].iter().any(|name| annotations.get(name).is_some()),
-            runs_after_deletion: list(annotations, HELM_HOOK)
-                .chain(list(annotations, ARGO_HOOK))
-                .any(|event| matches!(event, "post-delete" | "PostDelete")),
-            is_idle: spec("replicas").is_some_and(|it| it == 0)
-                || spec("suspend").is_some_and(|it| it == true),
-        };
-        if schedule != Schedule::default() {
+        if let Some(schedule) = Schedule::of_object(object) {
             self.schedules.insert(reference.id, schedule);
         }
-        let label = |name| word(object.pointer("/metadata/labels"), name);
+        let label = |name| word(value_at(object, "/metadata/labels"), name);
         if installer == Installer::Unknown
             && let Some(release) = label("app.kubernetes.io/instance").or_else(|| label("release"))
         {

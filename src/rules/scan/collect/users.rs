@@ -13,6 +13,7 @@ use super::user::{Owners, is_finished};
 use crate::rules::facts::PodTemplate;
 use crate::rules::injection;
 use crate::rules::scan::makers::has_row;
+use crate::rules::scan::pointer::value_at;
 use crate::rules::scan::references::{Confidence, Mentions};
 use crate::rules::scan::unknown::is_unknown;
 use crate::rules::scan::{Identity, ObjectRef, SecretName, Use, User};
@@ -166,6 +167,7 @@ impl Facts {
         let workload =
             if self.settings.contracts_at.is_some() { user.workload.clone() } else { user.workload.take() };
         let pod = workload.filter(|_| !user.uses.is_empty()).map(|workload| workload.pod);
+        user.uses.shrink_to_fit();
         self.users.by_identity.insert(identity, user);
         Collected { is_relevant: true, pod, injection_errors, invalid }
     }
@@ -195,7 +197,7 @@ impl Facts {
 /// not replace each other.
 pub(crate) fn user_identity(object: &Value, reference: &ObjectRef) -> Identity {
     let mut identity = reference.identity();
-    if object.pointer("/metadata/name").is_none() {
+    if value_at(object, "/metadata/name").is_none() {
         identity[3] = format!("{}#{}", reference.name, reference.id);
     }
     identity

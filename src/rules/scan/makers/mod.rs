@@ -99,6 +99,7 @@ impl Maker {
                 maker.namespace = written.map(str::to_owned);
             }
         }
+        makers.shrink_to_fit();
         makers
     }
 
@@ -170,8 +171,9 @@ pub(super) fn of_embedded(object: &Value, reference: &ObjectRef) -> impl Iterato
 pub struct Makers {
     definitions: BTreeMap<Identity, Vec<Maker>>,
     /// The objects that create each Secret, by the Secret's namespace and name (see `Maker::slot`). Entries can be stale,
-    /// because they are not removed when an object is redefined.
-    slots: HashMap<SecretName, BTreeSet<Identity>>,
+    /// because they are not removed when an object is redefined. Most Secrets have one maker, so a sorted list is much
+    /// smaller than a set.
+    slots: HashMap<SecretName, Vec<Identity>>,
     /// The keys of `slots`, grouped by Secret name, for finding a Secret in any namespace.
     by_name: HashMap<String, BTreeSet<SecretName>>,
 }
@@ -183,7 +185,10 @@ impl Makers {
         for maker in &makers {
             let slot = maker.slot();
             self.by_name.entry(slot.name.clone()).or_default().insert(slot.clone());
-            self.slots.entry(slot).or_default().insert(identity.clone());
+            let objects = self.slots.entry(slot).or_insert_with(|| Vec::with_capacity(1));
+            if let Err(index) = objects.binary_search(&identity) {
+                objects.insert(index, identity.clone());
+            }
         }
         let earlier = if makers.is_empty() {
             self.definitions.remove(&identity)

@@ -2,6 +2,7 @@
 
 use super::syntax::literal;
 use crate::cli::input::yaml::Node;
+use crate::cli::repository::chart::model::ClusterQueries;
 use crate::cli::repository::chart::release::Release;
 
 /// What a render had to do without.
@@ -45,13 +46,12 @@ pub struct Inputs<'a> {
 }
 
 impl Inputs<'_> {
-    /// Whether any of `templates` can read a guess. This spares most charts the analysis.
-    pub(super) fn may_matter_to<'t>(&self, mut templates: impl Iterator<Item = &'t str>) -> bool {
-        !self.absent.is_empty()
+    /// Whether a chart with these `queries` can read a guess. This spares most charts the analysis.
+    pub(super) fn may_matter_to(&self, queries: ClusterQueries) -> bool {
+        queries.api_versions
+            || queries.lookup && self.release.can_look_up
+            || !self.absent.is_empty()
             || self.has_placeholder(self.values)
-            || templates.any(|text| {
-                text.contains("APIVersions") || self.release.can_look_up && text.contains("lookup")
-            })
     }
 
     /// The guess that the first of `words` reads. `scope` is the path of the values of the template's chart.

@@ -15,13 +15,14 @@ mod flow;
 mod inputs;
 pub mod syntax;
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, HashMap};
 
 use self::fields::Fields;
 use self::flow::{IN_VALUES, Tracer};
 pub use self::inputs::{Guess, Inputs};
 use self::syntax::Token;
-use super::model::Chart;
+use super::model::{Chart, ClusterQueries};
 use super::state::GuessedReferences;
 use crate::cli::helm::Cause;
 use crate::cli::input::yaml::Node;
@@ -70,8 +71,8 @@ pub fn mark_unknown(
     inputs: &Inputs<'_>,
     objects: &mut BTreeMap<String, Vec<Node>>,
 ) -> Vec<Problem> {
-    let sources = Sources::read(loader, chart, inputs.values);
-    if !inputs.may_matter_to(sources.0.values().map(String::as_str)) {
+    let sources = LazyCell::new(|| Sources::read(loader, chart, inputs.values));
+    if !inputs.may_matter_to(*chart.cluster_queries.get_or_init(|| sources.cluster_queries())) {
         return Vec::new();
     }
     let templates = sources.parse();
@@ -126,6 +127,12 @@ impl<'a> Sources<'a> {
             files.map(|(_, file)| (file.as_str(), loader.text(file).unwrap_or_default())).collect();
         add_templates_in(values, texts.entry(IN_VALUES).or_default());
         Self(texts)
+    }
+
+    fn cluster_queries(&self) -> ClusterQueries {
+        let mentions =
+            |word: &str| self.0.iter().any(|(file, text)| *file != IN_VALUES && text.contains(word));
+        ClusterQueries { api_versions: mentions("APIVersions"), lookup: mentions("lookup") }
     }
 
     fn parse(&self) -> HashMap<&str, Vec<Token<'_>>> {

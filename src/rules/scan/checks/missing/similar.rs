@@ -45,8 +45,11 @@ pub(super) fn candidates<'a>(
     rows: &'a [Row<'_>],
     missing: &[&'a Row<'_>],
 ) -> Candidates<'a> {
-    let used: BTreeMap<&SecretName, &Row<'_>> = rows.iter().map(|row| (row.secret, row)).collect();
     let mut candidates = Candidates::for_secrets(missing.iter().map(|row| row.secret));
+    if missing.is_empty() {
+        return candidates;
+    }
+    let used: BTreeMap<&SecretName, &Row<'_>> = rows.iter().map(|row| (row.secret, row)).collect();
     let is_reserved = |secret: &SecretName| {
         facts.cluster.reserved.contains(secret)
             || facts.cluster.reserved.contains(&SecretName::new(SecretName::ANY_NAMESPACE, &secret.name))
