@@ -59,6 +59,20 @@ fn an_invalid_name_or_key_is_located_and_never_printed() {
 }
 
 #[test]
+fn each_reference_with_an_invalid_key_has_its_own_secret_and_severity() {
+    let variable = |name: &str, optional: bool| json!({"name": name, "valueFrom": {"secretKeyRef": {"name": name, "key": "shop/pin", "optional": optional}}});
+    let container = json!({"name": "app", "env": [variable("mail", false), variable("db", true)]});
+    let workload = web(json!({"containers": [container], "tolerations": [{"key": "shop/pin"}]}));
+    let report = scan(&["-o", "json"], &[workload]).json();
+    let findings = report["findings"].as_array().unwrap();
+    assert_eq!(findings.len(), 2, "{report}");
+    for (finding, (severity, name)) in findings.iter().zip([("error", "mail"), ("warning", "db")]) {
+        assert_eq!(finding["severity"], severity, "{report}");
+        assert!(finding["message"].as_str().unwrap().contains(name), "{report}");
+    }
+}
+
+#[test]
 fn a_reference_in_a_field_that_pods_do_not_have_is_an_error() {
     let reference = json!({"name": "mail", "key": "TOKEN"});
     for workload in [
@@ -131,6 +145,13 @@ fn a_misplaced_or_empty_reference_is_not_fine() {
         (with_container(json!({"volumes": [{"name": "v", "secret": {"secretName": "mail"}}]})), warning),
         (with_container(json!({"envFrom": source})), error),
         (with_container(json!({"envFrom": {}, "imagePullSecrets": []})), ""),
+        (with_container(json!({"envFrom": [{"secretRef": "mail"}]})), error),
+        (mounting(json!({"name": "v", "secret": "mail"}), json!({})), error),
+        (web(json!({"containers": [], "imagePullSecrets": ["${PULL_SECRETS}"]})), ""),
+        (
+            with_container(json!({"env": [{"name": "A", "value": "a", "secret": false, "secretName": ""}]})),
+            "",
+        ),
         (with_value("CANARY"), error),
         (with_value(""), ""),
         (web(taking("", &["TOKEN"])), warning),
@@ -140,6 +161,7 @@ fn a_misplaced_or_empty_reference_is_not_fine() {
         assert_eq!(found(&[], &[mail(), workload.clone()]), expected, "{workload}");
     }
     assert_eq!(found(&[], &[with_container(json!({"imagePullSecrets": [{"name": "pull"}]}))]), warning);
+    assert_eq!(found(&[], &[web(json!({"containers": [], "imagePullSecrets": ["pull"]}))]), error);
 }
 
 #[test]

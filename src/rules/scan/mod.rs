@@ -12,6 +12,8 @@
 //!    an earlier revision. None of them makes a finding.
 //! 2. **Check.** Each module in `checks` reads the facts and reports one kind of mistake. No check sees another's findings.
 //! 3. **Grade.** `grade` alone drops a finding or changes its severity, for unknowns, `--base`, `--complete` and `ignore`.
+//!
+//! Malformed manifests, such as a Secret with invalid base64, are errors of the input. The caller reports and grades those.
 
 pub(crate) mod base;
 mod checks;

@@ -88,6 +88,19 @@ fn a_temporary_copy_serves_the_hook_and_does_not_replace_the_secret() {
 }
 
 #[test]
+fn a_temporary_copy_without_the_key_does_not_serve_the_hook() {
+    let repository = Repository::new("hook-copy-key");
+    let objects = [
+        workload("Job/z", PRE, "name: db, key: pin"),
+        secret("db", TEMPORARY, "admin"),
+        secret("db", "", "pin"),
+    ];
+    let report =
+        repository.file("all.yaml", &objects.concat()).run(&["scan", "all.yaml", "-o", "json"]).json();
+    assert_eq!(report["findings"][0]["reason"], LATE, "{report}");
+}
+
+#[test]
 fn the_order_matters_only_for_a_required_secret_of_the_same_application() {
     let repository = Repository::new("order-scope");
     let job = |more: &str| workload("Job/z", PRE, &format!("name: db, key: pin{more}"));

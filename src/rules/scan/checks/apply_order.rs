@@ -4,6 +4,7 @@ use super::Scope;
 use crate::api::Kind;
 use crate::rules::scan::collect::order::{Phase, Timing};
 use crate::rules::scan::makers::{Maker, Role};
+use crate::rules::scan::unknown::may_be;
 use crate::rules::scan::{Finding, ObjectRef, Row, ScanReason, Use, Way};
 
 /// The kinds for whose Pods Argo CD waits before it starts the next wave.
@@ -25,15 +26,15 @@ fn check_secret(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
     }
     let mut makers = facts.own_makers(row.secret);
     let first = *makers.iter().find(|maker| maker.role != Role::Merges)?;
-    makers.extend(facts.order.temporary_copies(row.secret));
     makers.extend(&row.ineffective);
-    makers.retain(|maker| maker.role != Role::Merges);
     let blocks_pod =
         |used: &&Use| !used.optional && matches!(used.way, Way::Variable | Way::Volume | Way::SubPath);
     let mut users = row.users.iter().filter(|(_, uses)| uses.iter().any(blocks_pod));
-    let finding = users.find_map(|(user, _)| {
+    let finding = users.find_map(|(user, uses)| {
+        let copies = facts.order.temporary_copies(row.secret).iter().filter(|copy| may_serve(copy, uses));
+        let creators = makers.iter().copied().chain(copies).filter(|maker| maker.role != Role::Merges);
         let pairs: Vec<_> =
-            makers.iter().map(|maker| Pair::new(scope, &user.object, maker)).collect::<Option<_>>()?;
+            creators.map(|maker| Pair::new(scope, &user.object, maker)).collect::<Option<_>>()?;
         if pairs.iter().all(Pair::is_too_late) {
             Some(pairs.first()?.too_late(row))
         } else if pairs.iter().all(Pair::is_deleted) {
@@ -46,6 +47,14 @@ fn check_secret(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
     let is_made_by_other_root = others
         .any(|other| !other.facts().own_makers(row.secret).is_empty() && scope.root.borrows_from(other));
     (!is_made_by_other_root).then(|| finding.about(row.secret, None).related_to(Some(&first.object)))
+}
+
+/// Whether a hook's copy of a Secret may have all the keys without which a Pod does not start.
+fn may_serve(copy: &Maker, uses: &[&Use]) -> bool {
+    let Some(keys) = &copy.keys else { return true };
+    let required =
+        uses.iter().filter(|used| !used.optional && matches!(used.way, Way::Variable | Way::Volume));
+    required.filter_map(|used| used.key.as_ref()).all(|key| keys.iter().any(|made| may_be(made, key)))
 }
 
 /// A workload and a maker of its Secret, which one tool applies together.

@@ -11,7 +11,7 @@ use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
 use crate::rules::scan::collect::invalid::InvalidText;
 use crate::rules::scan::collect::syntax::{ENV, Level, PULL_SECRETS, SYNTAXES, Syntax, has_standard_pod};
-use crate::rules::scan::pointer::find_in_pod;
+use crate::rules::scan::pointer::{find_in_pod, step};
 use crate::rules::scan::unknown::is_unknown;
 use crate::rules::scan::{Finding, ScanReason, SecretName, word, word_at};
 
@@ -84,10 +84,47 @@ fn wrong_field<'a>(
         let has_own_name = depth == 0 && list != "envFrom";
         let is_name_misplaced = !has_own_name && (depth + 1 == path.len() || parent.get(right).is_some());
         let mut candidates = FIELDS.into_iter().chain(is_name_misplaced.then_some("name"));
-        let (wrong, value) = candidates.find_map(|field| Some((field, raw::field(Some(parent), field)?)))?;
+        let (wrong, value) = candidates
+            .find_map(|field| Some((field, parent.get(field).filter(|it| may_name_secret(it))?)))?;
         return Some((path.iter().copied().take(depth).chain([wrong]).collect(), value));
     }
     None
+}
+
+/// Charts pass on settings of their own, such as `secret: false` or `secretName: ""`, which refer to nothing.
+fn may_name_secret(value: &Value) -> bool {
+    match value {
+        Value::String(text) => !text.is_empty(),
+        Value::Object(fields) => fields.values().any(may_name_secret),
+        Value::Array(items) => items.iter().any(may_name_secret),
+        _ => false,
+    }
+}
+
+/// Reports a name in place of the map that should hold it, as in `secretRef: mail`.
+pub(super) fn bare_names(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<Finding> {
+    if !has_standard_pod(reference) {
+        return Vec::new();
+    }
+    let mut findings = Vec::new();
+    for Syntax { list, path, .. } in SYNTAXES.into_iter().chain([PULL_SECRETS]) {
+        let Some((_, to_map)) = path.split_last() else { continue };
+        let items = find_in_pod(object, &reference.kind, list, |item| {
+            // A placeholder may become a map.
+            to_map.iter().try_fold(item, Value::get)?.as_str().filter(|text| dns_subdomain(text).is_empty())
+        });
+        for (mut field, name) in items {
+            field.extend(to_map.iter().copied().map(step));
+            let summary =
+                format!("{reference} refers to a Secret in {list} with a string, where a Pod needs a map");
+            let remedy = format!("write the Secret's name in {list}[].{}", path.join("."));
+            // The text in `secret: …` could be a password.
+            let secret = (to_map != ["secret"]).then(|| SecretName::new(&reference.namespace, name));
+            let finding = Finding::error(ScanReason::InvalidReference, reference, summary, &remedy);
+            findings.push(Finding { secret, ..finding.at(&field) });
+        }
+    }
+    findings
 }
 
 /// Reports the references in a list that is at the wrong level of a Pod, or that is written as a map.

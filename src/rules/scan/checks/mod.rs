@@ -60,6 +60,7 @@ const CHECKS: &[Check] = &[
     Check::Object(file_not_readable::check),
     Check::Object(invalid_reference::names_and_keys),
     Check::Object(invalid_reference::fields),
+    Check::Object(invalid_reference::bare_names),
     Check::Object(invalid_reference::lists),
     Check::Object(invalid_reference::beside_value),
     Check::Root(invalid_reference::empty_names, &[Premise::RootIsKnown]),

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use crate::api::raw;
 use crate::format::{dns_subdomain, secret_key};
 use crate::rules::scan::makers::Maker;
 use crate::rules::scan::pointer::find_strings;
-use crate::rules::scan::{SecretName, Use, Way};
+use crate::rules::scan::{SecretName, Use, Way, word};
 
 /// The marks with which common tools enclose a placeholder.
 const DELIMITERS: [(&str, &str); 8] =
@@ -35,21 +36,28 @@ pub(super) fn extract(object: &Value, references: &mut Vec<Use>) -> BTreeSet<Inv
     }
     let has_invalid_key =
         |used: &mut Use| used.way != Way::SubPath && used.key.as_deref().is_some_and(is_invalid_key);
-    let by_key: BTreeMap<_, _> = references
+    let by_name_and_key: BTreeMap<_, _> = references
         .extract_if(.., has_invalid_key)
-        .filter_map(|mut used| Some((used.key.take()?, used)))
+        .filter_map(|mut used| Some(((used.secret.name.clone(), used.key.take()?), used)))
         .collect();
-    if !by_key.is_empty() {
-        for (field, key) in find_strings(object, &|text| by_key.contains_key(text)) {
-            let Some(used) = by_key.get(key).filter(|_| field.ends_with("/key")) else { continue };
-            invalid.insert(InvalidText {
-                field,
-                secret: Some(used.secret.clone()),
-                is_optional: used.optional,
-            });
-        }
+    if by_name_and_key.is_empty() {
+        return invalid;
+    }
+    for (field, key) in find_strings(object, &is_invalid_key) {
+        let source = source_of_key(object, &field);
+        let Some(name) = word(source, "secretName").or_else(|| word(source, "name")) else { continue };
+        let Some(used) = by_name_and_key.get(&(name.to_owned(), key.to_owned())) else { continue };
+        let is_optional = raw::flag(source, "optional") == Some(true);
+        invalid.insert(InvalidText { field, secret: Some(used.secret.clone()), is_optional });
     }
     invalid
+}
+
+/// If `field` is the key in a `secretKeyRef` or in an item of a volume, returns the map that names its Secret.
+fn source_of_key<'a>(object: &'a Value, field: &str) -> Option<&'a Value> {
+    let parent = field.strip_suffix("/key")?;
+    let source = parent.rsplit_once("/items/").map_or(parent, |(source, _)| source);
+    object.pointer(source).filter(|_| source.ends_with("/secretKeyRef") || source.ends_with("/secret"))
 }
 
 /// Removes the invalid keys from the Secrets of `makers`, so that no list of keys shows them.
@@ -71,12 +79,16 @@ pub(crate) fn is_invalid_key(key: &str) -> bool {
 fn may_be_placeholder(text: &str) -> bool {
     let encloses =
         |(start, end): &(&str, &str)| text.split_once(start).is_some_and(|(_, rest)| rest.contains(end));
-    let is_variable = |word: &str| {
-        word.starts_with('$') || word.len() > 1 && word.bytes().all(|it| it.is_ascii_uppercase())
+    // Scripts put any marks around a word in capitals, or none.
+    let is_in_capitals = |part: &str| {
+        part.bytes().filter(u8::is_ascii_uppercase).count() > 1
+            && !part.bytes().any(|it| it.is_ascii_lowercase())
     };
+    let has_variable = text.split(['-', '.', '_']).any(|part| part.starts_with('$'))
+        || text.split(|letter: char| !letter.is_ascii_alphanumeric()).any(is_in_capitals);
     // A chart renders `-db` from `{{ .Values.name }}-db` until its user sets that value.
     let lacks_a_part = text.starts_with(['-', '.']) || text.ends_with(['-', '.']);
-    DELIMITERS.iter().any(encloses) || text.split(['-', '.', '_']).any(is_variable) || lacks_a_part
+    DELIMITERS.iter().any(encloses) || has_variable || lacks_a_part
 }
 
 #[cfg(test)]
@@ -92,6 +104,9 @@ mod tests {
             "{{ .name }}",
             "<name>",
             "db-ENV",
+            "db-ENV2",
+            "db$SUFFIX",
+            "db-#ENV#",
             "__name__",
             "%name%",
             "((name))",
