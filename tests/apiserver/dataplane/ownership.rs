@@ -1,15 +1,19 @@
 //! After a restore, the names on the server may be another team's, and the markers may have a former UID. Covenant must
 //! change only what is proven to be the Database's own, and following its advice must be safe.
 
+use std::sync::Arc;
+
 use covenant::api::names::CONFIRMED_INSTANCE_ANNOTATION;
 use serde_json::{Value, json};
 
-use super::accidents::{back_up, restore, restore_status, tenant_with_row, world};
+use super::accidents::{CREDENTIALS, back_up, restore, restore_status, tenant_with_row, world};
 use super::drops::until_event;
 use super::restores::{delete_with_secret, hand_back, lose_cluster};
 use super::team::rotating_database;
 use super::world::{World, majors, new_database};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
+use crate::fault::Fault;
+use crate::support::eventually;
 
 /// Everything about the server's roles and databases that Covenant could change.
 fn catalog(world: &World) -> String {
@@ -18,6 +22,19 @@ fn catalog(world: &World) -> String {
         "postgres",
         &format!("{roles}; SELECT oid, datname, datdba, datallowconn, datacl FROM pg_database ORDER BY 1"),
     )
+}
+
+fn owner_has_login(world: &World) -> bool {
+    world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'") == "t"
+}
+
+/// Rotates `shop` to its twin, and returns its Secret. The last step, which gives the retired owner LOGIN again, may follow
+/// the Tenant's report.
+fn switch_to_twin(world: &World, request: &str) -> Value {
+    world.ask(TENANT, "shop", "rotate", request);
+    let secret = world.until_rotated("shop", request);
+    eventually("the retired owner has LOGIN", || owner_has_login(world).then_some(()));
+    secret
 }
 
 fn replace_cluster(world: &World, backup: &[Value], with_status: bool) {
@@ -127,12 +144,15 @@ fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
     let database = world.database_of("shop");
     for (request, accident, remedy) in [
         ("1", "COMMENT ON ROLE _shop IS 'covenant:earlier'", "former-uid=earlier"),
-        ("2", "COMMENT ON ROLE _shop IS 'covenant:apart'; REVOKE shop FROM _shop", "former-uid=apart"),
+        (
+            "2",
+            "COMMENT ON ROLE _shop IS 'covenant:apart'; REVOKE shop FROM _shop GRANTED BY administrator",
+            "former-uid=apart",
+        ),
         ("3", "COMMENT ON ROLE _shop IS NULL", "COMMENT ON ROLE"),
         ("4", "COMMENT ON ROLE _shop IS NULL; COMMENT ON ROLE shop IS NULL", "COMMENT ON ROLE"),
     ] {
-        world.ask(TENANT, "shop", "rotate", request);
-        let leaked = world.until_rotated("shop", request);
+        let leaked = switch_to_twin(&world, request);
         let _session = world.session(&leaked, "shop", "SELECT 1");
         world.sql("postgres", accident);
         world.ask(TENANT, "shop", "revoke", request);
@@ -141,9 +161,7 @@ fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
         world.until_says(TENANT, "shop", "the revocation is not done");
         assert_ne!(lab.get(TENANT, "shop")["status"]["login"]["revoked"], request);
         assert_eq!([world.open_logins(), world.sessions()], ["_shop", "1"], "{accident}");
-        let is_owner_open =
-            world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'") == "t";
-        assert_eq!(is_owner_open, request == "4", "only what is ours is closed, and at once");
+        assert_eq!(owner_has_login(&world), request == "4", "only what is ours is closed, and at once");
 
         if remedy.starts_with("COMMENT") {
             world.follow_sql("postgres", &advice, remedy);
@@ -153,7 +171,34 @@ fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
         lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == request);
         assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"], "{accident}");
         assert!(world.logs_in(&world.secret("shop")));
+        // The next round must not read this round's advice.
+        lab.until_reason(DATABASE, &database, "Bound");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_twin_that_is_marked_during_a_revocation_loses_its_sessions() {
+    let world = Arc::new(world("marked"));
+    let lab = &world.lab;
+    world.tenant("shop", &rotating_database());
+    let _session = world.session(&switch_to_twin(&world, "1"), "shop", "SELECT 1");
+    world.sql("postgres", "COMMENT ON ROLE _shop IS NULL");
+
+    // After it has closed the owner, the controller reads the credential, and then the catalog.
+    let own = uid(&lab.get(DATABASE, &world.database_of("shop")));
+    let weak = Arc::downgrade(&world);
+    let mark = move || {
+        if let Some(world) = weak.upgrade().filter(|world| !owner_has_login(world)) {
+            world.sql("postgres", &format!("COMMENT ON ROLE _shop IS 'covenant:{own}'"));
+        }
+    };
+    lab.rig.on_reads(usize::MAX, Fault::First(Arc::new(mark)), |read| read.target.contains(CREDENTIALS));
+    world.ask(TENANT, "shop", "revoke", "1");
+    lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
+    lab.rig.clear();
+    lab.quiet();
+    assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);
 }
 
 #[test]

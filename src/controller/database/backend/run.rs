@@ -190,7 +190,10 @@ impl<'a> Run<'a> {
 
     async fn find(&self, connection: &mut Connection<'_>, state: &mut RunState) -> Result<(), Stop> {
         let worker = self.worker();
+        let before = worker.ownership(state);
         state.catalog = worker.find(connection).await?;
+        // An administrator may have marked a role since the logins were closed. That role still has its sessions.
+        state.results.has_ended_access &= !worker.ownership(state).has_gained_role_since(&before);
         // An administrator may have locked the team out since the login. No step that relies on it may open a role then.
         let is_twin = state.credential().is_some_and(|stored| stored.username != worker.database.login_role);
         let current = if is_twin { &state.catalog.twin } else { &state.catalog.role };

@@ -117,6 +117,11 @@ impl Ownership {
         self.roles().find(|role| role.name == name)?.ours()
     }
 
+    /// Whether the owner or the twin has become ours.
+    pub(crate) fn has_gained_role_since(&self, before: &Self) -> bool {
+        (self.owner.is_ours() && !before.owner.is_ours()) || (self.twin.is_ours() && !before.twin.is_ours())
+    }
+
     /// Whether one of our roles has LOGIN.
     pub(crate) fn has_open_login(&self) -> bool {
         self.our_roles().any(Role::can_login)
