@@ -3,7 +3,7 @@
 
 use super::access::Access;
 use super::{Change, ChangeKind, Job, PostgresBackend};
-use crate::api::conditions::TenantReason;
+use crate::api::conditions::{InstanceReason, TenantReason};
 use crate::api::postgresql_tenant::effective::delivery_name;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
@@ -23,6 +23,9 @@ use crate::rules::text;
 
 /// The maximum number of edited keys that an Event lists.
 const LISTED_KEYS: usize = 5;
+
+const ENDPOINT_UNTESTED: &str = "The Secret is missing or damaged, and the endpoint of the PostgreSQLInstance is not known to \
+    work. The Secret is written again once the PostgreSQLInstance is Ready.";
 
 impl PostgresBackend {
     /// Writes the verified credential to the Tenant's Secret. See [`Backend::deliver`](super::Backend::deliver).
@@ -59,6 +62,9 @@ impl PostgresBackend {
             Some(access) => access,
             None => match Access::read(&self.client, &self.namespace, instance).await {
                 Ok(access) => access.into(),
+                Err(_) if self.lacks_secret(tenant).await => {
+                    return failed(TenantReason::DeliveryPending, ENDPOINT_UNTESTED.to_owned());
+                }
                 Err(_) => return Ok(None),
             },
         };
@@ -95,7 +101,12 @@ impl PostgresBackend {
             Some(_) => None,
             None => delivery.delivered_endpoint(&self.client).await?,
         };
-        delivery.endpoint = tested.endpoint.as_deref().or(delivered.as_ref()).unwrap_or(endpoint);
+        delivery.endpoint = match tested.endpoint.as_deref().or(delivered.as_ref()) {
+            Some(working) => working,
+            None if tenant.status.binding.is_none() || has_answered(instance) => endpoint,
+            // Once it is in the Secret, a wrong endpoint would count as the working one.
+            None => return Err(DeliveryError::Pending(ENDPOINT_UNTESTED.to_owned())),
+        };
         let has_earlier_endpoint = delivery.endpoint != endpoint;
         let name = delivery_name(&instance.metadata.name, &tenant.metadata.name);
         let external = ExternalSecret { name: &name, delivery: &delivery };
@@ -169,6 +180,12 @@ impl PostgresBackend {
         let is_set = |credential: &Credential| credential.next.as_ref() != Some(&credential.password);
         Ok(stored.filter(|stored| stored.credential.evidence.is_some() && is_set(&stored.credential)))
     }
+}
+
+/// Whether the right server has answered at the Instance's current endpoint.
+fn has_answered(instance: &Instance) -> bool {
+    instance.reason() == Some(InstanceReason::Ready)
+        && instance.status.observed_generation == Some(instance.metadata.generation)
 }
 
 /// Describes a write of the Secret `secret`, which names the database `database`.

@@ -51,6 +51,30 @@ fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
     assert!(world.secret("shop") == edited);
 
     admit(&world, &["host all shop"]);
-    assert!(!message(&world.lab.until_reason(TENANT, "shop", "Ready")).contains(KEPT));
+    world.lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains(KEPT));
+    world.lab.until_reason(TENANT, "shop", "Ready");
     assert_eq!(world.secret("shop")["port"], proxy.port.to_string());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_deleted_secret_does_not_return_with_an_untested_endpoint() {
+    let world = world("deleted-secret");
+    let lab = &world.lab;
+    let first = world.tenant("shop", &new_database());
+    let other = server(*majors().last().unwrap());
+    other.stop().unwrap();
+
+    // A new process knows the working endpoint only from the Secret.
+    world.kill();
+    edit(&world, &json!({"port": other.port}));
+    lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &lab.namespace], None);
+    world.start();
+    lab.until_reason(INSTANCE, "main", "ServerUnreachable");
+    assert!(message(&lab.until_reason(TENANT, "shop", "DeliveryPending")).contains("not known to work"));
+    assert!(world.find_secret("shop").is_none());
+
+    edit(&world, &json!({"port": world.server.port}));
+    lab.until_reason(TENANT, "shop", "Ready");
+    assert!(world.secret("shop") == first);
 }

@@ -109,6 +109,7 @@ fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
     world.tenant("shop", &rotating_database());
     world.ask(TENANT, "shop", "rotate", "1");
     world.until_rotated("shop", "1");
+    let database = world.database_of("shop");
     for (change, reason, part) in [
         ("_shop VALID UNTIL '2020-01-01'", "CredentialRefused", "VALID UNTIL"),
         ("shop VALID UNTIL '2020-01-01'", "Ready", "VALID UNTIL"),
@@ -119,10 +120,14 @@ fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
         check_now(&world);
         let advice = world.until_says(TENANT, "shop", part);
         world.lab.until_reason(TENANT, "shop", reason);
+        world.until_says(DATABASE, &database, part);
         assert!(!advice.contains("kubectl"), "{advice}");
         world.follow_sql("postgres", &advice, part);
         check_now(&world);
-        world.lab.until(TENANT, "shop", "the advice is gone", |tenant| !message(tenant).contains(part));
+        // Only the Database keeps a note until the new process has checked the server.
+        for (kind, name) in [(DATABASE, database.as_str()), (TENANT, "shop")] {
+            world.lab.until(kind, name, "the advice is gone", |object| !message(object).contains(part));
+        }
     }
     world.ask(TENANT, "shop", "revoke", "1");
     world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
