@@ -317,7 +317,7 @@ fn the_parts_of_the_database_controller_use_only_lower_layers() {
 
 #[test]
 fn duties_and_their_actions_read_no_marker() {
-    let folders = ["backend", "binding", "duties", "provision", "rotation"]
+    let folders = ["backend", "binding", "duties", "provision", "rotation", "store"]
         .map(|folder| format!("controller/database/{folder}"));
     let readers = [".comment", "owner_comment", "marked_uid(", "own_twin(", "role_oid"];
     for source in sources().iter().filter(|source| source.is_in(&folders.each_ref().map(String::as_str))) {

@@ -14,7 +14,7 @@ pub use crate::controller::database::rotation::{
 pub use crate::controller::database::server::{
     Catalog as Found, CatalogDatabase as FoundDatabase, CatalogRole as FoundRole, Endpoint, Locale,
     MarkedRole, ServerInfo, drop_name, marked_uid, marker, needs_connection_limit,
-    roles_without_admin_option, server_faults, server_notes, setup_notes, twin_name,
+    roles_without_admin_option, server_faults, setup_notes, twin_name,
 };
 
 /// The state that Covenant has stored about a database outside the PostgreSQL server.

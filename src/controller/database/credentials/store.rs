@@ -11,6 +11,7 @@ use super::{Credential, Entry, OpenBao, import, secret_store, secrets};
 use crate::api::{Kind, raw};
 use crate::cluster::objects;
 use crate::cluster::stored_secret::StoredSecret;
+use crate::controller::database::ownership::is_same_database;
 
 /// Where new passwords are stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -230,7 +231,7 @@ impl CredentialStore {
     pub async fn forget_former(&self, uid: &str, successor: &Credential) -> Result<(), StoreError> {
         let Some(former) = self.read(uid).await? else { return Ok(()) };
         let is_same = former.credential.username == successor.username
-            && former.credential.evidence == successor.evidence;
+            && is_same_database(former.credential.evidence.as_ref(), successor.evidence.as_ref());
         if is_same && import::user_of(&self.client, &former).await?.is_none() {
             self.remove(uid).await?;
         }

@@ -1,9 +1,7 @@
 //! Everything from which ownership is decided.
 
-use std::collections::HashSet;
-
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::server::{Catalog, ServerInfo, marked_uid};
+use crate::controller::database::server::Catalog;
 
 /// What a PostgreSQLDatabase and its own credential say, and what an administrator has asked for.
 #[derive(Clone, Copy, Debug, Default)]
@@ -68,11 +66,6 @@ pub(crate) struct Inquiry {
     pub(crate) uid: String,
     /// Whether to log in with its credential too.
     pub(crate) tries_login: bool,
-}
-
-/// The UIDs in a server's markers. An [`Inquiry`] may ask about any of them, so they can be looked up together.
-pub(crate) fn marked_uids(server: &ServerInfo) -> HashSet<String> {
-    server.roles.iter().filter_map(|role| marked_uid(&role.comment)).map(str::to_owned).collect()
 }
 
 /// The input of [`decide`](super::decide()).

@@ -1,6 +1,6 @@
 //! Decides whose a database and each of its roles are. No I/O and no clock.
 //!
-//! [`decide()`] is the only code that reads ownership from markers and OIDs. The duties and the backend act on its answer,
+//! Only this module interprets markers and OIDs. The duties and the backend act on the answer of [`decide()`],
 //! and `postgres` checks again inside the transaction that takes over or drops. Missing evidence is never a yes.
 //!
 //! A role is *ours* if its marker has the Database's UID, and a database is ours if that role owns it. A restore changes
@@ -20,10 +20,12 @@
 mod decide;
 mod evidence;
 mod messages;
+mod queries;
 #[cfg(test)]
 mod tests;
 mod verdict;
 
 pub(crate) use decide::decide;
-pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor, marked_uids};
+pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor};
+pub(crate) use queries::{belongs_to_any, is_same_database, is_unchanged, marked_uids, markers, orphaned_roles};
 pub(crate) use verdict::{Comparison, Doubt, Entry, Ownership, Role, Verdict};

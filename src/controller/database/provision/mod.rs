@@ -4,6 +4,7 @@ mod drop;
 mod drop_report;
 mod ensure;
 mod import;
+mod instance_notes;
 #[cfg(feature = "controller")]
 pub(super) mod login_advice;
 #[cfg(test)]
@@ -14,6 +15,7 @@ pub(crate) use drop::{drop_conflict, next_drop};
 pub use drop_report::{DropBlocker, DropBlockers, Remains};
 pub use ensure::{Blocker, reassigned};
 pub(crate) use ensure::{Creation, next_creation};
+pub use instance_notes::server_notes;
 pub use import::{import_faults, import_note};
 
 pub use super::compat::provision::*;

@@ -15,7 +15,8 @@ pub use endpoint::Endpoint;
 pub(crate) use names::other_login;
 pub use names::{drop_name, marked_uid, marker, twin_name};
 pub use notes::setup_notes;
-pub use requirements::{server_faults, server_notes};
+pub(crate) use requirements::NEWEST;
+pub use requirements::server_faults;
 pub use settings::{Locale, needs_connection_limit, roles_without_admin_option};
 #[cfg(feature = "controller")]
 pub(crate) use tables::{foreign_relations, foreign_tables_note, twin_tables_note};

@@ -1,16 +1,12 @@
 //! The requirements that a server must meet to host databases.
 
-use std::collections::BTreeSet;
-
-use super::{ServerInfo, marked_uid};
+use super::ServerInfo;
 use crate::api::conditions::InstanceReason;
 use crate::format::sql::identifier;
 
 /// `OLDEST` and `NEWEST` are the range of PostgreSQL major versions that Covenant is tested with.
 const OLDEST: i32 = 14;
-const NEWEST: i32 = 18;
-/// The maximum number of role names to list in a warning.
-const NAMES: usize = 5;
+pub(crate) const NEWEST: i32 = 18;
 
 /// A reason and a message for each problem that makes the server unusable.
 pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
@@ -44,46 +40,3 @@ pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
     errors
 }
 
-/// Returns warnings about a usable server, for example about orphaned roles, whose PostgreSQLDatabase no longer exists.
-/// `known` holds the UIDs of all PostgreSQLDatabases. `before` holds the role comments from the previous inspection.
-///
-/// A role is not reported as orphaned the first time that it is seen. Its PostgreSQLDatabase may be too new to be in the
-/// cache.
-pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTreeSet<String>) -> Vec<String> {
-    let mut notes = Vec::new();
-    if server.version_number >= (NEWEST + 1) * 10_000 {
-        notes.push(format!("PostgreSQL {} is newer than what Covenant was tested with", server.version));
-    }
-    let is_known = |comment: &str| marked_uid(comment).is_some_and(|uid| known.contains(uid));
-    let mut unmanaged: Vec<&str> = Vec::new();
-    let mut left: Vec<&str> = Vec::new();
-    for role in &server.roles {
-        if !is_known(&role.comment) {
-            left.extend(before.contains(&role.comment).then_some(role.name.as_str()));
-        } else if !role.is_manageable && !server.is_superuser {
-            unmanaged.push(&role.name);
-        }
-    }
-    if !unmanaged.is_empty() {
-        notes.push(format!(
-            "the role {:?} may not manage {}: a superuser or the former administrator runs GRANT {} TO {} WITH ADMIN OPTION",
-            server.user,
-            listed(&mut unmanaged),
-            unmanaged.iter().take(NAMES).map(|name| identifier(name)).collect::<Vec<_>>().join(", "),
-identifier(&server.user)
-        ));
-    }
-    if !left.is_empty() {
-        notes.push(format!("left on the server without a PostgreSQLDatabase: {}", listed(&mut left)));
-    }
-    notes
-}
-
-fn listed(names: &mut [&str]) -> String {
-    names.sort_unstable();
-    let shown: Vec<String> = names.iter().take(NAMES).map(|name| identifier(name)).collect();
-    match names.len().saturating_sub(NAMES) {
-        0 => shown.join(", "),
-        more => format!("{} and {more} more", shown.join(", ")),
-    }
-}

@@ -7,7 +7,9 @@ use super::{Affected, RETRY, Store};
 use crate::controller::database::backend::{Inspection, Unusable};
 use crate::controller::database::binding::{InstanceObservation, Observation, Verification};
 use crate::controller::database::objects::{Instance, tenant_key};
-use crate::controller::database::server::{Endpoint, ServerInfo, server_notes, setup_notes, twin_name};
+use crate::controller::database::ownership;
+use crate::controller::database::provision::server_notes;
+use crate::controller::database::server::{Endpoint, ServerInfo, setup_notes, twin_name};
 use crate::process::clock;
 
 /// The last inspection of a server.
@@ -104,7 +106,7 @@ impl Store {
                 notes.extend(
                     server.endpoint.iter().flat_map(|endpoint| setup_notes(info, endpoint, clock::now())),
                 );
-                server.markers = info.roles.iter().map(|role| role.comment.clone()).collect();
+                server.markers = ownership::markers(info);
                 InstanceObservation::Ready {
                     generation: instance.metadata.generation,
                     version: info.version.clone(),
@@ -146,9 +148,7 @@ impl Store {
 fn is_confirmed(observation: &Observation, database: &str, info: &ServerInfo) -> bool {
     match observation {
         Observation::Verified { verification: Verification { identity: Some(identity), .. }, .. } => {
-            identity.system_identifier == info.server
-                && info.databases.get(database) == Some(&identity.database_oid)
-                && info.database_owners.get(&identity.database_oid) == Some(&identity.role_oid)
+            ownership::is_unchanged(identity, database, info)
         }
         _ => true,
     }
