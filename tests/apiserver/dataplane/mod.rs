@@ -8,6 +8,7 @@
 
 mod accidents;
 pub mod advice;
+mod backup;
 pub mod crashes;
 mod drops;
 mod foreign_tables;

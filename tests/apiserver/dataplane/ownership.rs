@@ -6,7 +6,8 @@ use std::sync::Arc;
 use covenant::api::names::CONFIRMED_INSTANCE_ANNOTATION;
 use serde_json::{Value, json};
 
-use super::accidents::{CREDENTIALS, back_up, restore, restore_status, tenant_with_row, world};
+use super::accidents::{tenant_with_row, world};
+use super::backup::{CREDENTIALS, back_up, restore, restore_status};
 use super::drops::until_event;
 use super::restores::{delete_with_secret, hand_back, lose_cluster};
 use super::team::rotating_database;
@@ -138,7 +139,7 @@ fn a_released_database_is_revoked_after_a_restore_with_status() {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
-    let world = World::new("stray", majors()[0]);
+    let world = World::new("disputed", majors()[0]);
     let lab = &world.lab;
     world.tenant("shop", &rotating_database());
     let database = world.database_of("shop");

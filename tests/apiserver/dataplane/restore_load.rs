@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use super::accidents::{CREDENTIALS, back_up, lose, restore, world};
+use super::accidents::world;
+use super::backup::{CREDENTIALS, back_up, lose, restore};
 use super::world::{World, new_database};
 use crate::binding::lab::{DATABASE, TENANT};
 use crate::fault::{Fault, Write};

@@ -4,9 +4,8 @@
 use covenant::api::names::{CREDENTIAL_UID_ANNOTATION, HAND_BACK_ANNOTATION};
 use serde_json::{Value, json};
 
-use super::accidents::{
-    CREDENTIALS, as_tenant, back_up, lose, restore, restore_status, tenant_with_row, world,
-};
+use super::accidents::{as_tenant, tenant_with_row, world};
+use super::backup::{CREDENTIALS, back_up, lose, restore, restore_status};
 use super::team::rotating_database;
 use super::world::{World, majors, new_database, server};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, uid};

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde_json::Value;
 
-use crate::dataplane::accidents::CREDENTIALS;
+use crate::dataplane::backup::CREDENTIALS;
 use crate::dataplane::world::World;
 use crate::fault::{Fault, Write};
 

@@ -10,7 +10,7 @@ use super::state::Stage;
 use super::steps::{Damage, Name, Outage};
 use super::waiting::{has_reason, require};
 use crate::binding::lab::{DATABASE, INSTANCE, Narrowing, uid};
-use crate::dataplane::accidents::CREDENTIALS;
+use crate::dataplane::backup::CREDENTIALS;
 use crate::dataplane::world::instance_spec;
 use crate::support::eventually;
 
@@ -57,7 +57,7 @@ impl Run<'_> {
             Outage::Server => world.server.restart().unwrap(),
             Outage::WrongEndpoint => {
                 self.set_port(self.wire.port);
-                // A Secret that was created meanwhile may have the wrong port.
+                // A Secret that was deleted meanwhile may still be missing.
                 for record in &mut self.records {
                     record.has_hidden_work = true;
                 }

@@ -13,7 +13,7 @@ use super::state::{Database, Stage};
 use super::steps::{Name, Scope};
 use super::waiting::{IDLE, IDLE_WITH_REQUEST, has_reason, require};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, uid};
-use crate::dataplane::accidents::{back_up, restore, restore_status};
+use crate::dataplane::backup::{back_up, restore, restore_status};
 
 pub struct OlderBackup {
     objects: Vec<Value>,

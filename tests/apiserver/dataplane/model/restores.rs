@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::run::Run;
 use super::state::Stage;
 use super::steps::{Name, Scope};
-use crate::dataplane::accidents::{CREDENTIALS, back_up, lose, restore, restore_status};
+use crate::dataplane::backup::{CREDENTIALS, back_up, lose, restore, restore_status};
 use crate::support::eventually;
 
 pub struct Backup {

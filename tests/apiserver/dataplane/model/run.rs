@@ -17,7 +17,7 @@ use super::restores::Backup;
 use super::state::{Stage, State};
 use super::steps::{Annotation, Damage, Name, Outage, Rotation, Step};
 use crate::binding::lab::AdmissionAway;
-use crate::dataplane::accidents::CREDENTIALS;
+use crate::dataplane::backup::CREDENTIALS;
 use crate::dataplane::standby::Standby;
 use crate::dataplane::wire::{Fault, Wire};
 use crate::dataplane::world::{World, plain_server};

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{password_works, until_password_is_refused, world};
 use crate::binding::lab::{DATABASE, TENANT, message, uid};
-use crate::dataplane::accidents::CREDENTIALS;
+use crate::dataplane::backup::CREDENTIALS;
 use crate::dataplane::team::{rotating_database, rotation};
 use crate::dataplane::world::{World, new_database};
 

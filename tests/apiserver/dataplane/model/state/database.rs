@@ -1,9 +1,6 @@
-//! The model: predicts the state after each test step according to the manual. It never reads the cluster, so a seed always
-//! generates the same steps.
+//! Predicts the state of one database, with its Tenant and its requests.
 
-use std::ops::{Index, IndexMut};
-
-use super::steps::{Access, Action, Annotation, Damage, Name, Outage, Policy, Remedy, Rotation, Scope, Step};
+use crate::dataplane::model::steps::{Access, Action, Annotation, Damage, Outage, Policy, Remedy, Rotation};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Stage {
@@ -124,7 +121,7 @@ impl Database {
         self.is_delayed = !matches!(outage, None | Some(Outage::Store { .. } | Outage::Server));
     }
 
-    fn apply(&mut self, action: Action, outage: Option<Outage>) {
+    pub(super) fn apply(&mut self, action: Action, outage: Option<Outage>) {
         match action {
             Action::Create(rotation) => {
                 *self = Self { applications: self.applications, ..Self::default() };
@@ -205,7 +202,7 @@ impl Database {
     }
 
     /// The advice after a failover leaves values on the Database that the model does not know.
-    fn fail_over(&mut self) {
+    pub(super) fn fail_over(&mut self) {
         self.uses_twin = false;
         for annotation in [Annotation::DatabaseRotate, Annotation::DatabaseRevoke] {
             self.annotations[annotation as usize].current = None;
@@ -213,7 +210,7 @@ impl Database {
     }
 
     /// Advances the model to the state in which the controller has finished all work that is not blocked.
-    fn settle(&mut self) {
+    pub(super) fn settle(&mut self) {
         (self.is_delayed, self.is_release_unseen, self.is_provisioned) = (false, false, true);
         match self.stage {
             Stage::Releasing => return,
@@ -253,156 +250,5 @@ impl Database {
                 values.recent = vec![current];
             }
         }
-    }
-}
-
-/// What became of [`Name::Shop`] since [`Step::BackUp`]. This guides the choice of steps, and no check relies on it.
-#[derive(Clone, Copy, Debug)]
-pub struct SinceBackup {
-    /// Its stage in the backup.
-    pub stage: Stage,
-    pub are_names_reused: bool,
-}
-
-/// What a standby has missed since [`Step::StopReplication`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standby {
-    Current,
-    LacksRequest(Annotation),
-    LacksHandBack,
-}
-
-#[derive(Clone, Debug, Default)]
-pub struct State {
-    databases: [Database; 2],
-    pub outage: Option<Outage>,
-    /// Whether the backup of the last restore is complete and still up to date.
-    pub has_backup: bool,
-    pub older_backup: Option<SinceBackup>,
-    pub standby: Option<Standby>,
-}
-
-impl State {
-    /// Whether the controller cannot change anything on the server, and has been unable to since the outage began.
-    pub fn is_frozen(&self) -> bool {
-        matches!(
-            self.outage,
-            Some(
-                Outage::Controller
-                    | Outage::Server
-                    | Outage::WrongEndpoint
-                    | Outage::SlowServer { at_change: 0 }
-            )
-        )
-    }
-
-    /// Whether the controller has all that it needs to close a login: the right server, and an answer from it.
-    pub fn can_close_logins(&self) -> bool {
-        match self.outage {
-            None
-            | Some(
-                Outage::Store { .. }
-                | Outage::Privilege
-                | Outage::Webhook
-                | Outage::DeletionsRefused
-                | Outage::InstanceDeleted,
-            ) => true,
-            Some(
-                Outage::Server
-                | Outage::WrongEndpoint
-                | Outage::SlowServer { .. }
-                | Outage::RolesLocked
-                | Outage::Controller
-                | Outage::InstanceReplaced,
-            ) => false,
-        }
-    }
-
-    /// Whether a `rotate` on the Database must wait, because the new password could not be set, stored or delivered.
-    pub fn postpones_rotation(&self, name: Name) -> bool {
-        let is_blocked = matches!(self.outage, Some(Outage::RolesLocked | Outage::Store { after_writes: 0 }))
-            || self[name].damage.is_some_and(Damage::blocks_delivery);
-        // Without a Tenant, `rotate` begins by ending the sessions.
-        self.is_frozen() || (is_blocked && self[name].stage == Stage::Bound)
-    }
-
-    /// Applies what the step itself does. [`Self::settle`] adds what the controller then does.
-    pub fn apply(&mut self, step: Step) {
-        let restarts = match step {
-            Step::Restart | Step::On(_, Action::Suffer(Damage::PasswordsRestored)) => true,
-            Step::Recover => matches!(self.outage, Some(Outage::Server | Outage::Controller)),
-            _ => false,
-        };
-        self.standby = match step {
-            Step::StopReplication => Some(Standby::Current),
-            Step::On(_, Action::Request(annotation, _)) => {
-                self.standby.and(Some(Standby::LacksRequest(annotation)))
-            }
-            Step::Restore { .. } => self.standby.and(Some(Standby::LacksHandBack)),
-            _ => None,
-        };
-        match step {
-            Step::On(name, action) => {
-                if let (Name::Shop, Action::Create(_) | Action::ReuseNames, Some(backup)) =
-                    (name, action, &mut self.older_backup)
-                {
-                    backup.are_names_reused |= self.databases[name as usize].has_free_names;
-                }
-                self.databases[name as usize].apply(action, self.outage);
-                self.has_backup = false;
-                // The administrator does the damage in the transaction that holds the lock, and commits it.
-                self.outage
-                    .take_if(|outage| *outage == Outage::RolesLocked && matches!(action, Action::Suffer(_)));
-            }
-            Step::Restore { scope, .. } => {
-                self.has_backup = true;
-                for database in self.databases.iter_mut().filter(|database| database.stage == Stage::Bound) {
-                    if scope == Scope::ClusterWithoutCredentials {
-                        database.damage.get_or_insert(Damage::CredentialLost);
-                    }
-                    database.is_unverified = database.damage.is_some();
-                    self.has_backup &= !database.is_unverified && !database.may_hold_overlap();
-                }
-            }
-            Step::BackUp => {
-                self.older_backup =
-                    Some(SinceBackup { stage: self[Name::Shop].stage, are_names_reused: false });
-            }
-            Step::RestoreOlder { .. } => *self = Self::default(),
-            Step::Failover => {
-                self.has_backup = false;
-                self[Name::Shop].fail_over();
-            }
-            Step::Begin(outage) => self.outage = Some(outage),
-            Step::Recover => self.outage = None,
-            Step::RestoreAgain
-            | Step::StopReplication
-            | Step::Restart
-            | Step::Crash { .. }
-            | Step::CrashAtCommit { .. } => {}
-        }
-        for database in &mut self.databases {
-            database.is_noticed |= restarts;
-        }
-    }
-
-    pub fn settle(&mut self) {
-        if self.outage.is_none() {
-            self.databases.iter_mut().for_each(Database::settle);
-        }
-    }
-}
-
-impl Index<Name> for State {
-    type Output = Database;
-
-    fn index(&self, name: Name) -> &Database {
-        &self.databases[name as usize]
-    }
-}
-
-impl IndexMut<Name> for State {
-    fn index_mut(&mut self, name: Name) -> &mut Database {
-        &mut self.databases[name as usize]
     }
 }
