@@ -11,7 +11,7 @@ use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind, S
 use crate::controller::database::rotation::Method;
 use crate::format::sql::identifier;
 
-/// What must be on record before roles are closed. Only such a record lets Covenant open the owner again.
+/// What must be recorded before roles are closed. Only such a record lets Covenant open the owner again.
 #[derive(Clone, Copy)]
 pub(super) enum Record {
     Nothing,

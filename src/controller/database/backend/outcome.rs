@@ -13,9 +13,11 @@ impl Worker<'_> {
     pub(super) fn observation(&self, duties: &Duties, state: RunState) -> Result<Observation, Stop> {
         if let Scope::Drop(_) = self.cluster().scope {
             let ownership = self.ownership(&state);
-            let stray =
-                ownership.open_strays().last().or_else(|| ownership.roles().find(|role| role.is_stray()));
-            let kept_role = if self.database.is_import() { Some(&ownership.owner) } else { stray };
+            let disputed = ownership
+                .disputed_logins()
+                .last()
+                .or_else(|| ownership.roles().find(|role| role.is_disputed()));
+            let kept_role = if self.database.is_import() { Some(&ownership.owner) } else { disputed };
             let kept_role = kept_role.map(|role| role.name.clone());
             let dropped = Observation::Dropped { kept_role, kept_database: state.catalog.database.is_some() };
             return duties.cause(Duty::Drop).map_or(Ok(dropped), blocked);

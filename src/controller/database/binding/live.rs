@@ -166,7 +166,7 @@ impl LiveReads {
             reads.extend(graph.carrying(&bound.uid).map(|sibling| Read::Object(sibling.metadata.key())));
         }
         // A hand-back must not give the Tenant a second Database. Covenant binds it only to the Database that it names, or
-        // hands back one that was kept for its name.
+        // hands back a Database retained for its name.
         if let Some(tenant) = graph.tenant_of(database).filter(|_| database.wants_hand_back) {
             reads.extend(tenant.named_database().map(|name| Read::Object(Resource::Database.key(&name))));
             let kept = graph.databases_by(Link::Tenant(tenant.metadata.key().1));

@@ -34,7 +34,7 @@ impl Remains {
     }
 }
 
-/// Whether the database in `found` is still the one that was imported, according to its OID.
+/// Whether the database in `found` is still the imported database, according to its OID.
 ///
 /// If the server has been replaced, this returns true, because OIDs differ between servers. That is safe: an administrator
 /// must approve a new server before Covenant uses it.

@@ -6,7 +6,7 @@
 use super::{Action, Cause, ClusterView, ServerView, State};
 use crate::api::conditions::{DatabaseCondition, DatabaseReason};
 use crate::controller::database::objects::Database;
-use crate::controller::database::ownership::{Doubt, Verdict};
+use crate::controller::database::ownership::{UndecidedReason, Verdict};
 use crate::controller::database::provision::{DropAction, DropCause, Remains, drop_conflict, next_drop};
 
 /// The type of the Database's condition that records the start of its drop.
@@ -34,7 +34,7 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
     let is_replaced = cause != DropCause::Deletion
         && [&server.ownership.database, &server.ownership.renamed_database]
             .iter()
-            .any(|entry| entry.verdict == Verdict::Undecided(Doubt::Recreated));
+            .any(|entry| entry.verdict == Verdict::Undecided(UndecidedReason::Recreated));
     if !is_requested || is_replaced {
         return conflict(
             "No deletion with reclaimPolicy Delete asks for this drop, so nothing is dropped.".to_owned(),

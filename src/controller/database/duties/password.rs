@@ -88,7 +88,7 @@ fn has_closed_open_login(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> 
 fn has_nothing_to_protect(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
     cluster.database.metadata.is_deleting
         && server.ownership.owner.found.is_none()
-        && server.ownership.our_roles().chain(server.ownership.open_strays()).next().is_none()
+        && server.ownership.our_roles().chain(server.ownership.disputed_logins()).next().is_none()
 }
 
 /// Closes the logins for a revocation, a re-opening, or `rotate` on a Database without a Tenant.
@@ -115,7 +115,7 @@ pub(super) fn revoke(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
     // A role that is not ours may still accept a delivered password, but it is not Covenant's to change.
     let ownership = server.ownership;
     let foreign_owner = Some(&ownership.owner).filter(|owner| owner.found.is_some() && !owner.is_ours());
-    let unclosed = foreign_owner.or_else(|| ownership.open_strays().next());
+    let unclosed = foreign_owner.or_else(|| ownership.disputed_logins().next());
     if !roles.is_empty() && unclosed.is_none() {
         return State::Done;
     }

@@ -1,8 +1,8 @@
 //! Weighs the evidence.
 
 use super::{
-    Claimant, Comparison, Doubt, Entry, Evidence, FormerCredential, Inquiry, Ownership, Predecessor, Role,
-    Verdict,
+    Claimant, Comparison, Entry, Evidence, FormerCredential, Inquiry, Ownership, Predecessor, Role,
+    UndecidedReason, Verdict,
 };
 use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::server::{CatalogDatabase, CatalogRole, drop_name, marked_uid, twin_name};
@@ -24,13 +24,13 @@ pub(crate) fn decide(evidence: &Evidence<'_>) -> Ownership {
         evidence.unless_replaced(found, evidence.renamed(found.owner_comment.as_deref()))
     });
     let inherited = evidence.inherited_credential(&owner);
-    let unread = [&owner, &twin].into_iter().find_map(|role| match &role.verdict {
-        Verdict::Undecided(Doubt::Unread(inquiry)) => Some(inquiry.clone()),
+    let lookup = [&owner, &twin].into_iter().find_map(|role| match &role.verdict {
+        Verdict::Undecided(UndecidedReason::NeedsLookup(inquiry)) => Some(inquiry.clone()),
         _ => None,
     });
     let identity = catalog.identity();
     Ownership {
-        inquiry: unread.or_else(|| inherited.clone().err()),
+        inquiry: lookup.or_else(|| inherited.clone().err()),
         inherits_from: inherited.ok().flatten(),
         is_recorded_database: claimant
             .recorded
@@ -71,9 +71,9 @@ impl Evidence<'_> {
             _ if claimant.is_import => Verdict::Foreign(None),
             Some(uid) => self.marked(uid, false),
             None if claimant.recorded.is_some_and(|recorded| recorded.role_oid == role.oid) => {
-                Verdict::Undecided(Doubt::MarkerLost)
+                Verdict::Undecided(UndecidedReason::MarkerLost)
             }
-            None if claimant.has_existed() => Verdict::Undecided(Doubt::Recreated),
+            None if claimant.has_existed() => Verdict::Undecided(UndecidedReason::Recreated),
             None => Verdict::Foreign(None),
         }
     }
@@ -82,11 +82,14 @@ impl Evidence<'_> {
     fn companion(&self, role: &CatalogRole, owner: &Role, is_recorded: bool) -> Verdict {
         // A dump without comments loses the markers of all roles at once.
         let shares_the_loss = role.is_member_of_owner
-            && matches!(owner.verdict, Verdict::Undecided(Doubt::MarkerLost | Doubt::Recreated));
+            && matches!(
+                owner.verdict,
+                Verdict::Undecided(UndecidedReason::MarkerLost | UndecidedReason::Recreated)
+            );
         match marker_of(role) {
             _ if self.claimant.is_import => Verdict::Foreign(None),
             Some(uid) => self.marked(uid, role.is_member_of_owner && owner.verdict == Verdict::AfterTakeOver),
-            None if is_recorded || shares_the_loss => Verdict::Undecided(Doubt::MarkerLost),
+            None if is_recorded || shares_the_loss => Verdict::Undecided(UndecidedReason::MarkerLost),
             None => Verdict::Foreign(None),
         }
     }
@@ -99,10 +102,10 @@ impl Evidence<'_> {
         }
         if !claimant.is_handed_back && claimant.former_uid != Some(uid) && !follows_owner {
             let oids = self.compare(uid, claimant.recorded);
-            return Verdict::Undecided(Doubt::NotRequested { uid: uid.to_owned(), oids });
+            return Verdict::Undecided(UndecidedReason::NotRequested { uid: uid.to_owned(), oids });
         }
         self.succession(uid, follows_owner)
-            .unwrap_or_else(|inquiry| Verdict::Undecided(Doubt::Unread(inquiry)))
+            .unwrap_or_else(|inquiry| Verdict::Undecided(UndecidedReason::NeedsLookup(inquiry)))
     }
 
     /// Whether the Database may succeed the one with `uid`, now that an administrator has asked for a take-over.
@@ -113,9 +116,10 @@ impl Evidence<'_> {
             _ if predecessor.existing.is_some() => Verdict::Foreign(predecessor.existing.clone()),
             _ if claimant.former_uid == Some(uid) => Verdict::AfterTakeOver,
             Some(name) if name == claimant.name => Verdict::AfterTakeOver,
-            Some(name) => {
-                Verdict::Undecided(Doubt::StoredForAnother { uid: uid.to_owned(), name: name.to_owned() })
-            }
+            Some(name) => Verdict::Undecided(UndecidedReason::StoredForAnother {
+                uid: uid.to_owned(),
+                name: name.to_owned(),
+            }),
             None if follows_owner || claimant.backed_up_uid == Some(uid) => Verdict::AfterTakeOver,
             None => self.succession_by_oids(uid)?,
         })
@@ -128,7 +132,7 @@ impl Evidence<'_> {
             self.compare(uid, backed_up.as_ref().and_then(|stored| stored.credential.recorded.as_ref()));
         Ok(match backed_up {
             Some(stored) if oids == Comparison::Same && stored.logs_in()? => Verdict::AfterTakeOver,
-            _ => Verdict::Undecided(Doubt::Unproven { uid: uid.to_owned(), oids }),
+            _ => Verdict::Undecided(UndecidedReason::Unproven { uid: uid.to_owned(), oids }),
         })
     }
 
@@ -188,7 +192,7 @@ impl Evidence<'_> {
 
     fn unless_replaced(&self, found: &CatalogDatabase, verdict: Verdict) -> Verdict {
         let is_replaced = self.claimant.created_oid.is_some_and(|oid| oid != found.oid);
-        if is_replaced { Verdict::Undecided(Doubt::Recreated) } else { verdict }
+        if is_replaced { Verdict::Undecided(UndecidedReason::Recreated) } else { verdict }
     }
 
     /// The name for a drop has the Database's own UID, so no predecessor has used it.
@@ -210,7 +214,7 @@ impl Evidence<'_> {
         let verdict = match claimant.recorded {
             Some(recorded) if recorded.database_oid == found.oid => Verdict::Ours,
             Some(recorded) if !is_other_server(&recorded.system_identifier) && !is_confirmed => {
-                return Verdict::Undecided(Doubt::Recreated);
+                return Verdict::Undecided(UndecidedReason::Recreated);
             }
             _ => Verdict::AfterTakeOver,
         };

@@ -1,6 +1,6 @@
 //! Explains a verdict: what was compared, what differs, and what to check before overriding it.
 
-use super::{Claimant, Comparison, Doubt, Ownership, Role, Verdict};
+use super::{Claimant, Comparison, Ownership, Role, UndecidedReason, Verdict};
 use crate::api::names::FORMER_UID_ANNOTATION;
 use crate::controller::database::server::{CatalogDatabase, marker};
 use crate::format::shell;
@@ -17,7 +17,7 @@ impl Ownership {
             Verdict::Ours
             | Verdict::AfterTakeOver
             | Verdict::Absent
-            | Verdict::Undecided(Doubt::Unread(_)) => return None,
+            | Verdict::Undecided(UndecidedReason::NeedsLookup(_)) => return None,
             Verdict::Foreign(None) => {
                 return Some(format!(
                     "a role {name} exists on the server and was not made for this PostgreSQLDatabase: {OTHER_NAMES}, or import \
@@ -29,9 +29,9 @@ impl Ownership {
                     "the role {name} belongs to the PostgreSQLDatabase {other}, which still exists, so it is not taken over"
                 ));
             }
-            Verdict::Undecided(doubt @ (Doubt::MarkerLost | Doubt::Recreated)) => {
-                let finding = match doubt {
-                    Doubt::MarkerLost => "has lost the comment that says whose it is",
+            Verdict::Undecided(reason @ (UndecidedReason::MarkerLost | UndecidedReason::Recreated)) => {
+                let finding = match reason {
+                    UndecidedReason::MarkerLost => "has lost the comment that says whose it is",
                     _ => "was created again, without the comment that says whose it is",
                 };
                 return Some(format!(
@@ -40,13 +40,13 @@ impl Ownership {
                     self.marking(claimant)
                 ));
             }
-            Verdict::Undecided(Doubt::NotRequested { uid, oids }) => {
+            Verdict::Undecided(UndecidedReason::NotRequested { uid, oids }) => {
                 (uid, format!("not this one; {}", oids.text()))
             }
-            Verdict::Undecided(Doubt::StoredForAnother { uid, name }) => {
+            Verdict::Undecided(UndecidedReason::StoredForAnother { uid, name }) => {
                 (uid, format!("which was named {name}"))
             }
-            Verdict::Undecided(Doubt::Unproven { uid, oids }) => {
+            Verdict::Undecided(UndecidedReason::Unproven { uid, oids }) => {
                 let refusal =
                     if *oids == Comparison::Same { ", but the backed-up login is refused" } else { "" };
                 (uid, format!("which the backup does not know; {}{refusal}", oids.text()))
@@ -67,7 +67,7 @@ impl Ownership {
 
     /// Any team may bind a free Database next, so taking over one with a twin counts as a re-opening.
     const fn reopening_warning(&self, claimant: &Claimant<'_>) -> &'static str {
-        if claimant.is_free && self.twin.is_stray() {
+        if claimant.is_free && self.twin.is_disputed() {
             " A take-over closes both logins and sets a new password, because any team may bind it next."
         } else {
             ""

@@ -27,5 +27,7 @@ mod verdict;
 
 pub(crate) use decide::decide;
 pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor};
-pub(crate) use queries::{belongs_to_any, is_same_database, is_unchanged, marked_uids, markers, orphaned_roles};
-pub(crate) use verdict::{Comparison, Doubt, Entry, Ownership, Role, Verdict};
+pub(crate) use queries::{
+    belongs_to_any, is_same_database, is_unchanged, marked_uids, markers, orphaned_roles,
+};
+pub(crate) use verdict::{Comparison, Entry, Ownership, Role, UndecidedReason, Verdict};

@@ -71,13 +71,13 @@ const fn word(verdict: &Verdict) -> &'static str {
         Verdict::AfterTakeOver => "take-over",
         Verdict::Foreign(_) => "foreign",
         Verdict::Absent => "absent",
-        Verdict::Undecided(Doubt::Unread(_)) => "unread",
-        Verdict::Undecided(Doubt::MarkerLost) => "marker-lost",
-        Verdict::Undecided(Doubt::Recreated) => "recreated",
-        Verdict::Undecided(Doubt::NotRequested { .. }) => "not-requested",
-        Verdict::Undecided(Doubt::StoredForAnother { .. }) => "stored-for-another",
-        Verdict::Undecided(Doubt::Unproven { oids: Comparison::Same, .. }) => "refused",
-        Verdict::Undecided(Doubt::Unproven { .. }) => "unproven",
+        Verdict::Undecided(UndecidedReason::NeedsLookup(_)) => "unread",
+        Verdict::Undecided(UndecidedReason::MarkerLost) => "marker-lost",
+        Verdict::Undecided(UndecidedReason::Recreated) => "recreated",
+        Verdict::Undecided(UndecidedReason::NotRequested { .. }) => "not-requested",
+        Verdict::Undecided(UndecidedReason::StoredForAnother { .. }) => "stored-for-another",
+        Verdict::Undecided(UndecidedReason::Unproven { oids: Comparison::Same, .. }) => "refused",
+        Verdict::Undecided(UndecidedReason::Unproven { .. }) => "unproven",
     }
 }
 

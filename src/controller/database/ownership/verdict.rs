@@ -16,17 +16,17 @@ pub(crate) enum Verdict {
     /// Nothing on the server has its name.
     Absent,
     /// The evidence is missing, or contradicts itself.
-    Undecided(Doubt),
+    Undecided(UndecidedReason),
 }
 
 /// Why the evidence does not decide.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Doubt {
+pub(crate) enum UndecidedReason {
     /// More evidence must be gathered first.
-    Unread(Inquiry),
+    NeedsLookup(Inquiry),
     /// The role is recorded as ours, but has no marker.
     MarkerLost,
-    /// It has our name, but is not the one that was recorded.
+    /// It has our name, but its OID is not the recorded one.
     Recreated,
     /// The marker has another UID, and nobody has asked to take that one over.
     NotRequested { uid: String, oids: Comparison },
@@ -69,7 +69,7 @@ impl<T> Entry<T> {
 
 impl Role {
     /// Whether Covenant may have delivered a password of this role, but may not change the role.
-    pub(crate) const fn is_stray(&self) -> bool {
+    pub(crate) const fn is_disputed(&self) -> bool {
         matches!(self.verdict, Verdict::AfterTakeOver | Verdict::Undecided(_) | Verdict::Foreign(Some(_)))
     }
 
@@ -94,7 +94,7 @@ pub(crate) struct Ownership {
     pub(crate) renamed_owner: Role,
     /// The system identifier and the OIDs that the server has now.
     pub(crate) identity: ServerIdentity,
-    /// Whether Covenant has logged in to this very database before. Not so for one that was just created or loaded.
+    /// Whether Covenant has logged in to this very database before. False right after a creation or a reload.
     pub(crate) is_recorded_database: bool,
     /// The UID of the predecessor whose credential the Database gets, because it has none of its own.
     pub(crate) inherits_from: Option<String>,
@@ -127,9 +127,9 @@ impl Ownership {
         self.our_roles().any(Role::can_login)
     }
 
-    /// The [stray](Role::is_stray) roles that have LOGIN.
-    pub(crate) fn open_strays(&self) -> impl Iterator<Item = &Role> {
-        self.roles().filter(|role| role.is_stray() && role.can_login())
+    /// The [disputed](Role::is_disputed) roles that have LOGIN.
+    pub(crate) fn disputed_logins(&self) -> impl Iterator<Item = &Role> {
+        self.roles().filter(|role| role.is_disputed() && role.can_login())
     }
 
     pub(crate) fn roles_to_take_over(&self) -> impl Iterator<Item = &Role> {

@@ -46,7 +46,7 @@ impl Session {
     }
 
     /// Marks all of `roles` for the PostgreSQLDatabase with this UID, in one transaction. Fails and changes nothing if the
-    /// server, or a role's OID or comment, is not the one that was inspected.
+    /// server, or a role's OID or comment, has changed since the inspection.
     pub(crate) async fn take_over(
         &self,
         roles: &[(&str, &CatalogRole)],

@@ -1,7 +1,7 @@
 //! Plans the drop of a database that Covenant has created.
 
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::ownership::{Claimant, Doubt, Ownership, Verdict};
+use crate::controller::database::ownership::{Claimant, Ownership, UndecidedReason, Verdict};
 use crate::format::sql::identifier;
 
 /// The only two reasons for which Covenant drops a database.
@@ -67,7 +67,7 @@ pub(crate) fn next_drop(ownership: &Ownership) -> DropAction {
 /// Covenant never drops a role without it. Skipping the role would be wrong too: the drop would report success, although
 /// the data still exists and the password still works.
 pub(crate) fn drop_conflict(claimant: &Claimant<'_>, ownership: &Ownership) -> Option<String> {
-    (ownership.owner.verdict == Verdict::Undecided(Doubt::MarkerLost)).then(|| {
+    (ownership.owner.verdict == Verdict::Undecided(UndecidedReason::MarkerLost)).then(|| {
         format!(
             "The role {} has lost Covenant's comment, so neither it nor its database is closed or dropped. To proceed, an \
              administrator of the server runs: {}",

@@ -78,7 +78,7 @@ impl Remains {
         let database = databases.find_map(|entry| Some((entry.name.clone(), entry.ours()?)));
         let is_database_closed = database.as_ref().is_some_and(|(_, found)| !found.allows_connections);
         let mut done = Vec::new();
-        if !ownership.has_open_login() && ownership.open_strays().next().is_none() {
+        if !ownership.has_open_login() && ownership.disputed_logins().next().is_none() {
             done.push("its logins are closed".to_owned());
         }
         match (&database, &ownership.database.found) {

@@ -1,6 +1,6 @@
 //! Plans the next step for a database that Covenant creates.
 
-use crate::controller::database::ownership::{Claimant, Doubt, Ownership, Verdict};
+use crate::controller::database::ownership::{Claimant, Ownership, UndecidedReason, Verdict};
 use crate::controller::database::server::CatalogDatabase;
 use crate::format::sql::identifier;
 
@@ -44,7 +44,7 @@ pub(crate) fn next_creation(
         return Ok(Some(Creation::TakeOver));
     }
     // Such a role reaches the data, and no new password would end that.
-    let mut intruders = ownership.open_strays().filter(|role| role.is_member_of_owner());
+    let mut intruders = ownership.disputed_logins().filter(|role| role.is_member_of_owner());
     if let Some(conflict) = intruders.find_map(|role| ownership.conflict(role, claimant)) {
         return Err(Blocker::Foreign(conflict));
     }
@@ -69,7 +69,7 @@ fn check_names(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blo
     let Ownership { owner, database, .. } = ownership;
     match (&owner.verdict, &database.verdict) {
         (Verdict::Ours | Verdict::AfterTakeOver | Verdict::Absent, _) => {}
-        (Verdict::Undecided(Doubt::MarkerLost | Doubt::Recreated), Verdict::Absent) => {
+        (Verdict::Undecided(UndecidedReason::MarkerLost | UndecidedReason::Recreated), Verdict::Absent) => {
             return Err(lost("database", claimant.database));
         }
         _ => return Err(Blocker::Foreign(ownership.conflict(owner, claimant).unwrap_or_default())),

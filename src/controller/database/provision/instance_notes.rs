@@ -19,7 +19,12 @@ pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTre
     if server.version_number >= (NEWEST + 1) * 10_000 {
         notes.push(format!("PostgreSQL {} is newer than what Covenant was tested with", server.version));
     }
-    let mut unmanaged: Vec<&str> = server.roles.iter().filter(|role| belongs_to_any(role, known) && !role.is_manageable && !server.is_superuser).map(|role| role.name.as_str()).collect();
+    let mut unmanaged: Vec<&str> = server
+        .roles
+        .iter()
+        .filter(|role| belongs_to_any(role, known) && !role.is_manageable && !server.is_superuser)
+        .map(|role| role.name.as_str())
+        .collect();
     if !unmanaged.is_empty() {
         notes.push(format!(
             "the role {:?} may not manage {}: a superuser or the former administrator runs GRANT {} TO {} WITH ADMIN OPTION",

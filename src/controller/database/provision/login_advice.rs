@@ -13,10 +13,13 @@ use crate::rules::conditions::time;
 pub(crate) fn refusal(name: &str, ownership: &Ownership, overlap_end: Option<Timestamp>) -> String {
     let advice = if ownership.has_open_login() {
         // A changed password looks the same as a lost revocation, after which `rotate` would leave the intruder's session.
-        expiry(ownership).unwrap_or_else(|| format!(
+        expiry(ownership).unwrap_or_else(|| {
+            format!(
                 "The password was changed on the server, or a failover or restore has undone a change, so an earlier \
                  password may work. To set a new one and end all sessions: {}",
-Request::Revoke.on_database(name)))
+                Request::Revoke.on_database(name)
+            )
+        })
     } else {
         format!(
             "No role has LOGIN, which a new password does not change. Unless this is intended, an administrator of the \

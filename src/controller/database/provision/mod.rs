@@ -15,7 +15,7 @@ pub(crate) use drop::{drop_conflict, next_drop};
 pub use drop_report::{DropBlocker, DropBlockers, Remains};
 pub use ensure::{Blocker, reassigned};
 pub(crate) use ensure::{Creation, next_creation};
-pub use instance_notes::server_notes;
 pub use import::{import_faults, import_note};
+pub use instance_notes::server_notes;
 
 pub use super::compat::provision::*;

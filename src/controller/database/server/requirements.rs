@@ -39,4 +39,3 @@ pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
     }
     errors
 }
-

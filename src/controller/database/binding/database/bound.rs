@@ -3,7 +3,9 @@
 
 use std::ops::ControlFlow::Break;
 
-use super::{Planner, TenantState, contested_phase, hand_back, on_record, record_release, releasing};
+use super::{
+    Planner, TenantState, contested_phase, hand_back, record_release, releasing, status_with_tenant,
+};
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseReason};
 use crate::api::names;
 use crate::api::phases::DatabasePhase;
@@ -81,7 +83,8 @@ fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, tenant_state: &Tenant
 /// Provisions or verifies a bound Database, and reports its status.
 fn bound(planner: &Planner<'_>, tenant: &TenantRef, live: &Tenant) -> Decided {
     let claimed = planner.claimed()?;
-    let mut fields = PostgreSQLDatabaseStatus { release: None, ..on_record(planner.database, tenant) };
+    let mut fields =
+        PostgreSQLDatabaseStatus { release: None, ..status_with_tenant(planner.database, tenant) };
     if planner.database.is_being_handed_back() {
         fields.last_release = planner.database.status.release.clone().or(fields.last_release);
     }
@@ -162,7 +165,7 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     }
     let claimed = planner.claimed()?;
     let is_awaited = hand_back::waiting_tenant(planner).is_some();
-    let mut fields = planner.with_verification(on_record(database, tenant));
+    let mut fields = planner.with_verification(status_with_tenant(database, tenant));
     // A take-over waits for this record, which a restore from backup may have erased.
     if planner.context.observation == Observation::Clear && database.former_uid.is_some() && claimed.is_none()
     {

@@ -10,7 +10,7 @@
 //! 3. `EndHandBack` sets `spec.tenantRef` and removes the annotation. The Tenant then sets its `status.databaseRef` as
 //!    usual.
 
-use super::{Planner, on_record};
+use super::{Planner, status_with_tenant};
 use crate::api::conditions::DatabaseReason;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
@@ -100,7 +100,7 @@ fn accepted_tenant(database: &Database) -> Option<TenantRef> {
 fn begin(planner: &Planner<'_>, tenant: &TenantRef) -> Step {
     let database = planner.database;
     let mut fields =
-        PostgreSQLDatabaseStatus { hand_back_pending: Some(true), ..on_record(database, tenant) };
+        PostgreSQLDatabaseStatus { hand_back_pending: Some(true), ..status_with_tenant(database, tenant) };
     // An Instance that was restored from a backup has a new UID. Accept it without an administrator's confirmation if its
     // server has the system identifier that this Database recorded.
     if let Some((instance, identity)) =

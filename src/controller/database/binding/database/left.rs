@@ -6,7 +6,7 @@
 
 use jiff::Timestamp;
 
-use super::{contested_phase, on_record, taken_phase};
+use super::{contested_phase, status_with_tenant, taken_phase};
 use crate::api::conditions::DatabaseReason;
 use crate::api::phases::DatabasePhase;
 use crate::api::refs::TenantRef;
@@ -37,7 +37,7 @@ pub(crate) fn binding_left(
         Some(bound) if graph.referrers(database).any(|other| other.metadata.uid == bound.uid) => return None,
         Some(_) => contested_phase(database),
     };
-    let fields = on_record(database, tenant);
+    let fields = status_with_tenant(database, tenant);
     let updated = Database { status: fields.clone(), ..database.clone() };
     let ready = Ready::no(DatabaseReason::Conflict, texts::records_of_database(&updated, graph));
     Some(database.report(StepName::RecordBinding, phase, fields, ready, now))

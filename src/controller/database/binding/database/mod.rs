@@ -313,7 +313,7 @@ pub(super) fn record_release(
         release: Some(release),
         hand_back_pending: None,
         pending_requests: requests::after_release(database, graph.bound_tenant(database)),
-        ..on_record(database, tenant)
+        ..status_with_tenant(database, tenant)
     };
     let (phase, ready) = releasing(tenant, database);
     database.report(StepName::RecordRelease, phase, fields, ready, now)
@@ -327,7 +327,7 @@ fn releasing(tenant: &TenantRef, database: &Database) -> (DatabasePhase, Ready<D
 }
 
 /// A copy of the Database's status, with `tenantRef` and `tenant` set to this Tenant.
-fn on_record(database: &Database, tenant: &TenantRef) -> PostgreSQLDatabaseStatus {
+fn status_with_tenant(database: &Database, tenant: &TenantRef) -> PostgreSQLDatabaseStatus {
     PostgreSQLDatabaseStatus {
         tenant_ref: Some(TenantIdentity::from(tenant)),
         tenant: Some(format!("{}/{}", tenant.namespace, tenant.name)),
