@@ -1,0 +1,144 @@
+//! Tests of the watches, against a fake API server that follows a script.
+
+use std::collections::VecDeque;
+use std::convert::Infallible;
+use std::sync::{Arc, Mutex};
+
+use http::Response;
+use k8s_openapi::api::core::v1::Secret;
+use kube::client::Body;
+use tokio::sync::Notify;
+
+use super::*;
+
+const LIST: &str =
+    r#"{"apiVersion":"g/v1","kind":"ThingList","metadata":{"resourceVersion":"1"},"items":[]}"#;
+const NOT_FOUND: (u16, &str) = (404, "404 page not found\n");
+
+/// An expected request and its response.
+type Step = (&'static str, (u16, &'static str));
+
+/// The requests that the fake server expects, in order. Any further request notifies `over` and then hangs.
+struct Script {
+    steps: Mutex<VecDeque<Step>>,
+    over: Notify,
+}
+
+/// Watches two versions of a kind on a fake server that accepts only the scripted requests.
+fn watched(script: &Arc<Script>, check: Check) -> BoxStream<'static, Event<DynamicObject>> {
+    let script = script.clone();
+    let service = tower::service_fn(move |request: http::Request<Body>| {
+        let script = script.clone();
+        async move {
+            let step = script.steps.lock().unwrap().pop_front();
+            let Some((expected, (code, body))) = step else {
+                script.over.notify_one();
+                return std::future::pending().await;
+            };
+            let watch = request.uri().query().unwrap_or_default().contains("watch=true");
+            let asked = format!("{} {}", if watch { "watch" } else { "list" }, request.uri().path());
+            assert_eq!(asked, expected.replace(' ', " /apis/g/") + "/things");
+            let answer = Response::builder().status(code).body(Body::from(body.as_bytes().to_vec()));
+            Ok::<_, Infallible>(answer.unwrap())
+        }
+    });
+    let client = Client::new(service, "n");
+    let api = |version: &str| {
+        let gvk = GroupVersionKind::gvk("g", version, "Thing");
+        let resource = ApiResource::from_gvk_with_plural(&gvk, "things");
+        (format!("things of g/{version}"), Api::all_with(client.clone(), &resource))
+    };
+    let mut watch = Watch::new(vec![api("v1"), api("v1beta1")], watcher::Config::default(), check);
+    (watch.is_optional, watch.backoff.first) = (true, std::time::Duration::ZERO);
+    watch.into_stream().boxed()
+}
+
+/// Runs a script, and returns the events (without `Init`) and the final state of the check.
+async fn observed(steps: &[Step]) -> (Vec<&'static str>, Result<(), String>) {
+    let script = Arc::new(Script { steps: Mutex::new(steps.iter().copied().collect()), over: Notify::new() });
+    let readiness = Checks::new();
+    let mut events = watched(&script, readiness.register("things", "not listed yet"));
+    let mut observed = Vec::new();
+    loop {
+        let event = tokio::select! {
+            event = events.next() => event.unwrap(),
+            () = script.over.notified() => break,
+        };
+        let next = steps.len() - script.steps.lock().unwrap().len();
+        match event {
+            Event::Init => {}
+            Event::InitDone if steps[next - 1].1 == NOT_FOUND => observed.push("gone"),
+            Event::InitDone => observed.push("listed"),
+            _ => observed.push("event"),
+        }
+    }
+    (observed, readiness.state("things").unwrap())
+}
+
+#[tokio::test]
+async fn first_served_version_is_watched() {
+    let rest = [("watch v1", (500, "")), ("watch v1", (500, ""))];
+    let first = [("list v1", (200, LIST))];
+    assert_eq!(observed(&[&first[..], &rest].concat()).await, (vec!["listed"], Ok(())));
+    let second = [("list v1", NOT_FOUND), ("list v1beta1", (200, LIST)), ("watch v1beta1", (500, ""))];
+    assert_eq!(observed(&second).await, (vec!["listed"], Ok(())));
+}
+
+#[tokio::test]
+async fn unserved_kind_is_ready_and_is_found_later() {
+    let absent = [("list v1", NOT_FOUND), ("list v1beta1", NOT_FOUND)];
+    let all = absent.repeat(5);
+    assert_eq!(observed(&all).await, (vec![], Ok(())));
+    let later = [all.as_slice(), &[("list v1", (200, LIST))]].concat();
+    assert_eq!(observed(&later).await, (vec!["listed"], Ok(())));
+}
+
+#[tokio::test]
+async fn removed_version_or_kind_is_detected() {
+    let served = [("list v1", NOT_FOUND), ("list v1beta1", (200, LIST)), ("watch v1beta1", NOT_FOUND)];
+    let other = [&served[..], &[("list v1", (200, LIST))]].concat();
+    assert_eq!(
+        observed(&other).await,
+        (vec!["listed", "listed"], Ok(())),
+        "the one before it is tried again"
+    );
+    let absent = [("list v1", NOT_FOUND), ("list v1beta1", NOT_FOUND)];
+    let gone = [&served[..], &absent, &absent, &[("list v1", (200, LIST))]].concat();
+    assert_eq!(observed(&gone).await, (vec!["listed", "gone", "listed"], Ok(())));
+}
+
+#[tokio::test]
+async fn forbidden_passes_readiness_but_other_errors_fail_it() {
+    let denied = ("list v1", (403, ""));
+    assert_eq!(observed(&[denied, denied]).await, (vec![], Ok(())));
+    assert_eq!(observed(&[denied, denied, ("list v1", (200, LIST))]).await, (vec!["listed"], Ok(())));
+    let (seen, check) = observed(&[("list v1", (500, ""))]).await;
+    assert!(seen.is_empty() && check.unwrap_err().starts_with("cannot list things of g/v1: "));
+    assert_eq!(observed(&[("list v1", (500, "")), ("list v1", (200, LIST))]).await, (vec!["listed"], Ok(())));
+    assert_eq!(observed(&[]).await, (vec![], Err("not listed yet".to_owned())));
+    let busy = [("list v1", (429, ""))];
+    assert_eq!(observed(&busy.repeat(4)).await, (vec![], Err("not listed yet".to_owned())));
+    let (seen, check) = observed(&busy.repeat(5)).await;
+    assert!(seen.is_empty() && check.unwrap_err().starts_with("cannot list things of g/v1: "));
+}
+
+#[tokio::test]
+async fn secret_watch_requests_only_metadata() {
+    let (observed, mut asked) = tokio::sync::mpsc::unbounded_channel();
+    let service = tower::service_fn(move |request: http::Request<Body>| {
+        let accept = request.headers().get(http::header::ACCEPT).cloned();
+        let _ = observed.send((request.uri().to_string(), accept));
+        async { Ok::<_, Infallible>(http::Response::builder().status(500).body(Body::empty()).unwrap()) }
+    });
+    let secrets: Api<PartialObjectMeta<Secret>> = Api::namespaced(Client::new(service, "n"), "n");
+    let config = watcher::Config::default().fields("metadata.name=one");
+    let check = Checks::new().register("secrets", "not listed yet");
+    let events = events(secrets, config, "secrets", check);
+    let (uri, accept) = tokio::select! {
+        () = events.for_each(|_| std::future::ready(())) => panic!("it ended"),
+        asked = asked.recv() => asked.unwrap(),
+    };
+    assert!(uri.contains("fieldSelector=metadata.name%3Done"), "{uri}");
+    let accept = accept.unwrap();
+    assert!(accept.to_str().unwrap().contains("as=PartialObjectMetadataList"), "{accept:?}");
+}
