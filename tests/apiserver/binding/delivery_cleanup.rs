@@ -16,7 +16,7 @@ const VERSION: &str = "v1";
 
 impl Lab {
     fn install_external_secret_crd(&self) {
-        self.kubectl(&["apply", "-f", "-"], Some(&definition([true, true])));
+        self.plane().apply(&definition([true, true]));
         self.plane().wait_for_definitions();
     }
 

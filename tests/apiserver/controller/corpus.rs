@@ -1,5 +1,5 @@
 //! Runs the corpus, the shared set of contract test cases, through the controller on a real API server. Each case gets its
-//! own namespace. The controller watches all namespaces, so this test needs its own control plane.
+//! own namespace.
 
 use std::time::{Duration, Instant};
 
@@ -11,8 +11,9 @@ use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 
 use super::Controller;
+use super::external_secrets::definition;
 use crate::corpus::{Case, Given, Outcome, Place};
-use crate::support::{Finished as _, PATIENCE, admin_client, cluster};
+use crate::support::{PATIENCE, admin_client, cluster};
 
 /// How many requests run concurrently.
 const AT_ONCE: usize = 16;
@@ -21,26 +22,21 @@ const AT_ONCE: usize = 16;
 #[ignore = "slow"]
 fn controller_status_matches_every_corpus_case() {
     let plane = cluster();
-    let kubectl = |arguments: &[&str], input: Option<&str>| {
-        plane.kubectl(arguments, input).expect("kubectl runs").success()
-    };
-    kubectl(&["apply", "-f", "-"], Some(&external_secrets().to_string()));
+    plane.apply(&definition([true, true]));
     plane.wait_for_definitions();
     let controller = Controller::start_as(plane, "covenant-controller", "corpus", &["--leader-elect=false"]);
     controller.ready();
 
-    let mut cases: Vec<Case> = Case::all(Some(covenant::process::clock::now()))
-        .into_iter()
-        .filter(|case| case.is_for(Place::Controller))
-        .collect();
-    // Run the cases with an ExternalSecret first. Their results change if its last refresh gets too old during the test.
-    cases.sort_by_key(|case| case.facts.external_secret.is_none());
-    let (urgent, others) = cases.split_at(cases.partition_point(|case| case.facts.external_secret.is_some()));
+    let cases = cases_as_of_now();
+    // An ExternalSecret's last refresh gets too old after a while. So those cases run in small batches, each with new times.
+    let expiring = cases.partition_point(|case| case.facts.external_secret.is_some());
+    let batches = (0..expiring).step_by(AT_ONCE).map(|first| first..expiring.min(first + AT_ONCE));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let wrong = runtime.block_on(async {
         let cluster = CorpusRun { client: admin_client(plane).await };
         let mut wrong: Vec<String> = Vec::new();
-        for cases in [urgent, others] {
+        for batch in batches.chain(std::iter::once(expiring..cases.len())) {
+            let cases = &cases_as_of_now()[batch];
             let applied = stream::iter(cases).map(|case| cluster.apply(case)).buffer_unordered(AT_ONCE);
             wrong.extend(applied.filter_map(std::future::ready).collect::<Vec<_>>().await);
             wrong.extend(cluster.until_all_are_as_expected(cases).await);
@@ -59,17 +55,12 @@ fn controller_status_matches_every_corpus_case() {
     assert_eq!(controller.stop(), Some(0));
 }
 
-/// A schemaless stand-in for the ExternalSecret CRD, with both versions.
-fn external_secrets() -> Value {
-    let version = |name: &str, storage: bool| {
-        json!({"name": name, "served": true, "storage": storage, "subresources": {"status": {}},
-            "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}})
-    };
-    json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
-        "metadata": {"name": "externalsecrets.external-secrets.io"},
-        "spec": {"group": "external-secrets.io", "scope": "Namespaced",
-            "names": {"kind": "ExternalSecret", "plural": "externalsecrets", "singular": "externalsecret"},
-            "versions": [version("v1", true), version("v1beta1", false)]}})
+/// The controller's cases, first those with an ExternalSecret.
+fn cases_as_of_now() -> Vec<Case> {
+    let mut cases = Case::all(Some(covenant::process::clock::now()));
+    cases.retain(|case| case.is_for(Place::Controller));
+    cases.sort_by_key(|case| case.facts.external_secret.is_none());
+    cases
 }
 
 struct CorpusRun {

@@ -9,7 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use super::{Controller, cluster, condition, namespace};
-use crate::support::{Cluster, Finished as _, eventually};
+use crate::support::{Cluster, Finished as _, eventually, eventually_or};
 
 /// A sample hash for an ExternalSecret's `status.syncedResourceVersion`, which has the form `GENERATION-HASH`.
 const HASH: &str = "52f204393431cefafd4088eefbad9c478a43ec02524749366a383400";
@@ -17,7 +17,7 @@ const V1: &str = "external-secrets.io/v1";
 const V1BETA1: &str = "external-secrets.io/v1beta1";
 
 /// A minimal ExternalSecret CRD for tests. `served` says whether `v1` and `v1beta1` are served, in that order.
-pub(crate) fn definition(served: [bool; 2]) -> String {
+pub(crate) fn definition(served: [bool; 2]) -> Value {
     let open = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
     let version = |name: &str, served: bool, storage: bool| {
         json!({
@@ -34,7 +34,6 @@ pub(crate) fn definition(served: [bool; 2]) -> String {
             "versions": [version("v1", served[0], true), version("v1beta1", served[1], false)],
         },
     })
-    .to_string()
 }
 
 /// The control plane and namespace that a test runs in.
@@ -58,23 +57,21 @@ impl Site {
     }
 
     #[track_caller]
-    fn apply(&self, object: &str) {
-        self.plane
-            .kubectl(&["apply", "-n", &self.namespace, "-f", "-"], Some(object))
-            .expect("kubectl runs")
-            .success();
+    fn apply(&self, mut object: Value) -> Value {
+        object["metadata"]["namespace"] = json!(self.namespace);
+        self.plane.apply(&object)
+    }
+
+    fn collection(&self, api_version: &str) -> String {
+        format!("/apis/{api_version}/namespaces/{}/externalsecrets", self.namespace)
     }
 
     #[track_caller]
     fn serve(&self, served: [bool; 2]) {
-        self.apply(&definition(served));
-        let served = if served[0] { "v1" } else { "v1beta1" };
-        let kind = format!("externalsecrets.{served}.external-secrets.io");
-        eventually("it is served", || {
-            let list =
-                self.plane.kubectl(&["get", &kind, "-n", &self.namespace], None).expect("kubectl runs");
-            list.is_success().then_some(())
-        });
+        self.plane.apply(&definition(served));
+        let wanted = served.map(|is_served| if is_served { 200 } else { 404 });
+        let codes = || [V1, V1BETA1].map(|version| self.plane.get_path(&self.collection(version)).code);
+        eventually("the versions are served", || (codes() == wanted).then_some(()));
     }
 
     /// Creates a contract that refers to a Secret and an ExternalSecret. All three are named `name`.
@@ -87,7 +84,7 @@ impl Site {
                 "policy": {"requireExternalSecretReady": true},
             },
         });
-        self.apply(&contract.to_string());
+        self.apply(contract);
     }
 
     #[track_caller]
@@ -95,22 +92,19 @@ impl Site {
         let object = json!({
             "apiVersion": api_version, "kind": "ExternalSecret", "metadata": {"name": name}, "spec": spec,
         });
-        self.apply(&object.to_string());
-        self.kubectl(&["get", "externalsecret", name, "-o", "jsonpath={.metadata.uid}"])
+        self.apply(object)["metadata"]["uid"].as_str().unwrap().to_owned()
     }
 
     /// Writes an ExternalSecret's status, as the External Secrets Operator would.
     #[track_caller]
     fn report(&self, name: &str, status: &Value) {
-        self.report_through("v1", name, status);
+        self.report_through(V1, name, status);
     }
 
-    /// Writes an ExternalSecret's status through an explicit API version, because `kubectl`'s discovery cache may be stale.
     #[track_caller]
-    fn report_through(&self, version: &str, name: &str, status: &Value) {
-        let kind = format!("externalsecrets.{version}.external-secrets.io");
-        let patch = json!({"status": status}).to_string();
-        self.kubectl(&["patch", &kind, name, "--subresource=status", "--type=merge", "-p", &patch]);
+    fn report_through(&self, api_version: &str, name: &str, status: &Value) {
+        let path = format!("{}/{name}/status", self.collection(api_version));
+        self.plane.patch_path(&path, &json!({"status": status})).success(name);
     }
 
     /// Creates the Secret, optionally owned by the ExternalSecret with this UID.
@@ -127,7 +121,7 @@ impl Site {
             "apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "ownerReferences": owners},
             "stringData": {"password": "p1"},
         });
-        self.apply(&secret.to_string());
+        self.apply(secret);
     }
 
     /// Waits until the contract's ExternalSecretReady has this status and reason.
@@ -177,6 +171,10 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     let controller =
         Controller::start_as(plane, "covenant-controller", "producer", &["--leader-elect=false"]);
     controller.ready();
+    let until_logged = |state: &str| {
+        let is_last = || states(&controller.log()).pop().filter(|last| last == state);
+        eventually_or(state, is_last, || format!("; it logged {:#?}", states(&controller.log())));
+    };
     for (name, version) in [("web", V1), ("old", V1BETA1)] {
         site.contract(name, version);
         let found = site.until(name, "Unknown", "APINotServed");
@@ -188,44 +186,48 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     site.serve([false, true]);
     site.until("web", "False", "ExternalSecretNotFound");
     site.until("old", "False", "ExternalSecretNotFound");
+    until_logged(&format!("watching externalsecrets of {V1BETA1}"));
     site.serve([true, true]);
     for (name, version) in [("web", V1), ("old", V1BETA1)] {
-        let uid = site.external_secret(name, version, &json!({"refreshInterval": "1h"}));
+        // The garbage collector would delete an owned Secret as soon as its owner's API version is not served.
+        let spec = json!({"refreshInterval": "1h", "target": {"creationPolicy": "Orphan"}});
+        site.external_secret(name, version, &spec);
         site.until(name, "Unknown", "Pending");
-        site.secret(name, Some(&uid));
+        site.secret(name, None);
         site.report(name, &synced(name));
         let found = site.until(name, "True", "ExternalSecretReady");
         assert_eq!(condition(&found, "Ready"), Some(("True".into(), "ContractSatisfied".into())));
     }
 
-    // Stop serving `v1` again. The API server does not close the controller's `v1` watch until it times out. Even so, the
-    // contracts must keep following changes to the ExternalSecrets.
+    // Stop serving `v1` again. The contracts must keep following changes to the ExternalSecrets.
     site.serve([false, true]);
     site.report_through(
-        "v1beta1",
+        V1BETA1,
         "web",
         &status(("False", "SecretSyncedError"), "web", Some((1, clock::now()))),
     );
     site.until("web", "False", "ExternalSecretNotReady");
     site.report_through(
-        "v1beta1",
+        V1BETA1,
         "old",
         &status(("False", "SecretSyncedError"), "old", Some((1, clock::now()))),
     );
     site.until("old", "False", "ExternalSecretNotReady");
+
+    // Stop serving the watched version. The API server does not close that watch until it times out.
     site.serve([true, false]);
     site.report("old", &synced("old"));
     site.until("old", "True", "ExternalSecretReady");
+    until_logged(&format!("watching externalsecrets of {V1}"));
 
     site.kubectl(&["delete", "crd", "externalsecrets.external-secrets.io"]);
     site.until("web", "Unknown", "APINotServed");
     site.until("old", "Unknown", "APINotServed");
     // Before reinstalling the CRD, wait until the controller's ExternalSecret watch has logged the deletion. Otherwise the
     // watch could miss it, even though the contracts already report it.
-    let absent = "the API server does not serve externalsecrets";
-    eventually("that it is gone is told", || {
-        states(&controller.log()).last().is_some_and(|state| state.starts_with(absent)).then_some(())
-    });
+    let absent = states(&controller.log()).remove(0);
+    assert!(absent.starts_with("the API server does not serve externalsecrets"), "{absent}");
+    until_logged(&absent);
     site.serve([true, true]);
     site.until("web", "False", "ExternalSecretNotFound");
     site.until("old", "False", "ExternalSecretNotFound");
@@ -233,11 +235,6 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     // The watch must log each change of its state only once.
     let logged = states(&controller.log());
     assert!(logged.windows(2).all(|pair| pair[0] != pair[1]), "the same twice: {logged:#?}");
-    assert!(logged[0].starts_with(absent), "{logged:#?}");
-    for version in [V1, V1BETA1] {
-        let watching = format!("watching externalsecrets of {version}");
-        assert!(logged.contains(&watching), "{watching}: {logged:#?}");
-    }
     assert_eq!(controller.http("/readyz").0, 200);
     assert_eq!(controller.stop(), Some(0));
 }
@@ -316,18 +313,18 @@ fn a_contract_follows_its_external_secret() {
     site.secret("web", Some(&uid));
     site.until("web", "True", "ExternalSecretReady");
 
-    let finalizer = json!({"metadata": {"finalizers": ["example.com/wait"]}}).to_string();
-    site.kubectl(&["patch", "externalsecret", "web", "--type=merge", "-p", &finalizer]);
+    let set_finalizers = |finalizers: Value| {
+        site.plane.patch(
+            "externalsecret",
+            &site.namespace,
+            "web",
+            &json!({"metadata": {"finalizers": finalizers}}),
+        )
+    };
+    set_finalizers(json!(["example.com/wait"]));
     site.kubectl(&["delete", "externalsecret", "web", "--wait=false"]);
     site.until("web", "False", "ExternalSecretTerminating");
-    site.kubectl(&[
-        "patch",
-        "externalsecret",
-        "web",
-        "--type=merge",
-        "-p",
-        r#"{"metadata":{"finalizers":null}}"#,
-    ]);
+    set_finalizers(Value::Null);
     site.until("web", "False", "ExternalSecretNotFound");
     assert_eq!(controller.stop(), Some(0));
 }
@@ -366,7 +363,7 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
     let object = |kind: &str, rest: Value| {
         let mut object = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": kind, "metadata": {"name": account}});
         object.as_object_mut().unwrap().extend(rest.as_object().unwrap().clone());
-        object.to_string()
+        object
     };
     let binding = |name: &str, role: &str| {
         let reference = json!({"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role});
@@ -376,9 +373,9 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
         )
     };
     site.kubectl(&["create", "serviceaccount", account, "-n", "covenant-system"]);
-    site.apply(&object("ClusterRole", json!({"rules": rules})));
-    site.apply(&binding("without-producers-own", account));
-    site.apply(&binding("without-producers", "covenant-controller"));
+    site.plane.apply(&object("ClusterRole", json!({"rules": rules})));
+    site.plane.apply(&binding("without-producers-own", account));
+    site.plane.apply(&binding("without-producers", "covenant-controller"));
     let account = format!("--serviceaccount=covenant-system:{account}");
     site.kubectl(&[
         "create",

@@ -17,7 +17,7 @@ use super::vault::Vault;
 use crate::binding::lab::Lab;
 use crate::controller::external_secrets::definition;
 use crate::installation::shipped;
-use crate::support::{Cluster, admin_client, eventually, kubectl_on};
+use crate::support::{Cluster, admin_client, eventually};
 
 fn real() -> Option<PathBuf> {
     std::env::var_os("COVENANT_TEST_ESO").map(|folder| std::path::absolute(folder).unwrap())
@@ -42,14 +42,14 @@ pub fn install(lab: &Lab, vault: &Vault) {
 
 /// Installs minimal CRDs for the fake operator, and a stub ClusterSecretStore that is marked Ready.
 pub fn install_stand_in(plane: &Cluster) {
-    kubectl_on(plane, &["apply", "-f", "-"], Some(&definition([true, true])));
+    plane.apply(&definition([true, true]));
     let stores = json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
         "metadata": {"name": "clustersecretstores.external-secrets.io"},
         "spec": {"group": "external-secrets.io", "scope": "Cluster",
             "names": {"kind": "ClusterSecretStore", "plural": "clustersecretstores"},
             "versions": [{"name": "v1", "served": true, "storage": true,
                 "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}});
-    kubectl_on(plane, &["apply", "-f", "-"], Some(&stores.to_string()));
+    plane.apply(&stores);
     plane.wait_for_definitions();
     let store = json!({"apiVersion": "external-secrets.io/v1", "kind": "ClusterSecretStore", "metadata": {"name": "covenant"},
         "status": {"conditions": [{"type": "Ready", "status": "True"}]}});

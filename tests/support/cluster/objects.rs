@@ -21,6 +21,17 @@ pub(super) struct Resource {
     is_namespaced: bool,
 }
 
+impl Resource {
+    fn collection(&self, namespace: &str) -> String {
+        collection_path(
+            &self.group,
+            &self.version,
+            if self.is_namespaced { namespace } else { "" },
+            &self.plural,
+        )
+    }
+}
+
 impl Cluster {
     /// Returns an object, or `None` if it does not exist.
     #[track_caller]
@@ -111,12 +122,14 @@ impl Cluster {
         });
     }
 
-    pub(super) fn get_path(&self, path: &str) -> Answer {
+    /// Reads an API path, for tests that choose the API version or expect an error.
+    pub fn get_path(&self, path: &str) -> Answer {
         let path = path.to_owned();
         self.request(async move |rest| rest.get(&path).await)
     }
 
-    pub(super) fn patch_path(&self, path: &str, merge: &Value) -> Answer {
+    /// Sends a JSON merge patch to an API path.
+    pub fn patch_path(&self, path: &str, merge: &Value) -> Answer {
         let (path, merge) = (path.to_owned(), merge.clone());
         self.request(async move |rest| rest.patch(&path, &merge).await)
     }
@@ -131,13 +144,15 @@ impl Cluster {
     }
 
     pub(super) fn collection_of(&self, object: &Value) -> String {
-        self.path(&text(&object["kind"]), object["metadata"]["namespace"].as_str().unwrap_or("default"), "")
+        let mut resource = self.resource(&text(&object["kind"]).to_lowercase());
+        if let Some((_, version)) = text(&object["apiVersion"]).split_once('/') {
+            version.clone_into(&mut resource.version);
+        }
+        resource.collection(object["metadata"]["namespace"].as_str().unwrap_or("default"))
     }
 
     fn path(&self, kind: &str, namespace: &str, name: &str) -> String {
-        let Resource { group, version, plural, is_namespaced, .. } = self.resource(&kind.to_lowercase());
-        let collection =
-            collection_path(&group, &version, if is_namespaced { namespace } else { "" }, &plural);
+        let collection = self.resource(&kind.to_lowercase()).collection(namespace);
         if name.is_empty() { collection } else { format!("{collection}/{name}") }
     }
 
