@@ -16,16 +16,16 @@ use crate::controller::Controller;
 use crate::dataplane::world::{instance_spec, majors, server};
 use crate::support::audit::audit;
 use crate::support::installation::shipped;
-use crate::support::{ClusterGuard, Finished as _, eventually};
+use crate::support::{Cluster, ClusterGuard, Finished as _, eventually};
 use store::Row;
 
 /// A control plane whose etcd was loaded with the objects that an earlier Covenant version stored.
-struct Cluster {
+struct StoredRelease {
     own: ClusterGuard,
     rows: Vec<Row>,
 }
 
-impl Cluster {
+impl StoredRelease {
     fn start(rows: &str) -> Self {
         let cluster = Self { own: ClusterGuard::take().disposable(), rows: store::read(rows) };
         store::replace(cluster.plane(), &cluster.rows);
@@ -35,7 +35,7 @@ impl Cluster {
         cluster
     }
 
-    fn plane(&self) -> &'static crate::support::Cluster {
+    fn plane(&self) -> &'static Cluster {
         self.own.as_static()
     }
 
@@ -144,7 +144,7 @@ fn assert_unchanged(stored: &Value, now: &Value) {
 #[test]
 #[ignore = "slow"]
 fn state_stored_by_597d864_loads_and_reconciles() {
-    let cluster = Cluster::start(include_str!("597d864.jsonl"));
+    let cluster = StoredRelease::start(include_str!("597d864.jsonl"));
     for (stored, now) in cluster.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }
@@ -187,7 +187,7 @@ fn state_stored_by_597d864_loads_and_reconciles() {
 
 #[test]
 fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
-    let cluster = Cluster::start(include_str!("3bbf7ba.jsonl"));
+    let cluster = StoredRelease::start(include_str!("3bbf7ba.jsonl"));
     for (stored, now) in cluster.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }

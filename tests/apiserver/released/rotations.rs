@@ -13,7 +13,7 @@ use covenant::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
 use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::{Value, json};
 
-use super::{Cluster, store};
+use super::{StoredRelease, store};
 use crate::binding::lab::{DATABASE, ready};
 use crate::controller::Controller;
 use crate::dataplane::team::rotation;
@@ -36,7 +36,7 @@ fn reads(server: &PostgreSql, [username, password]: &Login, database: &str) -> b
     server.psql_as(username, password, database, "TABLE marker").stdout.trim() == database
 }
 
-impl Cluster {
+impl StoredRelease {
     fn delivered(&self, tenant: &str) -> Login {
         login_in(&self.secrets()[&format!("shop/main-{tenant}-postgresql")])
     }
@@ -52,7 +52,7 @@ impl Cluster {
 
 /// Runs the controller until it has verified every Bound Database on the test server. Asserts that no password changed, and
 /// that every Tenant keeps its Database.
-fn assert_loads_unchanged(cluster: &Cluster, main: &PostgreSql) {
+fn assert_loads_unchanged(cluster: &StoredRelease, main: &PostgreSql) {
     let verifiers = "SELECT rolname, rolpassword FROM pg_authid WHERE rolpassword IS NOT NULL ORDER BY 1";
     let (secrets, passwords) = (cluster.secrets(), main.psql("postgres", verifiers).success());
     let controller =
@@ -96,7 +96,7 @@ fn assert_loads_unchanged(cluster: &Cluster, main: &PostgreSql) {
     }
 }
 
-fn assert_rotation_still_works(cluster: &Cluster, main: &PostgreSql) {
+fn assert_rotation_still_works(cluster: &StoredRelease, main: &PostgreSql) {
     let before = TENANTS.map(|tenant| cluster.delivered(tenant));
     cluster.kubectl(&["delete", "pod", "midway", "-n", "shop"]);
     let edit = json!({"metadata": {"annotations": {ROTATE_ANNOTATION: "next"}}, "spec": {"rotation": {"minOverlap": "0s"}}});
@@ -123,7 +123,7 @@ fn assert_rotation_still_works(cluster: &Cluster, main: &PostgreSql) {
     assert!(reads(main, &cluster.delivered("revoked"), "revoked") && !reads(main, &leaked, "revoked"));
 }
 
-fn assert_reopening_ends_the_access(cluster: &Cluster, main: &PostgreSql) {
+fn assert_reopening_ends_the_access(cluster: &StoredRelease, main: &PostgreSql) {
     let (released, _) =
         cluster.objects().into_iter().find(|(stored, _)| stored["status"]["phase"] == "Released").unwrap();
     let [name, uid] = ["name", "uid"].map(|field| released["metadata"][field].as_str().unwrap());
@@ -139,8 +139,8 @@ fn assert_reopening_ends_the_access(cluster: &Cluster, main: &PostgreSql) {
 }
 
 /// Loads what a release stored, and runs the current controller on it once. Returns the cluster and its server.
-fn upgraded(rows: &str, dump: &str) -> (Cluster, PostgreSql) {
-    let cluster = Cluster::start(rows);
+fn upgraded(rows: &str, dump: &str) -> (StoredRelease, PostgreSql) {
+    let cluster = StoredRelease::start(rows);
     cluster.kubectl(&["apply", "-k", &shipped("injection")]);
     for (stored, now) in cluster.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
@@ -180,7 +180,7 @@ fn state_stored_by_703a365_keeps_its_reader_and_its_pending_request() {
     assert!(reads(&main, &cluster.delivered("reader"), "plain"));
 }
 
-fn assert_pending_request_is_carried_out(cluster: &Cluster, main: &PostgreSql) {
+fn assert_pending_request_is_carried_out(cluster: &StoredRelease, main: &PostgreSql) {
     let before = TENANTS.map(|tenant| cluster.delivered(tenant));
     let _controller =
         Controller::start_as(cluster.plane(), "covenant-controller", "pending", &["--leader-elect=false"]);
