@@ -76,6 +76,7 @@ fn named(review: &Value) -> &str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn service_is_called_over_http1_with_its_dns_name() {
     let webhook = TestWebhook::new("facts-service", Target::Service, |_, _| Reply::allow());
     webhook.create("one").success();

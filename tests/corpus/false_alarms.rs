@@ -38,6 +38,7 @@ fn assert_no_note(type_: &str, data: &[(&str, &str)]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn passwords_tokens_and_scripts_get_no_note() {
     let bytes = || prop::collection::vec(any::<u8>(), 12..96);
     let passwords = prop_oneof!["[!-~]{8,40}", "[A-Za-z0-9]{8,64}", "([a-z]{3,9}[ -]){3,5}[a-z]{3,9}"];

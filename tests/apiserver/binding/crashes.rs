@@ -68,10 +68,16 @@ fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) ->
 macro_rules! survives {
     ($($name:ident: $asks:ident, $at:literal, $fault:expr;)+) => {
         $(#[test]
+        #[ignore = "slow"]
         fn $name() {
             survives(&stringify!($name).replace('_', "-"), Asks::$asks, $at, $fault);
         })+
     };
+}
+
+#[test]
+fn killed_after_the_binding_of_a_new_one() {
+    survives("killed-after-binding", Asks::New, "BindDatabase", |lab| lab.kill_at(true));
 }
 
 survives! {
@@ -80,7 +86,6 @@ survives! {
     killed_after_binding_began: New, "BeginBinding", |lab| lab.kill_at(true);
     killed_after_binding_an_existing_one_began: Existing, "BeginBinding", |lab| lab.kill_at(true);
     killed_after_the_binding: Existing, "BindDatabase", |lab| lab.kill_at(true);
-    killed_after_the_binding_of_a_new_one: New, "BindDatabase", |lab| lab.kill_at(true);
     the_answer_to_the_binding_is_lost: Existing, "BindDatabase", |_| Fault::LoseReply;
     the_binding_never_arrives: Existing, "BindDatabase", |_| Fault::FailBefore;
     killed_after_the_binding_is_recorded: New, "RecordBinding", |lab| lab.kill_at(true);

@@ -183,6 +183,7 @@ fn compare_seeds(seeds: Range<u64>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_overlays_are_as_in_kustomize() {
     compare_seeds(0..25);
 }

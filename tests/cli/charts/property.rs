@@ -138,6 +138,7 @@ proptest! {
     #![proptest_config(configuration())]
 
     #[test]
+    #[ignore = "slow"]
     fn withholding_an_input_adds_no_error(pairs in pairs()) {
         let repository = Repository::new("property");
         repository

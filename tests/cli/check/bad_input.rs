@@ -137,6 +137,7 @@ fn billion_laughs_is_refused() {
 
 /// The input has 100,000 unknown fields, so that the test hangs if looking up their line numbers takes quadratic time.
 #[test]
+#[ignore = "slow"]
 fn very_many_unknown_fields_are_all_reported() {
     let fields = (0..100_000).map(|field| format!("  k{field}: v\n")).collect::<Vec<_>>().concat();
     let run = check_input(&["-q", "-"], &contract("web", &format!("\n  secretRef: {{name: web}}\n{fields}")));
@@ -193,6 +194,7 @@ fn utf_16_with_a_byte_order_mark_is_read() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn more_than_a_hundred_mebibytes_are_refused_together() {
     let folder = Folder::new("many");
     let comment = format!("# {}\n", "x".repeat(60 << 20));

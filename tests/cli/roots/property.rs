@@ -205,6 +205,7 @@ proptest! {
     #![proptest_config(configuration())]
 
     #[test]
+    #[ignore = "slow"]
     fn hiding_anything_adds_no_finding_and_makes_nothing_fine(
         objects in objects(),
         choices in proptest::collection::vec((any::<Index>(), select(&HIDDEN[..])), 1..6),

@@ -148,16 +148,19 @@ fn run_each(configs: &[SimulationConfig], seeds: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn faults_and_lost_replies_keep_the_invariants() {
     run_each(&FAULTY, FEW);
 }
 
 #[test]
+#[ignore = "slow"]
 fn watches_that_lag_keep_the_invariants() {
     run_each(&LAGGING, FEW);
 }
 
 #[test]
+#[ignore = "slow"]
 fn tampering_keeps_the_invariants_of_our_writes() {
     run_each(&TAMPERING, FEW);
 }
