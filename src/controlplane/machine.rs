@@ -112,7 +112,7 @@ fn package_command(program: &str) -> String {
     } else if on_path("pacman").is_some() {
         format!("{sudo}pacman -S {package}")
     } else {
-        format!("{sudo}apt-get install {package}")
+        format!("{sudo}apt-get install {}", if program == "script" { "bsdutils" } else { package })
     }
 }
 

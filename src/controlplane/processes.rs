@@ -89,7 +89,7 @@ impl Processes {
         let folder = new_folder()?;
         let wait = |command: &mut Command| {
             let command = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-            command.process_group(0).spawn().map_err(Error::file("/bin/sh"))
+            command.process_group(0).spawn().map_err(Error::file(command.get_program()))
         };
         let leader = wait(&mut Command::new("cat"))?;
         let group = leader.id().to_string();

@@ -8,6 +8,8 @@ mod deprecated;
 mod dropping;
 mod extensions;
 mod logins;
+#[path = "../support/needs.rs"]
+mod needs;
 mod provisioning;
 mod refusals;
 mod server;

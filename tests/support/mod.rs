@@ -20,6 +20,7 @@ pub mod fault;
 pub mod go;
 pub mod health;
 pub mod installation;
+mod needs;
 pub mod postgresql;
 pub mod probe;
 pub mod program;
@@ -33,8 +34,7 @@ use std::process::Command;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use covenant::controlplane::prerequisites::{self, Need};
-use covenant::controlplane::{Binaries, ControlPlane, Output, Version};
+use covenant::controlplane::{Binaries, ControlPlane, Output};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 
 pub use cluster::{Cluster, ClusterGuard, cluster};
@@ -46,22 +46,10 @@ pub const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 /// The Kubernetes binaries of the version under test, fetched or built if needed.
 pub fn binaries() -> Binaries {
     static BINARIES: LazyLock<Result<Binaries, String>> = LazyLock::new(|| {
-        let asked = std::env::var("COVENANT_TEST_KUBERNETES").unwrap_or_default();
-        let asked = if asked.is_empty() { None } else { Some(Version::parse(&asked)?) };
-        require_programs(asked);
-        Binaries::obtain(asked).map_err(|error| error.to_string())
+        needs::require_all(&postgresql::majors());
+        Binaries::obtain(needs::kubernetes()).map_err(|error| error.to_string())
     });
     BINARIES.clone().unwrap_or_else(|error| panic!("{error}"))
-}
-
-/// Exits with one message if any program of `cargo test` is missing. This suite is the first to need one, so it checks for
-/// the later suites too.
-fn require_programs(kubernetes: Option<Version>) {
-    let mut needs =
-        vec![Need::Kubernetes(kubernetes), Need::CondaForge("vault", "2.0"), Need::Helm(3), Need::Helm(4)];
-    needs.extend(postgresql::majors().into_iter().map(Need::PostgreSql));
-    needs.extend(["bash", "git", "openssl", "script"].map(Need::Program));
-    prerequisites::require(&needs);
 }
 
 /// Creates a client with administrator permissions, tied to the current Tokio runtime.

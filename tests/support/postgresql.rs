@@ -1,9 +1,6 @@
 //! Starts PostgreSQL servers of the versions under test, and freezes them.
 
-use std::sync::Once;
-
 use covenant::controlplane::postgresql::{MAJORS, Options, PostgreSql};
-use covenant::controlplane::prerequisites::{Need, require};
 use rustix::process::{Pid, Signal, kill_process};
 
 /// Returns the PostgreSQL major versions to test, from `COVENANT_TEST_POSTGRESQL` (such as `15,16,17`).
@@ -29,8 +26,7 @@ pub fn start_without_tls(major: u32, settings: &str) -> PostgreSql {
 }
 
 fn start_with(major: u32, options: Options) -> PostgreSql {
-    static CHECK: Once = Once::new();
-    CHECK.call_once(|| require(&majors().into_iter().map(Need::PostgreSql).collect::<Vec<_>>()));
+    super::needs::require_all(&majors());
     PostgreSql::start(major, options).unwrap_or_else(|error| panic!("{error}"))
 }
 
