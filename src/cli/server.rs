@@ -74,10 +74,12 @@ impl Server {
         let server = Self { runtime, client, policy };
         server.wait(request::get(&server.client, retry::VERSION)).map_err(|error| {
             let remedy = match error.failure {
-                ReadFailure::Timeout => "check the context, or raise --request-timeout",
+                ReadFailure::Status(429) => "try again when it is less busy",
+                ReadFailure::Timeout => "check the context and any proxy, or raise --request-timeout",
                 _ => "check the context; kubectl version makes the same request",
             };
-            Failure::new(format!("the cluster does not answer: {error}"), remedy)
+            let problem = if error.code().is_some() { "refuses the request" } else { "does not answer" };
+            Failure::new(format!("the cluster {problem}: {error}"), remedy)
         })?;
         Ok(server)
     }

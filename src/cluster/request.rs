@@ -109,6 +109,7 @@ impl RequestError {
 impl fmt::Display for RequestError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.code() {
+            Some(code) if self.message.is_empty() => write!(formatter, "no reason given ({code})"),
             Some(code) => write!(formatter, "{} ({code})", self.message),
             None => formatter.write_str(&self.message),
         }

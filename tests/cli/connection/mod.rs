@@ -95,6 +95,12 @@ fn request_is_repeated_after_the_time_that_the_server_asks_for() {
 }
 
 #[test]
+fn a_busy_server_is_not_blamed_on_the_context() {
+    let server = Server::start(|_| Some(Reply::Error(429, Some(0))));
+    assert_failed(&scan(&server, &[]), "(429); try again when it is less busy");
+}
+
+#[test]
 fn retries_are_limited() {
     for (code, retry_after, attempts) in
         [(429, Some(0), 11), (503, Some(0), 11), (503, None, 1), (429, Some(u64::MAX), 1), (410, None, 4)]
@@ -145,7 +151,9 @@ fn silent_server_ends_each_command_with_the_timeout() {
         let run = covenant(&folder, &command.split(' ').collect::<Vec<_>>(), &[]);
         assert_failed(
             &run,
-            &format!("no answer within {seconds} s; check the context, or raise --request-timeout"),
+            &format!(
+                "no answer within {seconds} s; check the context and any proxy, or raise --request-timeout"
+            ),
         );
     }
     assert_failed(&covenant(&folder, &["status", "--request-timeout=soon"], &[]), "must be a duration");
