@@ -20,8 +20,16 @@ impl Delivery<'_> {
             let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
             self.own_labels().iter().all(|(key, value)| metadata.labels.get(key) == Some(value))
         };
-        Ok(read_secret(client, self).await?.filter(is_ours).as_ref().and_then(endpoint))
+        let Some(secret) = read_secret(client, self).await?.filter(is_ours) else { return Ok(None) };
+        Ok(endpoint(&secret).filter(|endpoint| agrees_with_uri(&secret, endpoint)))
     }
+}
+
+/// False if an edit has changed the endpoint in some keys only. That edit must not spread to the others.
+fn agrees_with_uri(secret: &StoredSecret, Endpoint { host, port, ssl_mode, .. }: &Endpoint) -> bool {
+    let Some(Ok(uri)) = secret.value("uri").map(std::str::from_utf8) else { return true };
+    [format!("@{host}:{port}/"), format!("@[{host}]:{port}/")].iter().any(|server| uri.contains(server))
+        && uri.contains(&format!("?sslmode={}", ssl_mode.as_str()))
 }
 
 fn endpoint(secret: &StoredSecret) -> Option<Endpoint> {

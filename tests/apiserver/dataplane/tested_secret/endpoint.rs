@@ -78,3 +78,29 @@ fn a_deleted_secret_does_not_return_with_an_untested_endpoint() {
     lab.until_reason(TENANT, "shop", "Ready");
     assert!(world.secret("shop") == first);
 }
+
+#[test]
+#[ignore = "slow"]
+fn an_edited_port_is_not_taken_for_the_working_endpoint() {
+    let world = world("edited-port");
+    let lab = &world.lab;
+    let first = world.tenant("shop", &new_database());
+    let other = server(*majors().last().unwrap());
+    other.stop().unwrap();
+
+    world.kill();
+    edit(&world, &json!({"port": other.port}));
+    lab.plane().patch(
+        "secret",
+        &lab.namespace,
+        "main-shop-postgresql",
+        &json!({"stringData": {"port": "1"}}),
+    );
+    world.start();
+    lab.until_reason(TENANT, "shop", "DeliveryPending");
+    assert!(world.secret("shop")["uri"] == first["uri"]);
+
+    edit(&world, &json!({"port": world.server.port}));
+    lab.until_reason(TENANT, "shop", "Ready");
+    assert!(world.secret("shop") == first);
+}
