@@ -102,6 +102,27 @@ fn a_hand_back_with_status_leaves_another_teams_database_alone() {
     names_were_reused(true);
 }
 
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_warns_of_a_reopening_after_the_backup() {
+    let world = world("handed-on");
+    let lab = &world.lab;
+    on_twin(&world, "shop", &rotating_database());
+    let (database, backup) = (world.database_of("shop"), back_up(&world));
+    delete_with_secret(&world, "shop");
+    lab.follow(&world.until_says(DATABASE, &database, "To re-open it"), "kubectl patch");
+    lab.until_reason(DATABASE, &database, "Available");
+    let others = world.tenant("other", &json!({"databaseRef": {"name": database}}));
+
+    replace_cluster(&world, &backup, false);
+    hand_back(&world, &["shop"]);
+    for (kind, name) in [(DATABASE, database.as_str()), (TENANT, "shop")] {
+        let warning = world.until_says(kind, name, "another team may have got it");
+        assert!(warning.contains("/revoke=") && !warning.contains('…'), "{warning}");
+    }
+    assert!(world.logs_in(&others) && !world.logs_in(&world.secret("shop")));
+}
+
 fn restored_database_is_revoked(with_status: bool) {
     let world = world("revoked");
     let lab = &world.lab;

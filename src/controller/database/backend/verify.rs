@@ -92,8 +92,8 @@ impl Worker<'_> {
         let session = match connection.log_in(&login).await {
             Err(error) if self.is_own_limit(&error, ownership) => return Ok(self.at_connection_limit()),
             Err(error) if error.kind == PgErrorKind::PasswordRefused && !self.database.is_import() => {
-                let (name, overlap_end) = (&self.database.metadata.name, credential.rotation.overlap_end());
-                let advice = login_advice::refusal(name, ownership, overlap_end);
+                let advice =
+                    login_advice::refusal(self.database, ownership, credential.rotation.overlap_end());
                 return Err(Stop::Failed(DatabaseReason::CredentialRefused, format!("{error}. {advice}")));
             }
             opened => opened.map_err(|error| Stop::login(error, self.database))?,

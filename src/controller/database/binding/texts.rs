@@ -272,7 +272,7 @@ pub(super) fn binding_complete(name: &str) -> String {
 /// cause.
 pub(super) fn waits_for_server(message: &str) -> String {
     format!(
-        "The binding is complete, and the database is made as soon as its server can be used. {}",
+        "The binding is complete, and the Secret follows as soon as the server can be used. {}",
         foreign(message)
     )
 }
@@ -280,7 +280,7 @@ pub(super) fn waits_for_server(message: &str) -> String {
 /// The message for a Tenant whose Instance is not Ready. `reason` and `message` are the Instance's.
 pub(super) fn instance_not_ready(name: &str, reason: &str, message: &str) -> String {
     format!(
-        "PostgreSQLInstance \"{name}\" is not Ready ({reason}), and the database is made as soon as it is. Tell the platform's \
+        "PostgreSQLInstance \"{name}\" is not Ready ({reason}), and the Secret follows as soon as it is. Tell the platform's \
          administrators: {}",
         foreign(message)
     )

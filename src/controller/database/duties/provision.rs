@@ -4,7 +4,7 @@ use super::{Action, Cause, ClusterView, Duty, Scope, ServerView, State, password
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::objects::Database;
-use crate::controller::database::provision::{Blocker, Creation, next_creation};
+use crate::controller::database::provision::{Blocker, Creation, login_advice, next_creation};
 use crate::controller::database::rotation::Rotation;
 use crate::controller::database::server::other_login;
 
@@ -123,9 +123,11 @@ fn blocked(blocker: Blocker, database: &Database) -> Cause {
             let last_seen = database.status.credential_url.as_ref().map(|url| {
                 format!(" It was at {url}: undelete it there, or give the controller the --openbao flags that point there.")
             });
+            let warning = login_advice::hand_back_warning(database).map(|warning| format!(" {warning}"));
             let text = format!(
-                "The stored password of the role is gone.{} To set a new one: {}",
+                "The stored password of the role is gone.{}{} To set a new one: {}",
                 last_seen.unwrap_or_default(),
+                warning.unwrap_or_default(),
                 Request::Rotate.on_database(&database.metadata.name)
             );
             Cause::Failed(DatabaseReason::CredentialLost, text)

@@ -3,22 +3,33 @@
 use jiff::Timestamp;
 
 use crate::api::postgresql_tenant::requests::Request;
+use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::server::CatalogRole;
 use crate::format::sql::identifier;
 use crate::rules::conditions::time;
 
-/// The cause and the remedy for the refused password of the Database `name`. `overlap_end` is when `maxOverlap` closes the
-/// old login.
-pub(crate) fn refusal(name: &str, ownership: &Ownership, overlap_end: Option<Timestamp>) -> String {
+/// What to check before a new password completes a hand-back. A re-opening after the backup leaves no other trace on the
+/// server than a changed password.
+pub(crate) fn hand_back_warning(database: &Database) -> Option<&'static str> {
+    database
+        .is_being_handed_back()
+        .then_some("Check whose data this is: another team may have got it after the backup.")
+}
+
+/// The cause and the remedy for the refused password of `database`. `overlap_end` is when `maxOverlap` closes the old login.
+pub(crate) fn refusal(database: &Database, ownership: &Ownership, overlap_end: Option<Timestamp>) -> String {
     let advice = if ownership.has_open_login() {
         // A changed password looks the same as a lost revocation, after which `rotate` would leave the intruder's session.
         expiry(ownership).unwrap_or_else(|| {
-            format!(
-                "The password was changed on the server, or a failover or restore has undone a change, so an earlier \
-                 password may work. To set a new one and end all sessions: {}",
-                Request::Revoke.on_database(name)
-            )
+            let cause = match hand_back_warning(database) {
+                Some(warning) => format!("{warning} If the server was restored, an earlier password may work."),
+                None => "The password was changed on the server, or a failover or restore has undone a change, so an earlier \
+                         password may work."
+                    .to_owned(),
+            };
+            let command = Request::Revoke.on_database(&database.metadata.name);
+            format!("{cause} To set a new one and end all sessions: {command}")
         })
     } else {
         format!(
