@@ -107,7 +107,7 @@ fn a_hand_back_with_status_leaves_another_teams_database_alone() {
 fn a_hand_back_warns_of_a_reopening_after_the_backup() {
     let world = world("handed-on");
     let lab = &world.lab;
-    on_twin(&world, "shop", &rotating_database());
+    let former = on_twin(&world, "shop", &rotating_database());
     let (database, backup) = (world.database_of("shop"), back_up(&world));
     delete_with_secret(&world, "shop");
     lab.follow(&world.until_says(DATABASE, &database, "To re-open it"), "kubectl patch");
@@ -120,7 +120,7 @@ fn a_hand_back_warns_of_a_reopening_after_the_backup() {
         let warning = world.until_says(kind, name, "another team may have got it");
         assert!(warning.contains("/revoke=") && !warning.contains('…'), "{warning}");
     }
-    assert!(world.logs_in(&others) && !world.logs_in(&world.secret("shop")));
+    assert!(world.logs_in(&others) && !world.logs_in(&former));
 }
 
 fn restored_database_is_revoked(with_status: bool) {
