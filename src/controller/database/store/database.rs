@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 
+use super::server::version;
 use super::{Affected, BackendCall, RETRY, Store};
 use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
@@ -146,6 +147,9 @@ impl Store {
             server.next_check = None;
             affected.insert(Resource::Instance.key(&database.instance));
         }
+        // If the Instance has changed during the check, this result must not cancel the check that the change asks for.
+        let is_outdated = is_outdated
+            || self.graph.instance(&database.instance).map(version) != Some(version(&job.instance));
         let Some(state) = self.state_of(database) else { return affected };
         let is_verified = matches!(observation, Observation::Verified { .. });
         let pause = if let Observation::Verified { verification, .. } = &observation {

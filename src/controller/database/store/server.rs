@@ -43,7 +43,8 @@ impl ServerState {
     }
 }
 
-fn version(instance: &Instance) -> (String, i64) {
+/// Identifies an Instance and its spec.
+pub(super) fn version(instance: &Instance) -> (String, i64) {
     (instance.metadata.uid.clone(), instance.metadata.generation)
 }
 
@@ -77,7 +78,9 @@ impl Store {
             server.started_at.replace(info.started_at.clone()).is_some_and(|before| before != info.started_at)
         });
         let can_end_access = result.as_ref().err().is_none_or(Unusable::can_end_access);
+        let is_recreated = server.inspected.0 != instance.metadata.uid;
         let has_changed = has_moved
+            || is_recreated
             || server.can_end_access != can_end_access
             || has_restarted
             || server.error().is_none() != result.is_ok()

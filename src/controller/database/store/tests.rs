@@ -168,6 +168,25 @@ fn a_login_is_verified_again_after_45_to_60_minutes_or_on_request() {
 }
 
 #[test]
+fn a_recreated_instance_makes_its_databases_due() {
+    let mut fixture = Fixture::ready();
+    fixture.job.instance.metadata.uid = "recreated".into();
+    assert_eq!(fixture.inspect(5432, Ok(server_with(1))), both());
+    assert_eq!(fixture.observation(), Observation::Due);
+}
+
+#[test]
+fn a_check_is_repeated_if_the_instance_has_changed_meanwhile() {
+    for (uid, generation) in [("former", 1), ("main", 0)] {
+        let mut fixture = Fixture::ready();
+        fixture.job.instance.metadata.uid = uid.into();
+        fixture.job.instance.metadata.generation = generation;
+        fixture.observe(verified());
+        assert_eq!(fixture.observation_after(RETRY), Observation::Due, "{uid}");
+    }
+}
+
+#[test]
 fn an_inspection_enqueues_only_a_database_that_has_changed() {
     let mut fixture = Fixture::ready();
     assert_eq!(fixture.inspect(5432, Ok(server_with(1))), Affected::new());
