@@ -20,7 +20,8 @@ use crate::rules::scan::{Identity, ObjectRef, SecretName, Use, User};
 
 #[derive(Debug, Default)]
 pub(crate) struct Users {
-    pub by_identity: BTreeMap<Identity, User>,
+    /// Boxed, because a user is large and the nodes of a B-tree are often half empty.
+    pub by_identity: BTreeMap<Identity, Box<User>>,
     /// The users that exist in the cluster but not in the input. They are included because they use Secrets that the input
     /// creates.
     pub only_in_cluster: BTreeSet<Identity>,
@@ -83,11 +84,13 @@ pub(super) enum Source {
 
 impl Users {
     pub fn iter(&self) -> impl Iterator<Item = &User> {
-        self.by_identity.values()
+        self.by_identity.values().map(Box::as_ref)
     }
 
     pub fn with_pod_details(&self) -> impl Iterator<Item = (&User, &PodDetails)> {
-        self.pods.iter().filter_map(|(identity, details)| Some((self.by_identity.get(identity)?, details)))
+        self.pods
+            .iter()
+            .filter_map(|(identity, details)| Some((self.by_identity.get(identity)?.as_ref(), details)))
     }
 
     /// All references to Secrets, including uncertain ones (`Confidence::Weak`).
@@ -168,7 +171,7 @@ impl Facts {
             if self.settings.contracts_at.is_some() { user.workload.clone() } else { user.workload.take() };
         let pod = workload.filter(|_| !user.uses.is_empty()).map(|workload| workload.pod);
         user.uses.shrink_to_fit();
-        self.users.by_identity.insert(identity, user);
+        self.users.by_identity.insert(identity, Box::new(user));
         Collected { is_relevant: true, pod, injection_errors, invalid }
     }
 

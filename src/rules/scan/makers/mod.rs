@@ -174,8 +174,8 @@ pub struct Makers {
     /// because they are not removed when an object is redefined. Most Secrets have one maker, so a sorted list is much
     /// smaller than a set.
     slots: HashMap<SecretName, Vec<Identity>>,
-    /// The keys of `slots`, grouped by Secret name, for finding a Secret in any namespace.
-    by_name: HashMap<String, BTreeSet<SecretName>>,
+    /// The keys of `slots`, sorted and grouped by Secret name, for finding a Secret in any namespace.
+    by_name: HashMap<String, Vec<SecretName>>,
 }
 
 impl Makers {
@@ -184,11 +184,11 @@ impl Makers {
         let identity = object.identity();
         for maker in &makers {
             let slot = maker.slot();
-            self.by_name.entry(slot.name.clone()).or_default().insert(slot.clone());
-            let objects = self.slots.entry(slot).or_insert_with(|| Vec::with_capacity(1));
-            if let Err(index) = objects.binary_search(&identity) {
-                objects.insert(index, identity.clone());
-            }
+            insert_sorted(
+                self.by_name.entry(slot.name.clone()).or_insert_with(|| Vec::with_capacity(1)),
+                &slot,
+            );
+            insert_sorted(self.slots.entry(slot).or_insert_with(|| Vec::with_capacity(1)), &identity);
         }
         let earlier = if makers.is_empty() {
             self.definitions.remove(&identity)
@@ -255,6 +255,13 @@ pub(super) fn overrule(makers: Vec<&Maker>) -> (Vec<&Maker>, Vec<&Maker>) {
 /// Whether any of these objects creates the Secret, as opposed to only merging keys into it.
 pub(super) fn any_creates(makers: &[&Maker]) -> bool {
     makers.iter().any(|maker| maker.role != Role::Merges)
+}
+
+/// Adds `item` to a sorted list, unless it is there already.
+fn insert_sorted<T: Ord + Clone>(list: &mut Vec<T>, item: &T) {
+    if let Err(index) = list.binary_search(item) {
+        list.insert(index, item.clone());
+    }
 }
 
 /// The keys that a Secret will have after all of `makers` have written it. `None` if none of them creates the Secret, or if
