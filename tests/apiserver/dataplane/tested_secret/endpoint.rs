@@ -1,5 +1,6 @@
 //! Tests changes of an Instance's endpoint and CA.
 
+use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::{Value, json};
 
 use super::{admit, check_now, world};
@@ -56,18 +57,24 @@ fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
     assert_eq!(world.secret("shop")["port"], proxy.port.to_string());
 }
 
+/// Points the Instance at a stopped server, and returns that server.
+///
+/// The next controller process knows the working endpoint only from the Secret.
+fn kill_and_mistype_port(world: &World) -> PostgreSql {
+    let other = server(*majors().last().unwrap());
+    other.stop().unwrap();
+    world.kill();
+    edit(world, &json!({"port": other.port}));
+    other
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_deleted_secret_does_not_return_with_an_untested_endpoint() {
     let world = world("deleted-secret");
     let lab = &world.lab;
     let first = world.tenant("shop", &new_database());
-    let other = server(*majors().last().unwrap());
-    other.stop().unwrap();
-
-    // A new process knows the working endpoint only from the Secret.
-    world.kill();
-    edit(&world, &json!({"port": other.port}));
+    let _stopped = kill_and_mistype_port(&world);
     lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &lab.namespace], None);
     world.start();
     lab.until_reason(INSTANCE, "main", "ServerUnreachable");
@@ -85,11 +92,7 @@ fn an_edited_port_is_not_taken_for_the_working_endpoint() {
     let world = world("edited-port");
     let lab = &world.lab;
     let first = world.tenant("shop", &new_database());
-    let other = server(*majors().last().unwrap());
-    other.stop().unwrap();
-
-    world.kill();
-    edit(&world, &json!({"port": other.port}));
+    let _stopped = kill_and_mistype_port(&world);
     lab.plane().patch(
         "secret",
         &lab.namespace,
