@@ -5,7 +5,6 @@ mod drop_report;
 mod ensure;
 mod import;
 mod instance_notes;
-#[cfg(feature = "controller")]
 pub(super) mod login_advice;
 #[cfg(test)]
 mod tests;
