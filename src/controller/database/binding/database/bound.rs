@@ -164,6 +164,9 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
         return Break(delete(StepName::DeleteDatabase, &database.metadata));
     }
     let claimed = planner.claimed()?;
+    if is_restored_before_its_instance(planner) {
+        return Break(planner.stay(DatabasePhase::Releasing, planner.no_instance()));
+    }
     let is_awaited = hand_back::waiting_tenant(planner).is_some();
     let mut fields = planner.with_verification(status_with_tenant(database, tenant));
     // A take-over waits for this record, which a restore from backup may have erased.
@@ -184,6 +187,14 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     let conditions = with_finding(planner, finding);
     let fields = PostgreSQLDatabaseStatus { release: Some(release), conditions, ..fields };
     Break(database.report(StepName::ReportStatus, DatabasePhase::Released, fields, ready, planner.now))
+}
+
+/// Such a Database cannot reserve its names yet, so a hand-back would be ignored. It must not look ready for one.
+fn is_restored_before_its_instance(planner: &Planner<'_>) -> bool {
+    let (graph, database) = (planner.graph, planner.database);
+    database.phase() != Some(DatabasePhase::Released)
+        && graph.instance(&database.instance).is_none()
+        && graph.leases_of(database).next().is_none()
 }
 
 /// What was wrong with a Released Database on its server, when that last answered.

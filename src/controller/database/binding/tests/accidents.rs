@@ -106,6 +106,27 @@ fn a_hand_back_survives_crashes_failed_requests_and_lost_replies() {
 }
 
 #[test]
+fn a_database_restored_before_its_instance_is_released_only_once_a_hand_back_works() {
+    let mut simulation = Simulation::new(1, CALM);
+    let mut restored = made().carrying("t0");
+    restored.metadata = metadata(Resource::Database, "tenant-t0", "d0");
+    simulation.server.instances.clear();
+    simulation.server.create_database(restored);
+    let phase = |simulation: &Simulation| simulation.server.databases["tenant-t0"].status.phase.clone();
+    settle(&mut simulation);
+    assert_eq!(phase(&simulation).as_deref(), Some("Releasing"));
+
+    simulation.server.create_instance();
+    simulation.server.create_tenant(tenant());
+    settle(&mut simulation);
+    assert_eq!(phase(&simulation).as_deref(), Some("Released"));
+
+    simulation.server.edit_database("tenant-t0", |database| database.wants_hand_back = true);
+    settle(&mut simulation);
+    assert!(simulation.server.tenants["team/orders"].records(&simulation.server.databases["tenant-t0"]));
+}
+
+#[test]
 fn nothing_is_handed_to_a_tenant_in_another_namespace_or_with_another_role() {
     let mut elsewhere = tenant();
     elsewhere.metadata.namespace = "other".to_owned();
