@@ -26,6 +26,8 @@ closed_words! {
         /// On a Released Database: False if the last check ended in `CredentialRefused` or `DatabaseLost`, and otherwise
         /// absent.
         LoginVerified,
+        /// On a Database: True while a grant from or to it must end and cannot be ended yet, and otherwise absent.
+        GrantsEnding,
     }
 }
 

@@ -260,6 +260,15 @@ pub struct PostgreSQLDatabaseStatus {
     /// Tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hand_back_pending: Option<bool>,
+    /// True while the database may have guests, or its role is a guest in another database. The deletion of the Database
+    /// waits until those grants have ended.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_grants: bool,
+    /// What became of the password that a deleted Tenant knew. Revoked: the Database has completed a revocation since the
+    /// release. Inherited: it was re-opened without one, so its role gets no grant until its password is revoked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 63))]
+    pub former_password: Option<String>,
     /// The Ready condition says whether the database was verified, and is either available or bound to a Tenant.
     #[schemars(
         length(max = 16),

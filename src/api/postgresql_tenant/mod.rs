@@ -5,6 +5,7 @@
 
 pub mod delivery;
 pub mod effective;
+pub mod grants;
 pub(crate) mod requests;
 pub mod rotation;
 
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 pub use effective::EffectiveTenant;
 
 use self::delivery::DeliverySpec;
+use self::grants::{Grant, GrantStatus, MAX_GRANTS};
 use self::rotation::{LoginStatus, Requests, RotationSpec};
 use super::cel;
 use super::cel::tenant as rules;
@@ -94,6 +96,11 @@ pub struct PostgreSQLTenantSpec {
     /// is only one login role.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rotation: Option<RotationSpec>,
+    /// The other Tenants that may use this database; at most 32, each named once. To add or widen a grant, you need the
+    /// permission get on this Tenant's Secret. Removing one ends the guest's sessions. Omitted: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = MAX_GRANTS))]
+    pub grants: Vec<Grant>,
 }
 
 /// A database to create for the Tenant.
@@ -187,6 +194,14 @@ pub struct PostgreSQLTenantStatus {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 256), inner(length(max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub installed_extensions: Vec<String>,
+    /// The state of each grant. A grant that was removed from the spec stays here until its guest has no session in the
+    /// database and cannot connect.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub grants: Vec<GrantStatus>,
+    /// The access that another Tenant's grant gives this Tenant: ReadOnly or ReadWrite.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 63))]
+    pub granted_access: Option<String>,
     /// The Ready condition says whether the credential was verified and written to the Tenant's Secret.
     #[schemars(
         length(max = 16),

@@ -1,0 +1,133 @@
+//! A Tenant's `spec.grants` and `status.grants`.
+//!
+//! With a *grant*, a Tenant (the *owner*) lets another Tenant (the *guest*) use its database. The guest keeps its own login,
+//! and consents by naming that database in `spec.delivery.database`.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::api::words::closed_words;
+
+/// The maximum number of entries in `spec.grants`.
+pub const MAX_GRANTS: usize = 32;
+
+/// Lets another Tenant, the guest, use this Tenant's database with its own login.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Grant {
+    /// The guest. It must be on the same Instance, and name this database in its `spec.delivery.database`. Whoever can create
+    /// a Tenant of this name gets the access. Required.
+    pub tenant_ref: GuestRef,
+    /// ReadOnly: the guest can read all tables and sequences. ReadWrite: it can also insert, update and delete rows, but
+    /// cannot create or alter tables. A change ends the guest's sessions. Required.
+    #[schemars(extend("enum" = ["ReadOnly", "ReadWrite"]))]
+    pub access: String,
+}
+
+/// A reference to a PostgreSQLTenant by name.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct GuestRef {
+    /// Namespace of the guest; a DNS label of at most 63 characters. Omitted: this Tenant's namespace.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63))]
+    pub namespace: Option<String>,
+    /// Name of the guest. Required; a DNS subdomain of at most 253 characters.
+    #[schemars(length(min = 1, max = 253))]
+    pub name: String,
+}
+
+/// The state of one grant.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct GrantStatus {
+    /// The Tenant that the grant names.
+    pub tenant_ref: GuestName,
+    /// ReadOnly or ReadWrite. While the state is Ending, this is the access that ends.
+    #[schemars(length(max = 63))]
+    pub access: String,
+    /// Active, Waiting or Ending.
+    #[schemars(length(max = 63))]
+    pub state: String,
+    /// The cause of the state, in one word.
+    #[schemars(length(max = 63))]
+    pub reason: String,
+    /// What the grant waits for, or what is unusual about the guest's privileges.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(length(max = 1024))]
+    pub message: String,
+    /// The guest's role on the server. Covenant records it before it gives access, and removes it once that has ended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 63))]
+    pub role: Option<String>,
+}
+
+/// A guest, as written in `status`.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct GuestName {
+    /// Namespace of the guest.
+    #[schemars(length(max = 63))]
+    pub namespace: String,
+    /// Name of the guest.
+    #[schemars(length(max = 253))]
+    pub name: String,
+}
+
+closed_words! {
+    /// What a guest may do, narrowest first.
+    pub enum Access {
+        /// The guest can read all tables and sequences.
+        ReadOnly,
+        /// The guest can read, insert, update and delete rows, and use sequences and temporary tables.
+        ReadWrite,
+    }
+}
+
+closed_words! {
+    /// The states of a grant.
+    pub enum GrantState {
+        /// The guest has the access.
+        Active,
+        /// The grant is declared, but not in effect yet.
+        Waiting,
+        /// The guest must lose its access, and may still have it.
+        Ending,
+    }
+}
+
+closed_words! {
+    /// All reasons that an entry of a Tenant's `status.grants` can have.
+    pub enum GrantReason {
+        /// Active: the guest can connect, and has the privileges of the grant.
+        Granted,
+        /// Waiting or Ending: the server has not confirmed the change yet.
+        GrantPending => "wait a moment; if this persists, check the condition ServerReachable",
+        /// Waiting: the guest does not exist, or does not name this database in `spec.delivery.database`.
+        NoConsent => "check the guest's namespace and name, and have its team set spec.delivery.database",
+        /// Waiting: the guest has no verified role of its own yet.
+        GuestNotReady => "have the guest's team check its Ready condition",
+        /// Waiting: the owner's database or login cannot be used now.
+        OwnerNotReady => "check the Ready condition of the owner and of its Database",
+        /// Waiting: the guest is on another Instance.
+        OtherInstance => "create the guest on the owner's Instance",
+        /// Waiting: the database of the owner or of the guest is imported.
+        ImportNotSupported => "remove the grant, and give the access with SQL",
+        /// Waiting: the guest has a re-opened Database, whose former team may still know the password.
+        RevocationRequired => "revoke the guest's password",
+        /// Waiting: the guest was restored from a backup. It keeps the access that it had until its Database is handed back.
+        AwaitingHandBack => "ask the platform team to hand the guest's Database back",
+        /// Waiting: every role may create objects in a schema of the database, so a guest could run code as the owner.
+        PublicCanCreate => "have a superuser run the statements in the message",
+        /// Waiting: Covenant is granting the privileges on the existing tables.
+        Preparing => "wait a moment; if this persists, end the long transactions in the database",
+        /// Waiting or Ending: a role has the name of one of the database's two groups, but is not marked as Covenant's.
+        GroupConflict => "give the message to the platform team",
+        /// Waiting: the guest cannot become a reader, because Covenant cannot take it out of the group of writers.
+        MembershipRemains => "give the message to the platform team",
+        /// Waiting or Ending: a statement has failed on the server.
+        GrantFailed => "correct what the message names; the controller retries automatically",
+        /// Ending: Covenant has revoked what it granted, but something else still lets the guest in.
+        AccessRemains => "revoke what the message names",
+    }
+}
