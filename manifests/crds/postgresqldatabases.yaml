@@ -453,11 +453,23 @@ spec:
                   cluster. The URL contains no password and no token.
                 maxLength: 2048
                 type: string
+              formerPassword:
+                description: >-
+                  What became of the password that a deleted Tenant knew. Revoked: the Database
+                  has completed a revocation since the release. Inherited: it was re-opened without
+                  one, so its role gets no grant until its password is revoked.
+                maxLength: 63
+                type: string
               handBackPending:
                 description: >-
                   True while Covenant is giving the database of a deleted Tenant to a new Tenant
                   of the same name. An administrator requests this with the `hand-back` annotation.
                   Covenant clears this field after verifying the database for the new Tenant.
+                type: boolean
+              hasGrants:
+                description: >-
+                  True while the database may have guests, or its role is a guest in another
+                  database. The deletion of the Database waits until those grants have ended.
                 type: boolean
               identity:
                 description: >-

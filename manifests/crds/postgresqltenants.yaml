@@ -110,9 +110,9 @@ spec:
                   database:
                     description: >-
                       Another database on the same Instance, for the Secret's `database`, `uri` and
-                      `jdbc-url` to name. Covenant grants nothing there: the Tenant is Ready only while
-                      that database's owner lets its role connect. A lower-case letter, then lower-case
-                      letters, digits and `_`. Omitted: the Tenant's own database.
+                      `jdbc-url` to name. The Tenant is Ready only while that database's owner lets it
+                      in, with `spec.grants` or with SQL. A lower-case letter, then lower-case letters,
+                      digits and `_`. Omitted: the Tenant's own database.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -155,6 +155,50 @@ spec:
                 maxItems: 64
                 type: array
                 x-kubernetes-list-type: set
+              grants:
+                description: >-
+                  The other Tenants that may use this database; at most 32, each named once. To
+                  add or widen a grant, you need the permission get on this Tenant's Secret.
+                  Removing one ends the guest's sessions. Omitted: none.
+                items:
+                  description: Lets another Tenant, the guest, use this Tenant's database with its own login.
+                  properties:
+                    access:
+                      description: >-
+                        ReadOnly: the guest can read all tables and sequences. ReadWrite: it can also
+                        insert, update and delete rows, but cannot create or alter tables. A change ends
+                        the guest's sessions. Required.
+                      enum:
+                      - ReadOnly
+                      - ReadWrite
+                      type: string
+                    tenantRef:
+                      description: >-
+                        The guest. It must be on the same Instance, and name this database in its
+                        `spec.delivery.database`. Whoever can create a Tenant of this name gets the access.
+                        Required.
+                      properties:
+                        name:
+                          description: Name of the guest. Required; a DNS subdomain of at most 253 characters.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        namespace:
+                          description: >-
+                            Namespace of the guest; a DNS label of at most 63 characters. Omitted: this
+                            Tenant's namespace.
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                      required:
+                      - name
+                      type: object
+                  required:
+                  - access
+                  - tenantRef
+                  type: object
+                maxItems: 32
+                type: array
               provision:
                 description: >-
                   Requests a new database. Exactly one of provision and databaseRef must be set.
@@ -446,6 +490,53 @@ spec:
                     maxLength: 128
                     type: string
                 type: object
+              grantedAccess:
+                description: "The access that another Tenant's grant gives this Tenant: ReadOnly or ReadWrite."
+                maxLength: 63
+                type: string
+              grants:
+                description: >-
+                  The state of each grant. A grant that was removed from the spec stays here
+                  until its guest has no session in the database and cannot connect.
+                items:
+                  description: The state of one grant.
+                  properties:
+                    access:
+                      description: ReadOnly or ReadWrite. While the state is Ending, this is the access that ends.
+                      maxLength: 63
+                      type: string
+                    message:
+                      description: What the grant waits for, or what is unusual about the guest's privileges.
+                      maxLength: 1024
+                      type: string
+                    reason:
+                      description: The cause of the state, in one word.
+                      maxLength: 63
+                      type: string
+                    role:
+                      description: >-
+                        The guest's role on the server. Covenant records it before it gives access, and
+                        removes it once that has ended.
+                      maxLength: 63
+                      type: string
+                    state:
+                      description: Active, Waiting or Ending.
+                      maxLength: 63
+                      type: string
+                    tenantRef:
+                      description: The Tenant that the grant names.
+                      properties:
+                        name:
+                          description: Name of the guest.
+                          maxLength: 253
+                          type: string
+                        namespace:
+                          description: Namespace of the guest.
+                          maxLength: 63
+                          type: string
+                      type: object
+                  type: object
+                type: array
               installedExtensions:
                 description: >-
                   The extensions that were installed for the Tenant; at most 256, without
@@ -528,8 +619,8 @@ spec:
               phase:
                 description: >-
                   Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost.
-                  After Pending, only spec.extensions, spec.delivery and spec.rotation can be
-                  changed.
+                  After Pending, only spec.extensions, spec.delivery, spec.rotation and
+                  spec.grants can be changed.
                 maxLength: 63
                 type: string
               revocation:

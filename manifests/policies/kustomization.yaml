@@ -13,5 +13,7 @@ resources:
   - secrets-binding.yaml
   - tenant-delivery.yaml
   - tenant-delivery-binding.yaml
+  - tenant-grants.yaml
+  - tenant-grants-binding.yaml
   - uninstall.yaml
   - uninstall-binding.yaml

@@ -100,6 +100,7 @@ rules! {
     TenantLocale = "tenant/locale", [Cel, Webhook, Controller], "provision.locale is a well-formed locale name.";
     TenantDelivery = "tenant/delivery", [Webhook, Controller], "delivery has a valid, unreserved database name, an absolute caPath, valid new keys, known placeholders, and no reserved label or annotation.";
     TenantRotation = "tenant/rotation", [Webhook, Controller], "rotation has Go durations: every is at least 1h, and maxOverlap at least minOverlap.";
+    TenantGrants = "tenant/grants", [Webhook, Controller], "Each grant names another Tenant by a valid namespace and name, and no Tenant has two grants.";
     TenantHook = "tenant/hook", [Webhook], "A Tenant should not be a hook of Argo CD or Helm, which delete their hooks; it gets a warning.";
 
     TenantTarget = "tenant/frozen-target", [Cel, Webhook, Controller], "provision, databaseRef and secretName are immutable once binding has begun.";

@@ -134,6 +134,7 @@ fn admission_policies_type_check_against_the_crds() {
         "covenant-database-reopen",
         "covenant-secrets",
         "covenant-tenant-delivery",
+        "covenant-tenant-grants",
     ] {
         let checked = eventually(&format!("{policy} is checked against the schemas"), || {
             let found = cluster().get("validatingadmissionpolicy", "", policy);

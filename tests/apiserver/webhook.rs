@@ -5,7 +5,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use crate::installation::{Installation, shipped};
-use crate::support::{COVENANT, Finished as _, eventually};
+use crate::support::{COVENANT, Finished as _, eventually, program};
 
 fn contract(namespace: &str, name: &str, spec: Value) -> Value {
     json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
@@ -102,6 +102,53 @@ fn good_objects_pass_and_every_refused_sample_is_refused() {
         let file = entry.unwrap().path().display().to_string();
         let printed = covenant.kubectl(&["apply", "--dry-run=server", "-f", &file]).failure();
         assert!(printed.contains("is invalid"), "{file}: {printed}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn cluster_and_check_refuse_the_same_grants() {
+    let covenant = &Installation::new();
+    let grant = |reference: Value| json!({"tenantRef": reference, "access": "ReadOnly"});
+    let many = |count: usize| (0..count).map(|number| grant(json!({"name": format!("guest{number}")}))).collect();
+    let references = [
+        json!({"name": "orders"}),
+        json!({"namespace": "other", "name": "orders"}),
+        json!({"name": "web"}),
+        json!({"namespace": "default", "name": "web"}),
+        json!({"name": "analytics/reports"}),
+        json!({"namespace": "a.b", "name": "Reports"}),
+    ];
+    let cases: [(Value, &[&str]); 4] = [
+        (many(32), &[]),
+        (many(33), &[": Too many: 33"]),
+        (
+            json!([{"tenantRef": {"name": "web"}, "access": "readonly"}, {"tenantRef": {}}]),
+            &["[0].access: Unsupported value", "[1].tenantRef.name: Required value", "[1].access: Required value"],
+        ),
+        (
+            json!(references.map(grant)),
+            &[
+                r#"[0].tenantRef: Invalid value: "default/orders": is this Tenant"#,
+                r#"[3].tenantRef: Invalid value: "default/web": already has a grant"#,
+                r#"[4].tenantRef.name: Invalid value: "analytics/reports": must not contain a namespace"#,
+                r#"[5].tenantRef.namespace: Invalid value: "a.b": must be the name of a namespace"#,
+                r#"[5].tenantRef.name: Invalid value: "Reports": must be the name of a PostgreSQLTenant"#,
+            ],
+        ),
+    ];
+    for (grants, errors) in cases {
+        let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
+            "metadata": {"name": "orders", "namespace": "default"},
+            "spec": {"provision": {"instanceRef": {"name": "main"}}, "grants": grants}})
+        .to_string();
+        let created = covenant.kubectl_with_input(&["create", "--dry-run=server", "-f-"], &tenant);
+        let checked = program::run(Command::new(COVENANT).args(["check", "-"]).env_remove("GITHUB_ACTIONS"), &tenant);
+        for (is_accepted, printed) in [(created.is_success(), created.stderr), (checked.code == 0, checked.out)] {
+            assert_eq!(is_accepted, errors.is_empty(), "{printed}");
+            assert_eq!(printed.matches("spec.grants").count(), errors.len(), "{printed}");
+            assert!(errors.iter().all(|error| printed.contains(&format!("spec.grants{error}"))), "{printed}");
+        }
     }
 }
 

@@ -58,7 +58,7 @@ pub(crate) fn all() -> Vec<Faulty> {
             object: object(case.kind, "default", &case.object_name(place), &case.spec),
         },
     );
-    // The PostgreSQL test cases above only have errors that the CRDs catch. Add a Tenant that passes its CRD but is refused
+    // The PostgreSQL test cases above only have errors that the CRDs catch. Add Tenants that pass their CRD but are refused
     // by the webhook.
     let (kind, spec) = (
         Kind::PostgreSQLTenant,
@@ -69,12 +69,14 @@ pub(crate) fn all() -> Vec<Faulty> {
         kind,
         object: object(kind, "default", "delivery", &spec),
     };
+    let spec = claims::tenant(json!({"grants": [{"tenantRef": {"name": "grants"}, "access": "ReadOnly"}]}));
+    let grants = Faulty { what: format!("{kind} a grant to itself"), kind, object: object(kind, "default", "grants", &spec) };
     let is_usable = |faulty: &Faulty| {
         faulty.findings().has_errors()
             && faulty.object.to_string().len() <= LONGEST
             && has_valid_name(&faulty.object)
     };
-    contracts.chain(claims).chain([delivery]).filter(is_usable).collect()
+    contracts.chain(claims).chain([delivery, grants]).filter(is_usable).collect()
 }
 
 /// Whether `metadata.name` is valid. Test objects need a valid name, because otherwise the API server reports the bad name

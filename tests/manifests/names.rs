@@ -42,6 +42,7 @@ ValidatingAdmissionPolicy covenant-database-policy
 ValidatingAdmissionPolicy covenant-database-reopen
 ValidatingAdmissionPolicy covenant-secrets
 ValidatingAdmissionPolicy covenant-tenant-delivery
+ValidatingAdmissionPolicy covenant-tenant-grants
 ValidatingAdmissionPolicy covenant-uninstall
 ValidatingAdmissionPolicyBinding covenant-contract-author
 ValidatingAdmissionPolicyBinding covenant-database-bind
@@ -49,6 +50,7 @@ ValidatingAdmissionPolicyBinding covenant-database-policy
 ValidatingAdmissionPolicyBinding covenant-database-reopen
 ValidatingAdmissionPolicyBinding covenant-secrets
 ValidatingAdmissionPolicyBinding covenant-tenant-delivery
+ValidatingAdmissionPolicyBinding covenant-tenant-grants
 ValidatingAdmissionPolicyBinding covenant-uninstall
 ValidatingWebhookConfiguration covenant
 ";

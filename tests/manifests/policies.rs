@@ -5,13 +5,14 @@ use serde_json::{Value, json};
 
 use crate::support::{Document, documents, list, strings, text};
 
-const NAMES: [&str; 6] = [
+const NAMES: [&str; 7] = [
     "covenant-contract-author",
     "covenant-database-bind",
     "covenant-database-policy",
     "covenant-database-reopen",
     "covenant-secrets",
     "covenant-tenant-delivery",
+    "covenant-tenant-grants",
 ];
 
 fn policies(kind: &str) -> Vec<Document> {
@@ -66,7 +67,7 @@ fn every_policy_is_about_our_kinds_or_our_controller_alone_and_fails_closed() {
             assert_eq!(text(spec, "/matchConditions/0/expression"), condition, "nobody else's Secrets");
         } else if policy.name() == "covenant-contract-author" {
             assert_eq!(about, ["secrets.codepop.tech", "v1alpha1", "secretcontracts"]);
-        } else if policy.name() == "covenant-tenant-delivery" {
+        } else if policy.name().starts_with("covenant-tenant-") {
             assert_eq!(about, ["database.ayatori.ddupan.top", "v1alpha1", "postgresqltenants"]);
         } else {
             assert_eq!(about, ["database.ayatori.ddupan.top", "v1alpha1", "postgresqldatabases"]);

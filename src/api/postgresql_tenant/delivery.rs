@@ -38,8 +38,8 @@ pub const OWNER: &str = "owner";
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DeliverySpec {
-    /// Another database on the same Instance, for the Secret's `database`, `uri` and `jdbc-url` to name. Covenant grants
-    /// nothing there: the Tenant is Ready only while that database's owner lets its role connect. A lower-case letter, then
+    /// Another database on the same Instance, for the Secret's `database`, `uri` and `jdbc-url` to name. The Tenant is
+    /// Ready only while that database's owner lets it in, with `spec.grants` or with SQL. A lower-case letter, then
     /// lower-case letters, digits and `_`. Omitted: the Tenant's own database.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]

@@ -145,7 +145,7 @@ pub struct PostgreSQLTenantStatus {
     #[schemars(range(min = 0))]
     pub observed_generation: Option<i64>,
     /// Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost. After Pending, only spec.extensions,
-    /// spec.delivery and spec.rotation can be changed.
+    /// spec.delivery, spec.rotation and spec.grants can be changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 63))]
     pub phase: Option<String>,

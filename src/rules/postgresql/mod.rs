@@ -6,6 +6,7 @@
 mod among;
 pub mod database;
 mod delivery;
+mod grants;
 mod hooks;
 mod identifier;
 pub mod instance;

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::identifier::{self, Purpose};
-use super::{delivery, hooks, locale, reference, rotation};
+use super::{delivery, grants, hooks, locale, reference, rotation};
 use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
 use crate::api::texts;
 use crate::rules::field::FieldPath;
@@ -36,6 +36,11 @@ pub const ORDER: &[&str] = &[
     "spec.rotation.every",
     "spec.rotation.minOverlap",
     "spec.rotation.maxOverlap",
+    "spec.grants",
+    "spec.grants.tenantRef",
+    "spec.grants.tenantRef.namespace",
+    "spec.grants.tenantRef.name",
+    "spec.grants.access",
     "status",
 ];
 
@@ -55,6 +60,7 @@ pub fn shape(object: &Value) -> Findings {
     extensions(&tenant, &mut findings);
     delivery::validate(tenant.delivery, &mut findings);
     rotation::validate(object, &mut findings);
+    grants::validate(object, &tenant, &mut findings);
     hooks::validate(RuleId::TenantHook, object, &mut findings);
     findings
 }

@@ -5,4 +5,5 @@ mod contract_author;
 mod database;
 mod required_keys;
 mod tenant_delivery;
+mod tenant_grants;
 mod use_policy;
