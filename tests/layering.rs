@@ -36,7 +36,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
 const DATABASE_LAYERS: &[&[&str]] = &[
     &["server"],
     &["objects", "ownership", "rotation"],
-    &["provision"],
+    &["grants", "provision"],
     &["duties"],
     &["binding", "credentials", "postgres"],
     &["delivery"],
@@ -60,6 +60,7 @@ const PURE: &[&str] = &[
     "controller/contract/restart",
     "controller/database/binding",
     "controller/database/duties",
+    "controller/database/grants",
     "controller/database/objects",
     "controller/database/ownership",
     "controller/database/provision",

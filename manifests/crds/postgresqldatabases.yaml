@@ -460,6 +460,16 @@ spec:
                   one, so its role gets no grant until its password is revoked.
                 maxLength: 63
                 type: string
+              guestRoles:
+                description: >-
+                  The roles that grants may have let into the database. Each stays here until it
+                  has no session and cannot connect.
+                items:
+                  maxLength: 63
+                  type: string
+                maxItems: 1024
+                type: array
+                x-kubernetes-list-type: set
               handBackPending:
                 description: >-
                   True while Covenant is giving the database of a deleted Tenant to a new Tenant

@@ -264,6 +264,10 @@ pub struct PostgreSQLDatabaseStatus {
     /// waits until those grants have ended.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_grants: bool,
+    /// The roles that grants may have let into the database. Each stays here until it has no session and cannot connect.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 1024), inner(length(max = 63)), extend("x-kubernetes-list-type" = "set"))]
+    pub guest_roles: Vec<String>,
     /// What became of the password that a deleted Tenant knew. Revoked: the Database has completed a revocation since the
     /// release. Inherited: it was re-opened without one, so its role gets no grant until its password is revoked.
     #[serde(skip_serializing_if = "Option::is_none")]

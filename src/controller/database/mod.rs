@@ -22,6 +22,7 @@ pub mod credentials;
 #[cfg(feature = "controller")]
 pub mod delivery;
 mod duties;
+mod grants;
 pub mod objects;
 mod ownership;
 #[cfg(feature = "controller")]

@@ -261,9 +261,10 @@ impl<'a> Reconcile<'a> {
                 }
                 shared.update(|store| store.record_inspection(&instance, inspection, Instant::now()));
             }
-            BackendCall::Fulfil(job, scope) => {
-                let check = self.announce(&job.database.metadata, backend.fulfil(&job, scope).await);
-                shared.update(|store| store.record_check(&job, check, Instant::now()));
+            BackendCall::Fulfil(job, sharing, scope) => {
+                let report = backend.fulfil(&job, sharing.guests.clone(), scope).await;
+                let check = self.announce(&job.database.metadata, report);
+                shared.update(|store| store.record_check(&job, sharing, check, Instant::now()));
             }
             BackendCall::Deliver { tenant, job, is_verified, epoch } => {
                 let report = backend.deliver(&tenant, &job, is_verified).await;

@@ -12,6 +12,7 @@ mod backup;
 pub mod crashes;
 mod drops;
 mod foreign_tables;
+mod grants;
 mod model;
 mod neighbours;
 mod observability;

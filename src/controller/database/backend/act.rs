@@ -8,6 +8,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::Verification;
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::duties::{Action, ActionResults, ServerView, StoredLogin, Users};
+use crate::controller::database::grants::GuestList;
 use crate::controller::database::ownership::{Evidence, Ownership, Predecessor, decide};
 use crate::controller::database::provision::DropAction;
 use crate::controller::database::server::Catalog;
@@ -21,6 +22,8 @@ pub(super) struct RunState {
     pub(super) predecessors: Vec<Predecessor>,
     /// The UID of a predecessor whose credential is deleted once the Database's own works.
     pub(super) former_uid: Option<String>,
+    /// The newest list of guests that this call has seen.
+    pub(super) guests: GuestList,
     pub(super) results: ActionResults,
     /// The result of the last login with the stored credential.
     pub(super) verification: Option<Verification>,
@@ -51,7 +54,7 @@ impl RunState {
 
     pub(super) fn server<'a>(&'a self, ownership: &'a Ownership) -> ServerView<'a> {
         let stored = self.stored.as_ref().map(|_| self.login()).map_err(String::as_str);
-        ServerView { ownership, stored, results: &self.results }
+        ServerView { ownership, stored, guests: &self.guests, results: &self.results }
     }
 
     /// Replaces the stored credential. If it has another login, the results about the old one are void.
@@ -172,6 +175,7 @@ impl Worker<'_> {
                 self.pool.record_cleared_owner(self.uid());
                 state.results.is_owner_cleared = true;
             }
+            Action::Grant(step) => Box::pin(self.act_on_grants(step, connection, state)).await?,
             Action::StartDrop => self.start_drop().await?,
             Action::EndSessions => {
                 self.drop_provisioned(connection, ownership, None).await?;
@@ -182,6 +186,7 @@ impl Worker<'_> {
                 state.results.has_ended_access |= step == DropAction::CloseLogins;
                 state.results.is_credential_removed = step == DropAction::Done;
             }
+            Action::DropGroup(access) => self.drop_group(connection, access).await?,
             Action::DropImported => self.drop_imported(connection, ownership).await?,
         }
         Ok(())

@@ -29,6 +29,16 @@ closed_words! {
         LoginOpened,
         /// A role's login was disabled, and its sessions were terminated.
         LoginClosed,
+        /// A group for the guests of a database was created.
+        GroupCreated,
+        /// The groups were given their privileges on all tables of the database.
+        GroupsPrepared,
+        /// A guest was made a member of a group, and allowed to connect.
+        GuestAdmitted,
+        /// What a grant gave to a guest was revoked, and its sessions in that database were terminated.
+        GuestRemoved,
+        /// A group was renamed instead of dropped, because it has privileges in another database.
+        GroupRetained,
         /// A role and its database were renamed in preparation for dropping them.
         RenamedForDrop,
         /// A database was dropped.
@@ -50,6 +60,7 @@ impl ChangeKind {
             Self::DatabaseCreated
                 | Self::PasswordRotated
                 | Self::LoginClosed
+                | Self::GroupRetained
                 | Self::DatabaseDropped
                 | Self::SecretDelivered
                 | Self::SecretEditUndone
@@ -58,7 +69,7 @@ impl ChangeKind {
 
     /// Whether the Event's type is Warning instead of Normal.
     pub(crate) const fn is_warning(self) -> bool {
-        matches!(self, Self::SecretEditUndone)
+        matches!(self, Self::SecretEditUndone | Self::GroupRetained)
     }
 }
 

@@ -1,5 +1,7 @@
 //! Reads a Database and its Tenant from the API server, and writes the records that must precede a change on the server.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Value, json};
 
 use super::Job;
@@ -10,6 +12,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::cluster::objects;
 use crate::controller::database::binding::Object;
+use crate::controller::database::grants::GuestList;
 use crate::controller::database::objects::{Database, Metadata, Resource, Tenant};
 use crate::rules::facts::Lookup;
 
@@ -26,6 +29,35 @@ impl Worker<'_> {
         };
         let tenant = self.read_tenant(&database).await?;
         Ok(Job { database, tenant, instance: self.instance.clone() })
+    }
+
+    /// Returns the list of guests from their current Tenants and Databases. `known` has the names of the Databases to read,
+    /// besides those that the Tenants name.
+    pub(super) async fn read_guests(&self, known: &GuestList) -> Result<GuestList, Stop> {
+        let mut found = BTreeMap::new();
+        let guests: Vec<_> = self.tenant.iter().flat_map(|owner| owner.grants.keys()).collect();
+        for name in guests {
+            let tenant = self.read_named_tenant(&name.namespace, &name.name).await?;
+            let mut names = known.guest(name).map(|guest| guest.databases.clone()).unwrap_or_default();
+            names.extend(tenant.as_ref().and_then(Tenant::named_database));
+            names.extend(tenant.as_ref().and_then(Tenant::recorded_database).map(str::to_owned));
+            let mut databases = Vec::new();
+            for name in names {
+                let read = self.read(Kind::PostgreSQLDatabase, None, &name).await?;
+                if let Some(Object::Database(database)) =
+                    read.and_then(|read| self.parse(Resource::Database, &read))
+                {
+                    databases.push(*database);
+                }
+            }
+            found.insert(name, (tenant, databases));
+        }
+        Ok(GuestList::new(self.database, self.tenant, |name| {
+            found
+                .get(name)
+                .map(|(tenant, databases)| (tenant.as_ref(), databases.iter().collect()))
+                .unwrap_or_default()
+        }))
     }
 
     /// Fails if the Database or its Tenant was edited, deleted or abandoned since the action was decided. A request for a
@@ -66,13 +98,18 @@ impl Worker<'_> {
     }
 
     async fn read_tenant(&self, database: &Database) -> Result<Option<Tenant>, Stop> {
-        let Some(bound) = database.tenant_ref.as_ref().filter(|bound| objects::is_segment(&bound.namespace))
-        else {
+        let Some(bound) = &database.tenant_ref else { return Ok(None) };
+        let tenant = self.read_named_tenant(&bound.namespace, &bound.name).await?;
+        Ok(tenant.filter(|tenant| tenant.metadata.uid == bound.uid))
+    }
+
+    async fn read_named_tenant(&self, namespace: &str, name: &str) -> Result<Option<Tenant>, Stop> {
+        if !objects::is_segment(namespace) {
             return Ok(None);
-        };
-        let read = self.read(Kind::PostgreSQLTenant, Some(&bound.namespace), &bound.name).await?;
+        }
+        let read = self.read(Kind::PostgreSQLTenant, Some(namespace), name).await?;
         Ok(match read.and_then(|tenant| self.parse(Resource::Tenant, &tenant)) {
-            Some(Object::Tenant(tenant)) if tenant.metadata.uid == bound.uid => Some(*tenant),
+            Some(Object::Tenant(tenant)) => Some(*tenant),
             _ => None,
         })
     }

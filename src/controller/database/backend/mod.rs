@@ -11,6 +11,7 @@ mod act;
 mod change;
 mod deliver;
 mod drop;
+mod grants;
 mod import;
 mod inspect;
 mod job;
@@ -45,6 +46,7 @@ use super::binding::{Delivery, Observation, WantedSecret};
 use super::credentials::CredentialStore;
 use super::delivery::{self, Withdrawn};
 use super::duties::{Duties, Scope, TestedLogins};
+use super::grants::GuestList;
 use super::objects::{Database, Instance, Metadata, Tenant};
 use super::provision::DropCause;
 use super::server::{Endpoint, ServerInfo};
@@ -68,7 +70,7 @@ pub trait Backend: Send + Sync + 'static {
     /// Fulfils the Database's duties, as far as `scope` allows. The controller calls only this. By default, it calls
     /// [`Self::provision`] or [`Self::drop_database`].
     #[doc(hidden)]
-    async fn fulfil(&self, job: &Job, scope: Scope) -> Report<Check> {
+    async fn fulfil(&self, job: &Job, _guests: GuestList, scope: Scope) -> Report<Check> {
         let Report { result, changes } = match scope {
             Scope::Provision => self.provision(job).await,
             Scope::Drop(_) => self.drop_database(job).await,
@@ -177,6 +179,8 @@ pub struct PostgresBackend {
     pools: Mutex<HashMap<String, Arc<Pool>>>,
     /// The logins that may be delivered, by the UID of their Database.
     tested: Mutex<HashMap<String, TestedLogins>>,
+    /// The transactions that the preparation for guests waits for, by the UID of the Database.
+    preparations: Mutex<HashMap<String, Vec<String>>>,
     /// Set once a check has found the admission policy that limits which Secrets this controller may write.
     guarded: OnceCell<()>,
 }
@@ -192,6 +196,7 @@ impl PostgresBackend {
             installation: Arc::default(),
             pools: Mutex::default(),
             tested: Mutex::default(),
+            preparations: Mutex::default(),
             guarded: OnceCell::new(),
         }
     }
@@ -213,17 +218,18 @@ impl Backend for PostgresBackend {
     }
 
     async fn provision(&self, job: &Job) -> Report<Observation> {
-        let Report { result, changes } = self.run(job, Scope::Provision).await;
+        let Report { result, changes } = self.run(job, GuestList::default(), Scope::Provision).await;
         Report { result: result.observation, changes }
     }
 
     async fn drop_database(&self, job: &Job) -> Report<Observation> {
-        let Report { result, changes } = self.run(job, Scope::Drop(DropCause::Deletion)).await;
+        let Report { result, changes } =
+            self.run(job, GuestList::default(), Scope::Drop(DropCause::Deletion)).await;
         Report { result: result.observation, changes }
     }
 
-    async fn fulfil(&self, job: &Job, scope: Scope) -> Report<Check> {
-        self.run(job, scope).await
+    async fn fulfil(&self, job: &Job, guests: GuestList, scope: Scope) -> Report<Check> {
+        self.run(job, guests, scope).await
     }
 
     async fn deliver(
@@ -251,5 +257,6 @@ impl Backend for PostgresBackend {
 
     fn forget(&self, uid: &str) {
         self.tested.lock().remove(uid);
+        self.preparations.lock().remove(uid);
     }
 }

@@ -33,7 +33,9 @@ impl Worker<'_> {
         }
         let provision = duties.cause(Duty::Provision);
         let lost = provision.filter(|cause| matches!(cause, Cause::Failed(DatabaseReason::DatabaseLost, _)));
-        match lost.or(duties.cause(Duty::Revoke)).or(provision) {
+        // A re-opened Database must not become Available with the grants of its former Tenant.
+        let grants = duties.cause(Duty::EndGrants).filter(|_| self.database.tenant_ref.is_none());
+        match lost.or(duties.cause(Duty::Revoke)).or(provision).or(grants) {
             Some(cause) => blocked(cause),
             None => {
                 Ok(self.verification(duties, state).map_or(Observation::NotYet, |found| self.verified(found)))
@@ -63,7 +65,7 @@ impl Worker<'_> {
             credential_url: stored.url(),
             recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),
             rotation_waits,
-            ..verification
+            ..verification.with_note(duties.grants.as_ref().and_then(|report| report.note.clone()))
         })
     }
 }
@@ -72,6 +74,10 @@ fn blocked(cause: &Cause) -> Result<Observation, Stop> {
     match cause {
         Cause::Failed(reason, message) => Err(Stop::Failed(*reason, message.clone())),
         Cause::Server(message) => Err(Stop::Unreachable(message.clone())),
+        Cause::Grant(obstacle) => Err(Stop::Failed(
+            DatabaseReason::Provisioning,
+            format!("The former Tenant's grants must end first. {}", obstacle.message),
+        )),
         Cause::NoAttempt => Ok(Observation::Clear),
         Cause::After(_) | Cause::Waiting(_) | Cause::Binding(_) | Cause::Abandoned(_) => {
             Ok(Observation::NotYet)

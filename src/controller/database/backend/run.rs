@@ -14,27 +14,32 @@ use super::pool::{Connection, Pool};
 use super::stop::Stop;
 use super::{Change, Check, Job, PostgresBackend, Report};
 use crate::api::conditions::DatabaseReason;
+use crate::api::postgresql_tenant::grants::GrantReason;
 use crate::controller::database::binding::Observation;
 use crate::controller::database::credentials::Stored;
-use crate::controller::database::duties::{self, Action, ActionResults, Cause, Duties, Duty, Scope, Server};
+use crate::controller::database::duties::{
+    self, Action, ActionResults, Cause, Duties, Duty, GrantAction, Scope, Server,
+};
+use crate::controller::database::grants::{GuestList, Obstacle};
 use crate::controller::database::provision::{Creation, DropCause};
 use crate::controller::database::rotation::Waiting;
 use crate::controller::database::server::Catalog;
 use crate::process::clock;
 
-/// The limit on actions in one call. It is enough to finish one rotation and begin the next.
-const MAX_ACTIONS: usize = 32;
+/// The limit on actions in one call. It is enough to finish one rotation, begin the next, and see to the grants.
+const MAX_ACTIONS: usize = 64;
 /// How often one call decides again because something has changed meanwhile.
 const MAX_OUTDATED: usize = 3;
 
 impl PostgresBackend {
-    pub(super) async fn run(&self, job: &Job, scope: Scope) -> Report<Check> {
+    pub(super) async fn run(&self, job: &Job, guests: GuestList, scope: Scope) -> Report<Check> {
         let (pool, changes) = (self.pool(&job.instance), Mutex::default());
         let mut run = Run {
             backend: self,
             pool: &pool,
             changes: &changes,
             job: Cow::Borrowed(job),
+            guests,
             scope,
             created: None,
         };
@@ -53,7 +58,8 @@ impl PostgresBackend {
             run.worker().record_credential_uid().await;
         }
         let has_restarted = was_cleared && !pool.has_cleared_owner(uid);
-        result.is_outdated = has_restarted || requests(&run.job) != requests(job);
+        let has_other_guests = result.duties.grants.as_ref().is_some_and(|report| report.list != run.guests);
+        result.is_outdated = has_restarted || has_other_guests || requests(&run.job) != requests(job);
         Report { result, changes: changes.into_inner() }
     }
 }
@@ -68,6 +74,8 @@ struct Run<'a> {
     changes: &'a Mutex<Vec<Change>>,
     /// The newest objects that this call has seen.
     job: Cow<'a, Job>,
+    /// The guests as the cache had them.
+    guests: GuestList,
     scope: Scope,
     /// The database that this call has created.
     created: Option<DropCause>,
@@ -113,6 +121,7 @@ impl<'a> Run<'a> {
         let mut state = RunState {
             stored: self.read_credential().await,
             catalog: Catalog::default(),
+            guests: self.guests.clone(),
             predecessors: Vec::new(),
             former_uid: self.job.database.former_uid.clone(),
             results: ActionResults { is_owner_cleared, ..ActionResults::default() },
@@ -143,6 +152,13 @@ impl<'a> Run<'a> {
                     self.created = Some(DropCause::Creation { database_oid: found.oid });
                 }
                 result
+            } else if action == Action::Grant(GrantAction::Prepare) {
+                // Likewise after each batch of tables.
+                let result = self.worker().act(action, &mut connection, &mut state).await;
+                connection.close().await;
+                drop(connection);
+                connection = self.connect(&mut state).await?;
+                result
             } else {
                 if has_effects {
                     self.worker().check_leadership()?;
@@ -153,6 +169,14 @@ impl<'a> Run<'a> {
             match result {
                 Ok(()) => {}
                 Err(Stop::Outdated) if outdated < MAX_OUTDATED => outdated += 1,
+                Err(stop) if matches!(duty, Duty::EndGrants | Duty::Admit) => {
+                    // Even a timeout says nothing about the owner's login, so the database still counts as verified.
+                    let message = format!("The last attempt has failed, and is repeated: {}", stop.message());
+                    state
+                        .results
+                        .failures
+                        .push((duty, Cause::Grant(Obstacle::new(GrantReason::GrantFailed, message))));
+                }
                 Err(Stop::Failed(reason, message)) => {
                     state.results.failures.push((duty, failure(duty, reason, message)));
                 }

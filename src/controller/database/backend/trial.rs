@@ -1,8 +1,7 @@
 //! Tries what the Tenant's Secret will hold: its endpoint, CA, database, user and password.
 //!
 //! For most Tenants, that is the login to their own database. The Secret of a *reader* names a *shared database* instead, the
-//! one in `spec.delivery.database`, so its login is tried there too. Covenant only connects there. It runs no statement, and
-//! grants nothing.
+//! one in `spec.delivery.database`, so its login is tried there too. That login only connects, and runs no statement.
 
 use super::job::Worker;
 use super::pool::Connection;
@@ -113,8 +112,9 @@ fn refusal(error: &PgError, name: &str, owner: &str) -> Option<String> {
     let database = identifier(name);
     Some(match error.kind {
         PgErrorKind::NotPermitted => format!(
-            "The login may not connect to the database {database} of spec.delivery.database. The owner of that database grants \
-             access to it and to its tables, as in the manual's recipe for a reader, starting with: GRANT CONNECT ON DATABASE {database} TO {};",
+            "The login may not connect to the database {database} of spec.delivery.database. Its owner adds this Tenant to \
+             spec.grants of its own Tenant. Where grants are not possible, as for an import, it gives the access by hand, \
+             starting with: GRANT CONNECT ON DATABASE {database} TO {};",
             identifier(owner)
         ),
         PgErrorKind::Missing => format!(

@@ -3,6 +3,7 @@
 use super::observation::{Crds, Delivery, Observation, SecretName, Withdrawal};
 use super::outcome::{Outcome, Tried};
 use super::step::StepName;
+use crate::controller::database::grants::GrantReport;
 
 /// The results that one reconcile of a Tenant or Database has gathered so far.
 #[derive(Clone, Debug, Default)]
@@ -11,6 +12,8 @@ pub struct Context {
     pub observation: Observation,
     /// The state of the Tenant's Secret.
     pub delivery: Delivery,
+    /// What the backend last found out about the guests of the Tenant's database.
+    pub grants: Option<GrantReport>,
     /// Whether the name of a new Tenant's Secret is free.
     pub secret_name: SecretName,
     /// Whether the ExternalSecrets of a Tenant that is being deleted were removed.

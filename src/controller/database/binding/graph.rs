@@ -163,7 +163,7 @@ impl Graph {
 
     fn concerned(&self, object: &Object) -> BTreeSet<ObjectKey> {
         let is_instance = matches!(object, Object::Instance(_));
-        let mut concerned = BTreeSet::new();
+        let mut concerned = self.across_grants(object);
         for link in Link::all(object) {
             // From a Database or Tenant, follow the Instance link only to the Instance itself. Other Databases and Tenants
             // are not affected just because they share that Instance.

@@ -20,6 +20,8 @@ pub(super) enum Link {
     DatabaseUid(String),
     /// A Tenant, by name.
     Tenant(ObjectName),
+    /// A Tenant that a grant names.
+    Guest(ObjectName),
     /// A Tenant, by UID.
     TenantUid(String),
     /// The name of a database or role on the server of an Instance.
@@ -60,6 +62,7 @@ impl Link {
             Object::Tenant(tenant) => {
                 links.extend([Self::Tenant(metadata.key().1), Self::TenantUid(metadata.uid.clone())]);
                 links.extend(tenant.named_database().map(Self::Database));
+                links.extend(tenant.named_guests().into_iter().map(Self::Guest));
                 if let Some(record) = &tenant.status.database_ref {
                     links
                         .extend([Self::Database(record.name.clone()), Self::DatabaseUid(record.uid.clone())]);

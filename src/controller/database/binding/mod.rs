@@ -42,6 +42,7 @@ mod claims;
 mod context;
 mod database;
 mod graph;
+mod guests;
 mod index;
 mod instance;
 mod live;
@@ -63,6 +64,8 @@ pub use database::plan as plan_database;
 #[cfg(any(test, feature = "controller"))]
 pub(crate) use database::plan_duties;
 pub use graph::{Graph, Object};
+#[cfg(feature = "controller")]
+pub(crate) use guests::Sharing;
 pub use instance::plan as plan_instance;
 pub use live::{LiveReads, Read};
 pub use observation::{

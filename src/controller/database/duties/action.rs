@@ -2,6 +2,8 @@
 
 use jiff::Timestamp;
 
+use super::GrantAction;
+use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::ownership::Inquiry;
 use crate::controller::database::provision::{Creation, DropAction};
 use crate::controller::database::rotation::Rotation;
@@ -55,19 +57,24 @@ pub(crate) enum Action {
     /// Give the retired owner LOGIN and no password, so that only its scheduled jobs can run.
     ClearOwnerPassword,
 
+    /// Take this step in admitting guests, or in ending their access.
+    Grant(GrantAction),
+
     /// Write the start of the drop to the Database's status.
     StartDrop,
     /// End the sessions of the roles that are being dropped.
     EndSessions,
     /// Take this step in dropping a database that Covenant created.
     Drop(DropAction),
+    /// Drop the group for guests with this access.
+    DropGroup(Access),
     /// Log in as the owner of an imported database, and drop it.
     DropImported,
 }
 
 impl Action {
-    /// Whether the action leads to a closed login, a changed password or lost data. Such an action runs only if it was
-    /// decided from objects that were read from the API server while the connection was held.
+    /// Whether the action leads to a closed login, a changed password or access, or lost data. Such an action runs only if
+    /// it was decided from objects that were read from the API server while the connection was held.
     pub(crate) const fn needs_live_objects(&self) -> bool {
         match self {
             Self::Inspect
@@ -78,6 +85,7 @@ impl Action {
             | Self::ReadSecret { .. }
             | Self::FindUsers(_)
             | Self::TryDelivery
+            | Self::Grant(GrantAction::ReadMembers | GrantAction::Survey | GrantAction::Prepare)
             | Self::RecordDelivery(_) => false,
             Self::StoreState(_)
             | Self::StoreNext(_)
@@ -89,6 +97,8 @@ impl Action {
             | Self::CloseLastLogin
             | Self::Retire(_)
             | Self::ClearOwnerPassword
+            | Self::Grant(GrantAction::End(_) | GrantAction::ResetGroups | GrantAction::Admit(_))
+            | Self::DropGroup(_)
             | Self::StartDrop
             | Self::EndSessions
             | Self::Drop(_)

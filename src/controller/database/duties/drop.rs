@@ -3,8 +3,9 @@
 //! A drop has a recorded start: a write to the Database's status that is conditional on its resourceVersion. So `abandon`
 //! comes either before the start, and everything is kept, or after it, and the drop stops at its next step.
 
-use super::{Action, Cause, ClusterView, ServerView, State};
+use super::{Action, Cause, ClusterView, Duty, ServerView, State};
 use crate::api::conditions::{DatabaseCondition, DatabaseReason};
+use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::{UndecidedReason, Verdict};
 use crate::controller::database::provision::{DropAction, DropCause, Remains, drop_conflict, next_drop};
@@ -61,12 +62,19 @@ fn provisioned(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     if let Some(message) = drop_conflict(&cluster.claimant(server.login()), server.ownership) {
         return conflict(message);
     }
+    let group = Access::ALL.iter().find(|access| server.ownership.group(**access).is_ours());
     match next_drop(server.ownership) {
+        DropAction::Done if let Some(access) = group => State::Runnable(Action::DropGroup(*access)),
         DropAction::Done if server.results.is_credential_removed => State::Done,
         DropAction::Done if database.is_abandoned && matches!(server.stored, Ok(None)) => State::Done,
         step @ (DropAction::Done | DropAction::CloseLogins) => State::Runnable(Action::Drop(step)),
         // An earlier attempt may have closed the logins, but failed to end their sessions.
         _ if !server.results.has_ended_access => State::Runnable(Action::EndSessions),
+        // A renamed role would no longer be recognized as a guest.
+        _ if let Some(cause) = server.results.failure(Duty::EndGrants) => State::Blocked(Cause::Failed(
+            DatabaseReason::DropBlocked,
+            format!("The grants must end first. {}", cause.message()),
+        )),
         step => State::Runnable(Action::Drop(step)),
     }
 }

@@ -2,9 +2,10 @@
 
 use jiff::Timestamp;
 
-use super::{Cause, Duties, Duty, State};
+use super::{Cause, Duties, Duty, GrantResults, State};
 use crate::api::postgresql_database::{Release, ServerIdentity};
 use crate::api::postgresql_tenant::rotation::Requests;
+use crate::controller::database::grants::GuestList;
 use crate::controller::database::objects::{Database, Tenant};
 use crate::controller::database::ownership::{Claimant, Ownership};
 use crate::controller::database::provision::DropCause;
@@ -53,6 +54,7 @@ pub(crate) struct ServerView<'a> {
     pub(crate) ownership: &'a Ownership,
     /// The stored credential, `None` if there is none, or why the store cannot be read.
     pub(crate) stored: Result<Option<StoredLogin<'a>>, &'a str>,
+    pub(crate) guests: &'a GuestList,
     pub(crate) results: &'a ActionResults,
 }
 
@@ -89,6 +91,7 @@ pub(crate) struct ActionResults {
     pub(crate) is_credential_removed: bool,
     pub(crate) secret: Option<SecretLogin>,
     pub(crate) users: Option<Users>,
+    pub(crate) grants: GrantResults,
 }
 
 /// The login in the Tenant's Secret. The default stands for a Secret that is missing or unreadable.
@@ -152,6 +155,7 @@ impl<'a> ClusterView<'a> {
             is_free: self.is_free(),
             has_credential: login.is_some(),
             has_twin: database.status.twin_role.is_some() || login.is_some_and(shows_twin),
+            has_guests: !database.status.guest_roles.is_empty(),
             // The status has a copy, in case the stored credential is lost.
             recorded: login.and_then(|login| login.evidence).or(database.status.identity.as_ref()),
             created_oid: match self.scope {
@@ -175,16 +179,18 @@ impl<'a> ClusterView<'a> {
         match duty {
             Duty::Revoke => revokes,
             Duty::SetPassword => revokes || pending.rotate.is_some(),
-            Duty::Provision | Duty::Retire | Duty::Switch | Duty::Drop => false,
+            Duty::EndGrants => database.status.has_grants && !database.is_import(),
+            Duty::Provision | Duty::Retire | Duty::Switch | Duty::Admit | Duty::Drop => false,
         }
     }
 
     /// Whether the database needs regular checks even if its binding allows only [`Scope::Access`]. A second login may have
-    /// to be closed, a restored server may accept a former team's password again, and `former-uid` asks for a take-over.
+    /// to be closed or a grant ended, a restored server may accept a former team's password again, and `former-uid` asks
+    /// for a take-over.
     pub(crate) fn needs_checks(&self) -> bool {
         let status = &self.database.status;
         let is_kept = self.is_released() && (status.identity.is_some() || self.database.former_uid.is_some());
-        !self.database.is_import() && (status.twin_role.is_some() || is_kept)
+        !self.database.is_import() && (status.twin_role.is_some() || is_kept || status.has_grants)
     }
 
     /// Whether the Database was kept after the deletion of its Tenant, and stays as it is for now.

@@ -8,9 +8,11 @@
 //! |---|---|---|
 //! | [`Duty::SetPassword`] | `password` | an owner role that is ours, and the credential store |
 //! | [`Duty::Revoke`] | `password` | roles that are ours; to be done, no other that may have a delivered password |
+//! | [`Duty::EndGrants`] | `grants` | groups that are ours, or a guest's role that is |
 //! | [`Duty::Provision`] | `provision` | the credential store; to create anything, [`Scope::Provision`] |
 //! | [`Duty::Retire`] | `overlap` | after `maxOverlap`, a role that is ours; before that, a login that works |
 //! | [`Duty::Switch`] | `overlap` | a login that works, and [`Scope::Provision`] |
+//! | [`Duty::Admit`] | `grants` | a login that works, and [`Scope::Provision`] |
 //! | [`Duty::Drop`] | `drop` | [`Scope::Drop`], and a recorded start |
 //!
 //! `delivery` decides when a password may replace the one in the Tenant's Secret. That needs no connection.
@@ -25,6 +27,7 @@
 mod action;
 mod delivery;
 mod drop;
+mod grants;
 mod inputs;
 mod overlap;
 mod password;
@@ -35,9 +38,11 @@ mod tests;
 pub(crate) use self::action::Action;
 pub(crate) use self::delivery::{LoginDigest, TestedLogins};
 pub(crate) use self::drop::DROP_STARTED;
+pub(crate) use self::grants::{GrantAction, GrantResults};
 pub(crate) use self::inputs::{
     ActionResults, ClusterView, Scope, SecretLogin, Server, ServerView, StoredLogin, Users,
 };
+use super::grants::{GrantReport, Obstacle};
 use super::provision::DropCause;
 use super::rotation::Waiting;
 use crate::api::conditions::DatabaseReason;
@@ -50,12 +55,16 @@ pub(crate) enum Duty {
     SetPassword,
     /// Close all logins and end their sessions.
     Revoke,
+    /// End the access of guests that no grant covers any more.
+    EndGrants,
     /// Create what is missing, and verify the login.
     Provision,
     /// Close the login that the Tenant's Secret no longer holds.
     Retire,
     /// Open the other login role with a new password, and make it the current login.
     Switch,
+    /// Give guests their access.
+    Admit,
     /// Drop the database and its roles.
     Drop,
 }
@@ -63,8 +72,16 @@ pub(crate) enum Duty {
 impl Duty {
     /// All duties, in the order in which they run. A new password is stored before the logins are closed, so that the
     /// application is locked out only briefly.
-    const ALL: [Self; 6] =
-        [Self::SetPassword, Self::Revoke, Self::Provision, Self::Retire, Self::Switch, Self::Drop];
+    const ALL: [Self; 8] = [
+        Self::SetPassword,
+        Self::Revoke,
+        Self::EndGrants,
+        Self::Provision,
+        Self::Retire,
+        Self::Switch,
+        Self::Admit,
+        Self::Drop,
+    ];
 }
 
 /// How far a duty is.
@@ -89,6 +106,8 @@ pub(crate) enum Cause {
     Failed(DatabaseReason, String),
     /// A rotation with overlap waits. The current login is not affected.
     Waiting(Waiting),
+    /// A grant waits, or cannot be ended yet. The owner's login is not affected.
+    Grant(Obstacle),
     /// `status.attempt` must be written first.
     NoAttempt,
     /// The Database's binding does not allow this now. The text says which state would.
@@ -104,6 +123,7 @@ impl Cause {
             Self::After(_) | Self::NoAttempt => "an earlier step is not finished",
             Self::Server(text) | Self::Failed(_, text) | Self::Abandoned(text) => text,
             Self::Waiting(waiting) => &waiting.message,
+            Self::Grant(obstacle) => &obstacle.message,
             Self::Binding(text) => text,
         }
     }
@@ -117,6 +137,8 @@ pub(crate) struct Duties {
     /// The Database's requests that the server has carried out. `None` if that is unknown, or while a password is being
     /// replaced.
     pub(crate) answered: Option<Requests>,
+    /// The state of the grants from and to the Database. `None` if it has none, or if that is unknown.
+    pub(crate) grants: Option<GrantReport>,
 }
 
 impl Duties {
@@ -165,7 +187,14 @@ pub(crate) fn list(cluster: &ClusterView<'_>, server: Server<'_>) -> Duties {
         Server::Checked(last) => last.answered.clone(),
         Server::Due | Server::Unusable(_) => None,
     };
-    Duties { open: states.filter(|(_, state)| *state != State::Done).collect(), answered }
+    let duties =
+        Duties { open: states.filter(|(_, state)| *state != State::Done).collect(), answered, grants: None };
+    let grants = match server {
+        Server::Seen(server) => grants::report(cluster, server, &duties),
+        Server::Checked(last) => last.grants.clone(),
+        Server::Due | Server::Unusable(_) => None,
+    };
+    Duties { grants, ..duties }
 }
 
 fn decide(duty: Duty, cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
@@ -177,11 +206,13 @@ fn decide(duty: Duty, cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Sta
         _ if cluster.database.is_import() => State::Done,
         (Duty::SetPassword, _) => password::set_password(cluster, server),
         (Duty::Revoke, _) => password::revoke(cluster, server),
+        (Duty::EndGrants, _) => grants::end(cluster, server),
         // A drop closes both logins.
         (_, Scope::Drop(_)) => State::Done,
         _ if cluster.database.has_started_drop() => State::Done,
         (Duty::Provision, _) => provision::provision(cluster, server),
         (Duty::Retire, _) => overlap::retire(cluster, server),
         (Duty::Switch, _) => overlap::switch(cluster, server),
+        (Duty::Admit, _) => grants::admit(cluster, server),
     }
 }

@@ -1,17 +1,22 @@
 //! The parsed Tenants, Databases and Instances that the planners work with. Their specs may be invalid.
 
 mod database;
+mod grants;
 mod read;
 mod requests;
 mod status;
 mod tenant;
 
+use std::collections::BTreeMap;
+
+pub(crate) use self::grants::{INHERITED, REVOKED};
 pub(crate) use self::read::annotation;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{CredentialRef, PostgreSQLDatabaseStatus};
 use crate::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::delivery::DeliverySpec;
+use crate::api::postgresql_tenant::grants::Access;
 use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::api::refs::TenantRef;
 use crate::api::{Kind, names};
@@ -136,6 +141,8 @@ pub struct Tenant {
     pub delivery: DeliverySpec,
     /// `spec.rotation`.
     pub rotation: Option<RotationPolicy>,
+    /// `spec.grants`, by guest.
+    pub grants: BTreeMap<ObjectName, Access>,
     /// The current `rotate` and `revoke` requests, from annotations or `status.pendingRequests`.
     pub requests: Requests,
     /// Pending `rotate` and `revoke` requests that are not in the status yet. The cache remembers them across updates of the

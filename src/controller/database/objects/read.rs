@@ -5,7 +5,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::{Database, Instance, Metadata, Resource, Target, Tenant};
+use super::{Database, Instance, Metadata, Resource, Target, Tenant, grants};
 use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy, Source};
 use crate::api::postgresql_database::{CredentialRef, PostgreSQLDatabaseStatus};
 use crate::api::postgresql_instance::effective::EffectiveInstance;
@@ -76,6 +76,7 @@ impl Tenant {
                 .and_then(|spec| Deserialize::deserialize(spec).ok())
                 .unwrap_or_default(),
             rotation: RotationPolicy::of_object(object),
+            grants: grants::read(object),
             requests: status.requests(object),
             unrecorded: Requests::default(),
             fault: fault(findings).or_else(unread),

@@ -5,7 +5,10 @@ use super::{
     UndecidedReason, Verdict,
 };
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::server::{CatalogDatabase, CatalogRole, drop_name, marked_uid, twin_name};
+use crate::api::postgresql_tenant::grants::Access;
+use crate::controller::database::server::{
+    CatalogDatabase, CatalogRole, drop_name, group_name, marked_uid, twin_name,
+};
 
 /// Decides whose the database and each of its roles are.
 pub(crate) fn decide(evidence: &Evidence<'_>) -> Ownership {
@@ -14,6 +17,10 @@ pub(crate) fn decide(evidence: &Evidence<'_>) -> Ownership {
     let twin = entry(twin_name(claimant.owner), catalog.twin.as_ref(), |role| {
         evidence.companion(role, &owner, claimant.has_twin)
     });
+    let group =
+        |access, found| entry(group_name(claimant.owner, access), found, |role| evidence.group(role, &owner));
+    let readers = group(Access::ReadOnly, catalog.readers.as_ref());
+    let writers = group(Access::ReadWrite, catalog.writers.as_ref());
     let database = entry(claimant.database.to_owned(), catalog.database.as_ref(), |found| {
         if claimant.is_import { evidence.imported(found) } else { evidence.database(found, &owner) }
     });
@@ -39,6 +46,9 @@ pub(crate) fn decide(evidence: &Evidence<'_>) -> Ownership {
         database,
         owner,
         twin,
+        readers,
+        writers,
+        is_guest: catalog.is_guest,
         renamed_database,
         renamed_owner,
     }
@@ -90,6 +100,22 @@ impl Evidence<'_> {
             _ if self.claimant.is_import => Verdict::Foreign(None),
             Some(uid) => self.marked(uid, role.is_member_of_owner && owner.verdict == Verdict::AfterTakeOver),
             None if is_recorded || shares_the_loss => Verdict::Undecided(UndecidedReason::MarkerLost),
+            None => Verdict::Foreign(None),
+        }
+    }
+
+    /// A group is taken over only together with an owner that has the same marker. One that an earlier database of this name
+    /// has left may have members and privileges that nobody here knows of.
+    fn group(&self, role: &CatalogRole, owner: &Role) -> Verdict {
+        match marker_of(role) {
+            _ if self.claimant.is_import => Verdict::Foreign(None),
+            Some(uid) if uid == self.claimant.uid => Verdict::Ours,
+            Some(uid) if owner.found.as_ref().and_then(marker_of) == Some(uid) => owner.verdict.clone(),
+            Some(uid) => Verdict::Undecided(UndecidedReason::NotRequested {
+                uid: uid.to_owned(),
+                oids: Comparison::NotRecorded,
+            }),
+            None if self.claimant.has_guests => Verdict::Undecided(UndecidedReason::MarkerLost),
             None => Verdict::Foreign(None),
         }
     }

@@ -19,6 +19,8 @@ pub(crate) struct Claimant<'a> {
     pub(crate) has_credential: bool,
     /// Whether the credential or the status shows that Covenant has created a twin.
     pub(crate) has_twin: bool,
+    /// Whether the status shows that Covenant may have admitted guests.
+    pub(crate) has_guests: bool,
     /// The system identifier and the OIDs at the last login.
     pub(crate) recorded: Option<&'a ServerIdentity>,
     /// The OID of a database that has just been created, if only that one is claimed.

@@ -28,6 +28,6 @@ mod verdict;
 pub(crate) use decide::decide;
 pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor};
 pub(crate) use queries::{
-    belongs_to_any, is_same_database, is_unchanged, marked_uids, markers, orphaned_roles,
+    belongs_to_any, database_of_guest, is_same_database, is_unchanged, marked_uids, markers, orphaned_roles,
 };
 pub(crate) use verdict::{Comparison, Entry, Ownership, Role, UndecidedReason, Verdict};

@@ -1,9 +1,9 @@
-//! Answers the questions about markers and OIDs that need no full verdict. No answer permits a change on the server.
+//! Answers the questions about markers and OIDs that need no full verdict. No answer alone permits a change.
 
 use std::collections::{BTreeSet, HashSet};
 
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::server::{MarkedRole, ServerInfo, marked_uid};
+use crate::controller::database::server::{GuestRole, MarkedRole, ServerInfo, marked_uid};
 
 /// The UIDs in a server's markers. An [`Inquiry`](super::Inquiry) may ask about any of them, so they can be looked up together.
 pub(crate) fn marked_uids(server: &ServerInfo) -> HashSet<String> {
@@ -18,6 +18,11 @@ pub(crate) fn markers(server: &ServerInfo) -> BTreeSet<String> {
 /// Whether `role` belongs to a Database with one of these UIDs.
 pub(crate) fn belongs_to_any(role: &MarkedRole, uids: &BTreeSet<String>) -> bool {
     marked_uid(&role.comment).is_some_and(|uid| uids.contains(uid))
+}
+
+/// The UID of the Database whose login role this is. `None` for a twin, a group, and a role that Covenant has not created.
+pub(crate) fn database_of_guest(role: &GuestRole) -> Option<&str> {
+    marked_uid(role.comment.as_deref()?).filter(|_| !role.name.starts_with('_') && !role.name.contains('-'))
 }
 
 /// The names of the roles whose Database is not among the `known` UIDs. A marker that the inspection `before` did not see

@@ -2,7 +2,8 @@
 
 use super::Inquiry;
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::server::{CatalogDatabase, CatalogRole};
+use crate::api::postgresql_tenant::grants::Access;
+use crate::controller::database::server::{CatalogDatabase, CatalogRole, is_prepared};
 
 /// Whose a role or a database is.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -88,6 +89,11 @@ pub(crate) struct Ownership {
     pub(crate) database: Entry<CatalogDatabase>,
     pub(crate) owner: Role,
     pub(crate) twin: Role,
+    /// The groups for guests.
+    pub(crate) readers: Role,
+    pub(crate) writers: Role,
+    /// Whether the owner may be a member of another Database's group.
+    pub(crate) is_guest: bool,
     /// The database under the name that it gets during a drop.
     pub(crate) renamed_database: Entry<CatalogDatabase>,
     /// The owner under the name that it gets during a drop.
@@ -103,9 +109,26 @@ pub(crate) struct Ownership {
 }
 
 impl Ownership {
-    /// All roles, the owner first.
+    /// All login roles, the owner first.
     pub(crate) fn roles(&self) -> impl Iterator<Item = &Role> {
         [&self.owner, &self.renamed_owner, &self.twin].into_iter()
+    }
+
+    pub(crate) fn groups(&self) -> impl Iterator<Item = &Role> {
+        [&self.readers, &self.writers].into_iter()
+    }
+
+    pub(crate) const fn group(&self, access: Access) -> &Role {
+        match access {
+            Access::ReadOnly => &self.readers,
+            Access::ReadWrite => &self.writers,
+        }
+    }
+
+    /// Whether both groups are ours, and their comments say that they have been given their privileges.
+    pub(crate) fn are_groups_prepared(&self) -> bool {
+        self.groups()
+            .all(|group| group.ours().and_then(|group| group.comment.as_deref()).is_some_and(is_prepared))
     }
 
     pub(crate) fn our_roles(&self) -> impl Iterator<Item = &Role> {
@@ -133,7 +156,7 @@ impl Ownership {
     }
 
     pub(crate) fn roles_to_take_over(&self) -> impl Iterator<Item = &Role> {
-        self.roles().filter(|role| role.verdict == Verdict::AfterTakeOver)
+        self.roles().chain(self.groups()).filter(|role| role.verdict == Verdict::AfterTakeOver)
     }
 
     /// Whether the database or one of its logins has a connection limit.

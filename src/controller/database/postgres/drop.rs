@@ -12,7 +12,7 @@ use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::provision::{DropBlocker, DropBlockers, Remains};
-use crate::controller::database::server::{CatalogDatabase, CatalogRole, drop_name, marker};
+use crate::controller::database::server::{CatalogDatabase, CatalogRole, drop_name, marked_uid, marker};
 
 impl Session {
     /// Sets NOLOGIN on `roles` and removes their passwords, in one transaction. Fails and changes nothing if a role's
@@ -31,7 +31,7 @@ impl Session {
     /// role's comment holds `uid`, which marks the role as ours.
     ///
     /// Each role is disabled before its comment is checked, because disabling locks the role against concurrent changes.
-    async fn change_marked(
+    pub(super) async fn change_marked(
         &self,
         action: &str,
         roles: &[&str],
@@ -44,7 +44,7 @@ impl Session {
             for role in roles {
                 transaction.batch_execute(&statements::close_login(role)).await?;
                 let found = find(&transaction, "", role, uid).await?.role;
-                if found.is_none_or(|found| found.comment != Some(marker(uid))) {
+                if found.is_none_or(|found| found.comment.as_deref().and_then(marked_uid) != Some(uid)) {
                     return Err(taken());
                 }
             }

@@ -9,8 +9,9 @@ use tokio_postgres::{Client, GenericClient, Row};
 use super::session::{SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
 use crate::api::postgresql_instance::AvailableExtension;
+use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::server::{
-    Catalog, CatalogDatabase, CatalogRole, MarkedRole, ServerInfo, drop_name, marker, twin_name,
+    Catalog, CatalogDatabase, CatalogRole, MarkedRole, ServerInfo, drop_name, group_name, marker, twin_name,
 };
 
 impl Session {
@@ -114,11 +115,18 @@ pub(super) async fn find(
     uid: &str,
 ) -> Result<Catalog, PgError> {
     let (renamed, twin) = (drop_name(uid), twin_name(role));
-    let names: [(&(dyn ToSql + Sync), Type); 4] =
-        [(&database, Type::TEXT), (&role, Type::TEXT), (&renamed, Type::TEXT), (&twin, Type::TEXT)];
+    let (readers, writers) = (group_name(role, Access::ReadOnly), group_name(role, Access::ReadWrite));
+    let names: [(&(dyn ToSql + Sync), Type); 6] = [
+        (&database, Type::TEXT),
+        (&role, Type::TEXT),
+        (&renamed, Type::TEXT),
+        (&twin, Type::TEXT),
+        (&readers, Type::TEXT),
+        (&writers, Type::TEXT),
+    ];
     let rows = client.query_typed(statements::FIND, &names).await?;
-    let [own, renamed, twin] = rows.as_slice() else {
-        return Err(PgError::new(PgErrorKind::Other, "the server's answer does not have three rows"));
+    let [own, renamed, twin, readers, writers] = rows.as_slice() else {
+        return Err(PgError::new(PgErrorKind::Other, "the server's answer does not have five rows"));
     };
     Ok(Catalog {
         server: String::new(),
@@ -127,6 +135,9 @@ pub(super) async fn find(
         database: found_database(own)?,
         renamed_role: found_role(renamed)?,
         renamed_database: found_database(renamed)?,
+        readers: found_role(readers)?,
+        writers: found_role(writers)?,
+        is_guest: own.try_get("is_guest")?,
     })
 }
 

@@ -99,15 +99,7 @@ impl Session {
     /// Terminates the sessions of each role in `roles` that has NOLOGIN. Repeats until two consecutive passes find no
     /// session.
     pub async fn end_sessions_of_closed(&self, roles: &[&str]) -> Result<(), PgError> {
-        let mut found_some = true;
-        for _ in 0..MAX_ROUNDS {
-            let ended = self.terminate(roles, false).await?;
-            if ended == 0 && !found_some {
-                return Ok(());
-            }
-            found_some = ended > 0;
-        }
-        Err(PgError::new(PgErrorKind::InUse, &format!("the sessions of {} do not end", roles.join(" and "))))
+        until_no_sessions(&roles.join(" and "), || self.terminate(roles, false)).await
     }
 
     async fn terminate(&self, roles: &[&str], even_if_open: bool) -> Result<i64, PgError> {
@@ -167,4 +159,20 @@ impl Session {
         let roles = self.texts("cannot read the current role", statements::CURRENT_ROLE, &[]).await?;
         Ok(roles.concat())
     }
+}
+
+/// Calls `terminate`, which counts the sessions of `roles` that it has ended, until it finds none twice in a row.
+pub(super) async fn until_no_sessions<F: Future<Output = Result<i64, PgError>>>(
+    roles: &str,
+    terminate: impl Fn() -> F,
+) -> Result<(), PgError> {
+    let mut found_some = true;
+    for _ in 0..MAX_ROUNDS {
+        let ended = terminate().await?;
+        if ended == 0 && !found_some {
+            return Ok(());
+        }
+        found_some = ended > 0;
+    }
+    Err(PgError::new(PgErrorKind::InUse, &format!("the sessions of {roles} do not end")))
 }

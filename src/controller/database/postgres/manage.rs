@@ -7,7 +7,7 @@ use super::inspect::find;
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, statements};
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::server::{CatalogRole, Locale, marker};
+use crate::controller::database::server::{CatalogRole, Locale, replaced_marker};
 
 impl Session {
     /// Creates a login role with `marker` as its comment. Only a SCRAM verifier of the password is sent to the server.
@@ -59,8 +59,9 @@ impl Session {
             let transaction = client.transaction().await?;
             for (name, inspected) in roles {
                 let before = find(&transaction, "", name, uid).await?.role;
+                let marker = replaced_marker(inspected.comment.as_deref(), uid);
                 // This locks the role, so its OID cannot change after the second look.
-                transaction.batch_execute(&statements::set_marker(name, &marker(uid))).await?;
+                transaction.batch_execute(&statements::set_marker(name, &marker)).await?;
                 let after = find(&transaction, "", name, uid).await?.role;
                 if before.is_none_or(|role| role.comment != inspected.comment)
                     || after.is_none_or(|role| role.oid != inspected.oid)

@@ -10,6 +10,8 @@ mod error;
 mod inspect;
 mod logins;
 mod manage;
+mod members;
+mod privileges;
 mod session;
 mod settings;
 mod statements;
@@ -19,6 +21,7 @@ mod x509;
 
 pub use error::{PgError, PgErrorKind};
 pub use logins::LoginChange;
+pub(crate) use privileges::Batch;
 pub use session::Session;
 
 /// The user, password and database for opening a [`Session`].

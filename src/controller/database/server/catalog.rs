@@ -65,6 +65,12 @@ pub struct Catalog {
     pub renamed_role: Option<CatalogRole>,
     /// The database that was renamed to [`drop_name`](super::drop_name) for a drop.
     pub renamed_database: Option<CatalogDatabase>,
+    /// The role with the name of the group for guests that may read.
+    pub readers: Option<CatalogRole>,
+    /// The role with the name of the group for guests that may write.
+    pub writers: Option<CatalogRole>,
+    /// Whether `role` is a member of a role that is named like such a group.
+    pub is_guest: bool,
 }
 
 impl Catalog {

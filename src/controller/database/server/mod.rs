@@ -3,6 +3,7 @@
 
 mod catalog;
 mod endpoint;
+mod groups;
 mod names;
 mod notes;
 mod requirements;
@@ -12,8 +13,11 @@ mod tables;
 
 pub use catalog::{Catalog, CatalogDatabase, CatalogRole, MarkedRole, ServerInfo};
 pub use endpoint::Endpoint;
-pub(crate) use names::other_login;
+pub(crate) use groups::{GrantCatalog, GuestRole, Host, Membership, Survey, group_name};
+#[cfg(feature = "controller")]
+pub(crate) use names::prepared_marker;
 pub use names::{drop_name, marked_uid, marker, twin_name};
+pub(crate) use names::{is_prepared, other_login, replaced_marker};
 pub use notes::setup_notes;
 pub(crate) use requirements::NEWEST;
 pub use requirements::server_faults;

@@ -8,11 +8,13 @@ use jiff::Timestamp;
 use super::server::version;
 use super::{Affected, BackendCall, RETRY, Store};
 use crate::api::conditions::TenantReason;
+use crate::api::postgresql_tenant::grants::GrantReason;
 use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::cluster::backoff;
 use crate::controller::database::backend::{Check, Job};
-use crate::controller::database::binding::{Delivery, Observation, Verification};
+use crate::controller::database::binding::{Delivery, Observation, Sharing, Verification};
 use crate::controller::database::duties::{Duties, Duty, Server};
+use crate::controller::database::grants::GrantReport;
 use crate::controller::database::objects::{Database, Resource, Tenant, tenant_key};
 use crate::controller::runtime::retry;
 use crate::process::clock;
@@ -26,6 +28,8 @@ const VERIFY_INTERVAL: Duration = Duration::from_mins(45);
 const VERIFY_IMPORT_INTERVAL: Duration = Duration::from_mins(1);
 /// How often a login is verified while the status asks an administrator to fix something on the server.
 const VERIFY_FIX_INTERVAL: Duration = Duration::from_secs(30);
+/// How soon the preparation for guests goes on.
+const PREPARATION_PAUSE: Duration = Duration::from_secs(3);
 
 /// The cached results and the check schedule of one database.
 #[derive(Default)]
@@ -62,10 +66,12 @@ struct Request {
     rotation: Option<RotationPolicy>,
     has_begun: bool,
     login_was_open: bool,
+    sharing: Sharing,
+    guest_roles: Vec<String>,
 }
 
 impl Request {
-    fn of(database: &Database, tenant: Option<&Tenant>) -> Self {
+    fn of(database: &Database, tenant: Option<&Tenant>, sharing: Sharing) -> Self {
         Self {
             generation: database.metadata.generation,
             is_deleting: database.metadata.is_deleting,
@@ -80,6 +86,8 @@ impl Request {
             rotation: tenant.and_then(|tenant| tenant.rotation),
             has_begun: database.status.attempt.is_some(),
             login_was_open: database.status.login_was_open,
+            sharing,
+            guest_roles: database.status.guest_roles.clone(),
         }
     }
 }
@@ -106,7 +114,7 @@ impl Store {
     /// Returns `Due` if the database needs a check and its server is usable. Otherwise returns the result of the last check.
     pub(super) fn observation(&self, database: &Database, now: Instant) -> Observation {
         let is_usable = self.servers.get(&database.instance).is_some_and(|server| server.error().is_none());
-        let request = Request::of(database, self.graph.bound_tenant(database));
+        let request = Request::of(database, self.graph.bound_tenant(database), self.graph.sharing(database));
         let is_due =
             self.databases.get(&database.metadata.uid).is_none_or(|state| state.is_due(&request, now));
         if is_usable && is_due { Observation::Due } else { self.last_observation(database) }
@@ -118,7 +126,7 @@ impl Store {
         if !server.is_some_and(|server| server.can_end_access) {
             return server.and_then(|server| server.error()).map_or(Server::NOT_INSPECTED, Server::Unusable);
         }
-        let request = Request::of(database, self.graph.bound_tenant(database));
+        let request = Request::of(database, self.graph.bound_tenant(database), self.graph.sharing(database));
         let state = self.databases.get(&database.metadata.uid).filter(|state| !state.is_due(&request, now));
         state.map_or(Server::Due, |state| Server::Checked(&state.duties))
     }
@@ -137,8 +145,18 @@ impl Store {
         }
     }
 
+    pub(super) fn last_grants(&self, database: &Database) -> Option<GrantReport> {
+        self.databases.get(&database.metadata.uid)?.duties.grants.clone()
+    }
+
     /// Records the result of a backend call for a Database.
-    pub(crate) fn record_check(&mut self, job: &Job, check: Check, now: Instant) -> Affected {
+    pub(crate) fn record_check(
+        &mut self,
+        job: &Job,
+        sharing: Sharing,
+        check: Check,
+        now: Instant,
+    ) -> Affected {
         let Check { observation, duties, is_outdated } = check;
         let (database, mut affected) = (&job.database, Affected::new());
         if let (Observation::Unreachable { .. }, Some(server)) =
@@ -164,14 +182,19 @@ impl Store {
                 if is_unused && duties.is_done(Duty::SetPassword) { VERIFY_FIX_INTERVAL } else { RETRY };
             backoff::doubled(FIRST_RETRY, longest, state.failures)
         };
-        let pause = if is_outdated { FIRST_RETRY } else { pause };
+        let pause = if is_outdated { FIRST_RETRY } else { pause.min(grants_interval(&duties)) };
         let is_awaited = job.tenant.as_ref().is_some_and(Tenant::awaits_revocation);
         // The check may have changed the password, so enqueue the Tenant to compare its Secret again.
-        if is_verified || is_awaited || state.delivery.is_some() || *state.observation() != observation {
+        if is_verified
+            || is_awaited
+            || state.delivery.is_some()
+            || *state.observation() != observation
+            || state.duties.grants != duties.grants
+        {
             affected.extend(database.tenant_ref.as_ref().map(tenant_key));
         }
         state.invalidate_delivery();
-        state.last = Some((Request::of(database, job.tenant.as_ref()), observation));
+        state.last = Some((Request::of(database, job.tenant.as_ref(), sharing), observation));
         state.duties = duties;
         state.next_check = Some(now + pause);
         affected
@@ -311,6 +334,20 @@ fn verify_interval(job: &Job, verification: &Verification) -> Duration {
     let interval = retry::spread(interval, 0.33, &database.metadata.uid);
     let until = |at: Timestamp| Duration::try_from(at.duration_since(clock::now())).unwrap_or_default();
     verification.recheck_at.map_or(interval, |at| until(at).clamp(FIRST_RETRY, interval))
+}
+
+/// The longest delay that the grants allow until the next check. No watch reports what a team does to its privileges.
+fn grants_interval(duties: &Duties) -> Duration {
+    let interval = |duty| match duties.obstacle(duty).map(|obstacle| obstacle.reason) {
+        Some(GrantReason::Preparing) => PREPARATION_PAUSE,
+        Some(GrantReason::PublicCanCreate) => VERIFY_FIX_INTERVAL,
+        Some(_) => RETRY,
+        None if duties.grants.as_ref().is_some_and(|report| !report.list.recorded.is_empty()) => {
+            VERIFY_FIX_INTERVAL
+        }
+        None => Duration::MAX,
+    };
+    interval(Duty::EndGrants).min(interval(Duty::Admit))
 }
 
 /// Returns the state of the Tenant's Secret as the Tenant's status last reported it.

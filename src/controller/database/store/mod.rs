@@ -16,7 +16,7 @@ use self::database::DatabaseState;
 use self::server::ServerState;
 use super::backend::Job;
 use super::binding::{
-    Act, Context, Crds, Delivery, Graph, InstanceObservation, Object, SecretName, Step, StepName,
+    Act, Context, Crds, Delivery, Graph, InstanceObservation, Object, SecretName, Sharing, Step, StepName,
     WantedSecret, Write, plan_duties, plan_instance, plan_tenant,
 };
 use super::duties::Scope;
@@ -53,7 +53,7 @@ pub(super) enum Plan {
 #[expect(clippy::large_enum_variant, reason = "a plan holds it in a box")]
 pub(super) enum BackendCall {
     Inspect(Instance),
-    Fulfil(Job, Scope),
+    Fulfil(Job, Sharing, Scope),
     Deliver {
         tenant: Tenant,
         job: Job,
@@ -151,6 +151,7 @@ impl Store {
                     ),
                     None => Default::default(),
                 };
+                context.grants = graph.database_of(tenant).and_then(|database| self.last_grants(database));
                 // If writing the Tenant's Secret failed, retry on a timer. The cause may be an unrelated Secret with the
                 // same name. The controller does not watch that Secret, so its deletion would trigger no reconcile.
                 let has_failed = matches!(
@@ -166,7 +167,9 @@ impl Store {
                 let (step, scope) =
                     plan_duties(database, graph, context, self.server_of(database, now), time);
                 if let Step::Act(Act::Provision | Act::Drop) = step {
-                    let call = self.job(database).map(|job| BackendCall::Fulfil(job, scope));
+                    let call = self
+                        .job(database)
+                        .map(|job| BackendCall::Fulfil(job, graph.sharing(database), scope));
                     return call.map_or(Plan::Wait, |call| Plan::Run(call.into()));
                 }
                 (step, state.and_then(|state| state.next_check))

@@ -100,7 +100,7 @@ impl Fixture {
     }
 
     fn observe(&mut self, observation: Observation) -> Affected {
-        self.store.record_check(&self.job, observation.into(), self.now)
+        self.store.record_check(&self.job, Sharing::default(), observation.into(), self.now)
     }
 
     fn epoch(&self) -> u64 {

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 
 use jiff::Timestamp;
 
-use super::{Planner, plan_by_state};
+use super::{Planner, grants, plan_by_state};
 use crate::api::conditions::{DatabaseReason, PasswordChangeReason, READY, RotationReason};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
@@ -18,7 +18,7 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, EventReason, Operation, Status, Step, StepName};
 use crate::controller::database::binding::{pending, requests, texts};
 use crate::controller::database::duties::{self, Cause, ClusterView, Duties, Duty, Scope, Server, State};
-use crate::controller::database::objects::Database;
+use crate::controller::database::objects::{Database, REVOKED};
 use crate::controller::database::provision::DropCause;
 
 /// The next step for a Database.
@@ -53,7 +53,8 @@ pub(crate) fn plan_duties(
     let server = untrusted.as_ref().map_or(server, |blocker| Server::Unusable(&blocker.message));
     let duties = duties::list(&cluster, server);
 
-    let plain = without_notes(database, &duties);
+    let mut plain = without_notes(database, &duties);
+    grants::record(&planner, &duties, &mut plain);
     let planner = Planner { database: &plain, ..planner };
     let step = plan_by_state(&planner);
     // A request comes before the state's next write, which may be refused. A routine check waits for that write.
@@ -65,6 +66,7 @@ pub(crate) fn plan_duties(
         _ if duties.next().is_some() || is_check_due => (Step::Act(Act::Provision), Scope::Access),
         _ => {
             let step = after_revocation(&planner, &cluster, &duties, step);
+            let step = grants::after_ending(&planner, &duties, step);
             (with_notes(step, database, &plain.status, &notes(&cluster, &duties), now), Scope::Access)
         }
     }
@@ -83,7 +85,11 @@ fn without_notes<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, Databas
             plain.to_mut().status.rotation = pending.rotate;
         }
         if pending.revoke.is_some() && pending.revoke == answered.revoke {
-            plain.to_mut().status.revocation = pending.revoke;
+            let status = &mut plain.to_mut().status;
+            status.revocation = pending.revoke;
+            if database.awaits_revocation() && (status.release.is_some() || status.last_release.is_some()) {
+                status.former_password = Some(REVOKED.to_owned());
+            }
         }
         if database.status.login_was_open {
             plain.to_mut().status.login_was_open = false;

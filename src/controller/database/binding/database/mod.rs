@@ -14,6 +14,7 @@
 mod bound;
 mod deleting;
 mod duties;
+mod grants;
 mod hand_back;
 mod left;
 mod unbound;
@@ -37,7 +38,7 @@ use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{Attempt, PostgreSQLDatabaseStatus, Release};
 use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::controller::database::duties::Server;
-use crate::controller::database::objects::{Database, Instance, Tenant};
+use crate::controller::database::objects::{Database, INHERITED, Instance, Tenant};
 use crate::rules::conditions::time;
 
 pub use duties::plan;
@@ -312,6 +313,9 @@ pub(super) fn record_release(
     let fields = PostgreSQLDatabaseStatus {
         release: Some(release),
         hand_back_pending: None,
+        former_password: database
+            .needs_revocation(graph.bound_tenant(database))
+            .then(|| INHERITED.to_owned()),
         pending_requests: requests::after_release(database, graph.bound_tenant(database)),
         ..status_with_tenant(database, tenant)
     };

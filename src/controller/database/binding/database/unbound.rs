@@ -20,7 +20,7 @@ use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Decided, EventReason, Step, StepName};
 use crate::controller::database::binding::texts;
-use crate::controller::database::objects::Instance;
+use crate::controller::database::objects::{INHERITED, Instance};
 use crate::rules::id::RuleId;
 use crate::rules::reserved_by;
 
@@ -147,6 +147,12 @@ fn reopened(planner: &Planner<'_>, release: &Release) -> Step {
     let fields = PostgreSQLDatabaseStatus {
         release: None,
         last_release: Some(release.clone()),
+        former_password: planner
+            .database
+            .status
+            .former_password
+            .clone()
+            .or_else(|| Some(INHERITED.to_owned())),
         tenant_ref: None,
         tenant: None,
         ..planner.database.status.clone()

@@ -9,6 +9,7 @@
 
 mod bind;
 mod bound;
+mod grants;
 mod release;
 mod restored;
 mod rotation;
@@ -60,6 +61,9 @@ fn decide(planner: &Planner<'_>) -> Decided {
     }
     if rotation::must_deliver(planner) {
         return Break(Step::Act(Act::Deliver));
+    }
+    if let Some(step) = grants::record(planner) {
+        return Break(step);
     }
     if let Some(fault) = &tenant.fault {
         return Break(planner.report_error(

@@ -1,6 +1,6 @@
 //! Decides whether a Tenant can be Ready whose Secret names a *shared database*, the one in `spec.delivery.database`.
 
-use super::Planner;
+use super::{Planner, grants};
 use crate::api::conditions::TenantReason;
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::binding::texts;
@@ -19,6 +19,10 @@ pub(super) enum Access {
 pub(super) fn access(planner: &Planner<'_>, own: &Database) -> Access {
     let tenant = planner.tenant;
     let Some(name) = tenant.shared_database(own) else { return Access::Granted };
+    // CONNECT may have been given by hand, so a login does not prove that a grant is in effect.
+    if let Some(Err(message)) = grants::declared(planner, own) {
+        return Access::Denied(message);
+    }
     if let Observation::Verified { verification, .. } = &planner.context.observation
         && let Some(tried) = verification.shared_database.as_ref().filter(|tried| tried.name == name)
     {

@@ -70,6 +70,7 @@ pub(super) fn tenant() -> Tenant {
         delivery: DeliverySpec::default(),
         rotation: None,
         requests: Requests::default(),
+        grants: [].into(),
         unrecorded: Requests::default(),
         fault: None,
         status: PostgreSQLTenantStatus::default(),

@@ -8,6 +8,9 @@ use crate::controller::database::objects::Database;
 
 pub(crate) const NOT_REVOKED: &str = "the revocation is not done, and the old password may still work";
 
+pub(crate) const GRANTS_GIVEN_UP: &str =
+    "Its grants were not ended: a guest may keep its access until an administrator of the server revokes it.";
+
 /// The size limit for a cause. It leaves room for the start of the main message.
 const CAUSE_BYTES: usize = 704;
 
@@ -33,6 +36,14 @@ pub(in super::super) fn blocked_duty(
 pub(crate) fn deletion_waits_for_revocation(database: &Database) -> String {
     format!(
         "The deletion waits for the revocation. To give that up and leave the password valid: {}",
+        abandon_command(database)
+    )
+}
+
+pub(crate) fn deletion_waits_for_grants(database: &Database) -> String {
+    format!(
+        "The deletion waits until the grants have ended; the condition GrantsEnding says why they have not. To give that \
+         up and leave the access: {}",
         abandon_command(database)
     )
 }

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::*;
 use crate::api::names;
 use crate::controller::database::binding::Object;
+use crate::controller::database::grants::GuestList;
 use crate::controller::database::objects::{Database, Resource, Tenant};
 use crate::controller::database::ownership::{self, Evidence};
 use crate::controller::database::rotation::{Overlap, Rotation};
@@ -144,7 +145,15 @@ impl Case {
         let cluster = ClusterView::new(&self.database, self.tenant.as_ref(), self.scope, now);
         let claimant = cluster.claimant(stored.ok().flatten());
         let ownership = &ownership::decide(&Evidence { claimant, catalog: &self.catalog, predecessors: &[] });
-        list(&cluster, Server::Seen(&ServerView { ownership, stored, results: &self.results }))
+        list(
+            &cluster,
+            Server::Seen(&ServerView {
+                ownership,
+                stored,
+                guests: &GuestList::default(),
+                results: &self.results,
+            }),
+        )
     }
 
     fn next(&self) -> Option<Action> {

@@ -3,6 +3,8 @@
 //!
 //! A string with several statements runs as one transaction, so it is rolled back if any of them fails.
 
+pub mod grants;
+
 use postgres_protocol::escape::{escape_identifier as name, escape_literal as text};
 
 use crate::controller::database::server::{Locale, drop_name, foreign_relations, twin_name};
@@ -71,13 +73,15 @@ SELECT rolname::text, comment,
           FROM pg_roles) AS roles
  WHERE starts_with(comment, $1)";
 
-/// Looks up the roles and databases of one PostgreSQLDatabase. It always returns three rows, in this order:
+/// Looks up the roles and databases of one PostgreSQLDatabase. It always returns five rows, in this order:
 ///
 /// - The database `$1` and its owner role `$2`.
 ///
 /// - The database and the role named `$3`. Covenant gives them this name just before it drops them.
 ///
 /// - The second login role, `$4`.
+///
+/// - The groups for guests, `$5` and `$6`.
 ///
 /// In the query, `datconnlimit = -2` is how PostgreSQL marks a database whose drop was interrupted.
 pub const FIND: &str = "
@@ -88,8 +92,9 @@ SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coales
        nullif(r.rolconnlimit, -1), EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid AND pg_get_userbyid(roleid) = $2),
        d.datconnlimit >= 0 AS has_connection_limit,
        (r.rolsuper OR r.rolreplication AND current_setting('server_version_num')::int4 < 160000)
-           AND current_setting('is_superuser') = 'off' AS needs_superuser
-  FROM (VALUES (1, $1, $2), (2, $3, $3), (3, '', $4)) AS wanted (place, database, role)
+           AND current_setting('is_superuser') = 'off' AS needs_superuser,
+       EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid AND pg_get_userbyid(roleid) ~ '-(readers|writers)$') AS is_guest
+  FROM (VALUES (1, $1, $2), (2, $3, $3), (3, '', $4), (4, '', $5), (5, '', $6)) AS wanted (place, database, role)
   LEFT JOIN pg_roles r ON r.rolname = wanted.role
   LEFT JOIN pg_database d ON d.datname = wanted.database
  ORDER BY place";

@@ -1,0 +1,231 @@
+//! Carries out the steps that admit guests and end their access.
+
+use super::ChangeKind;
+use super::act::RunState;
+use super::job::Worker;
+use super::pool::Connection;
+use super::stop::Stop;
+use crate::api::conditions::DatabaseReason;
+use crate::api::postgresql_tenant::grants::Access;
+use crate::controller::database::duties::GrantAction;
+use crate::controller::database::ownership::Ownership;
+use crate::controller::database::postgres::{Batch, Login, PgErrorKind, Session};
+use crate::controller::database::server::{Membership, drop_name, group_name, marker, prepared_marker};
+
+const OPEN_TRANSACTIONS: &str = "Covenant waits for the transactions that were open in the database when sharing began, because they may create tables.";
+
+impl Worker<'_> {
+    pub(super) async fn act_on_grants(
+        &self,
+        action: GrantAction,
+        connection: &mut Connection<'_>,
+        state: &mut RunState,
+    ) -> Result<(), Stop> {
+        match action {
+            GrantAction::ReadMembers => self.read_members(connection, state).await,
+            GrantAction::End(guests) => self.end_access(guests, connection, state).await,
+            GrantAction::Survey => self.survey(connection, state).await,
+            GrantAction::ResetGroups => self.reset_groups(connection, state).await,
+            GrantAction::Prepare => self.prepare(connection, state).await,
+            GrantAction::Admit(guests) => self.admit(&guests, connection, state).await,
+        }
+    }
+
+    async fn read_members(&self, connection: &mut Connection<'_>, state: &mut RunState) -> Result<(), Stop> {
+        let (database, session) = (self.database, connection.administrator().await?);
+        state.results.grants.catalog = None;
+        let catalog =
+            session.grant_catalog(&database.database, &database.login_role, &state.guests.roles()).await?;
+        state.results.grants.catalog = Some(catalog);
+        Ok(())
+    }
+
+    /// Fails if the API server has other guests than the ones that the step was decided for.
+    async fn check_guests(&self, state: &mut RunState) -> Result<(), Stop> {
+        let live = self.read_guests(&state.guests).await?;
+        if live == state.guests {
+            return self.check_leadership();
+        }
+        state.guests = live;
+        state.results.grants.catalog = None;
+        Err(Stop::Outdated)
+    }
+
+    async fn end_access(
+        &self,
+        guests: Vec<Membership>,
+        connection: &mut Connection<'_>,
+        state: &mut RunState,
+    ) -> Result<(), Stop> {
+        self.check_guests(state).await?;
+        let (session, mut result) = (connection.session().ok_or(Stop::Outdated)?, Ok(()));
+        let before = state.results.grants.catalog.take();
+        let mut ended = Vec::new();
+        for guest in guests {
+            match session.end_membership(&guest).await {
+                Ok(()) => ended.push(guest),
+                // The other guests would each wait for the same lock.
+                Err(error) if error.kind == PgErrorKind::Locked => {
+                    result = Err(error);
+                    break;
+                }
+                Err(error) => result = Err(error),
+            }
+        }
+        self.read_members(connection, state).await?;
+        // A membership that cannot be revoked is tried again at every check, which changes nothing.
+        if state.results.grants.catalog != before {
+            for Membership { role, groups, .. } in &ended {
+                let what = format!("Revoked the access of role {role:?} through {:?}", groups.join(", "));
+                self.changed(ChangeKind::GuestRemoved, what);
+            }
+        }
+        state.results.grants.ended.extend(ended);
+        Ok(result?)
+    }
+
+    async fn admit(
+        &self,
+        guests: &[Membership],
+        connection: &mut Connection<'_>,
+        state: &mut RunState,
+    ) -> Result<(), Stop> {
+        self.check_guests(state).await?;
+        let (session, mut result) = (connection.session().ok_or(Stop::Outdated)?, Ok(()));
+        state.results.grants.catalog = None;
+        for guest in guests {
+            let is_still_wanted =
+                async { self.check_objects().await.is_ok() && self.check_leadership().is_ok() };
+            match session.admit(guest, is_still_wanted).await {
+                Ok(true) => {
+                    state.results.grants.ended.retain(|ended| ended.role != guest.role);
+                    let what = format!("Admitted role {:?} to {:?}", guest.role, guest.groups.join(", "));
+                    self.changed(ChangeKind::GuestAdmitted, what);
+                }
+                Ok(false) => return Err(Stop::Outdated),
+                Err(error) if error.kind == PgErrorKind::Locked => return Err(error.into()),
+                Err(error) => result = Err(error),
+            }
+        }
+        state.results.grants.has_admitted = true;
+        Ok(result?)
+    }
+
+    async fn log_in_as_owner<'c>(
+        &self,
+        connection: &'c mut Connection<'_>,
+        state: &RunState,
+    ) -> Result<&'c Session, Stop> {
+        let (credential, database) = (state.credential().ok_or(Stop::Outdated)?, &self.database.database);
+        let login = Login { user: &credential.username, password: credential.password.expose(), database };
+        Ok(connection.log_in(&login).await?)
+    }
+
+    async fn survey(&self, connection: &mut Connection<'_>, state: &mut RunState) -> Result<(), Stop> {
+        let session = self.log_in_as_owner(connection, state).await?;
+        state.results.grants.survey = Some(session.survey(&self.database.login_role).await?);
+        Ok(())
+    }
+
+    async fn reset_groups(&self, connection: &Connection<'_>, state: &RunState) -> Result<(), Stop> {
+        self.backend.preparations.lock().remove(self.uid());
+        let ownership = self.ownership(state);
+        let missing: Vec<&str> =
+            ownership.groups().filter(|group| group.found.is_none()).map(|group| &*group.name).collect();
+        let session = connection.session().ok_or(Stop::Outdated)?;
+        session
+            .mark_groups(&[&ownership.readers.name, &ownership.writers.name], &missing, &marker(self.uid()))
+            .await?;
+        for group in missing {
+            self.changed(ChangeKind::GroupCreated, format!("Created role {group:?}"));
+        }
+        Ok(())
+    }
+
+    async fn prepare(&self, connection: &mut Connection<'_>, state: &mut RunState) -> Result<(), Stop> {
+        self.check_leadership()?;
+        let (owner, session) = (&self.database.login_role, self.log_in_as_owner(connection, state).await?);
+        let results = &mut state.results.grants;
+        results.batches += 1;
+        session.begin_preparation(owner).await?;
+        let has_defaults = results.catalog.as_ref().is_some_and(|catalog| catalog.has_default_privileges);
+        results.catalog.take_if(|_| !has_defaults);
+        if !self.share_future_objects(session, has_defaults).await? {
+            results.delay = Some(OPEN_TRANSACTIONS.to_owned());
+            return Ok(());
+        }
+        match session.grant_on_existing_objects(owner).await? {
+            Batch::Partial => {}
+            Batch::Stalled(error) => {
+                results.delay = Some(format!("Covenant waits for a table or sequence ({error})."));
+            }
+            Batch::Complete => {
+                (results.catalog, results.survey) = (None, None);
+                self.record_preparation(connection, state).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Sets the default privileges, unless this process has done so. Returns whether the transactions that were open then
+    /// have ended. Waiting for all transactions instead would never end in a busy database.
+    async fn share_future_objects(&self, session: &Session, has_defaults: bool) -> Result<bool, Stop> {
+        let awaited = self.backend.preparations.lock().remove(self.uid()).filter(|_| has_defaults);
+        if awaited.is_none() {
+            session.grant_on_future_objects(&self.database.login_role).await?;
+        }
+        let mut open = session.writing_transactions().await?;
+        open.retain(|transaction| awaited.as_ref().is_none_or(|awaited| awaited.contains(transaction)));
+        let have_ended = open.is_empty();
+        self.backend.preparations.lock().insert(self.uid().to_owned(), open);
+        Ok(have_ended)
+    }
+
+    async fn record_preparation(
+        &self,
+        connection: &mut Connection<'_>,
+        state: &RunState,
+    ) -> Result<(), Stop> {
+        // This is a new session, so make sure that it sees the same server, database and groups.
+        if self.find(connection).await? != state.catalog {
+            return Err(Stop::Outdated);
+        }
+        let (Ownership { readers, writers, .. }, session) =
+            (self.ownership(state), connection.session().ok_or(Stop::Outdated)?);
+        session.mark_groups(&[&readers.name, &writers.name], &[], &prepared_marker(self.uid())).await?;
+        self.backend.preparations.lock().remove(self.uid());
+        self.changed(
+            ChangeKind::GroupsPrepared,
+            format!("Prepared database {:?} for guests", self.database.database),
+        );
+        Ok(())
+    }
+
+    /// Drops a group after its database. If a copy of the database keeps it alive, frees its name for the next owner, whose
+    /// guests must not inherit its privileges.
+    pub(super) async fn drop_group(&self, connection: &Connection<'_>, access: Access) -> Result<(), Stop> {
+        let session = connection.session().ok_or(Stop::Outdated)?;
+        let (group, fallback) =
+            (group_name(&self.database.login_role, access), group_name(&drop_name(self.uid()), access));
+        let dropped =
+            session.drop_group(&group, self.uid(), &fallback).await.map_err(|error| match error.into() {
+                Stop::Failed(_, cause) => Stop::Failed(
+                    DatabaseReason::DropBlocked,
+                    format!("The database is dropped, but a group for its guests is left: {cause}"),
+                ),
+                other => other,
+            });
+        if dropped? {
+            self.changed(ChangeKind::RoleDropped, format!("Dropped role {group:?}"));
+        } else {
+            let advice =
+                " It has privileges in another database, so an administrator of the server has to drop it.";
+            self.changed_with_advice(
+                ChangeKind::GroupRetained,
+                &format!("Renamed role {group:?} to {fallback:?}"),
+                advice,
+            );
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,94 @@
+//! Follows grants through the [`Graph`], from an owner to its guests and back.
+
+use std::collections::BTreeSet;
+
+use super::claims::ClaimKind;
+use super::graph::{Graph, Object};
+use super::index::Link;
+use crate::controller::ObjectName;
+use crate::controller::database::grants::GuestList;
+use crate::controller::database::objects::{Database, ObjectKey, Tenant};
+
+/// What other objects say about the grants from and to a Database. It is checked again when this changes.
+#[cfg(feature = "controller")]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Sharing {
+    pub(crate) guests: GuestList,
+    /// The states of the grants to the Database's Tenant.
+    received: Vec<String>,
+    /// Whether the Database in its `spec.delivery.database` names its role as a guest.
+    is_recorded_guest: bool,
+}
+
+impl Graph {
+    #[cfg(feature = "controller")]
+    pub(crate) fn sharing(&self, database: &Database) -> Sharing {
+        let role = &database.login_role;
+        let owners =
+            self.bound_tenant(database).into_iter().flat_map(|guest| self.owners_of(guest.metadata.key().1));
+        let received =
+            owners.flat_map(|owner| &owner.status.grants).filter(|entry| entry.role.as_ref() == Some(role));
+        Sharing {
+            guests: self.guest_list(database),
+            received: received.map(|entry| entry.state.clone()).collect(),
+            is_recorded_guest: self
+                .host_of(database)
+                .is_some_and(|(host, _)| host.status.guest_roles.contains(role)),
+        }
+    }
+
+    /// What the cached objects say about the guests of `database`.
+    pub(super) fn guest_list(&self, database: &Database) -> GuestList {
+        GuestList::new(database, self.bound_tenant(database), |name| {
+            (
+                self.tenant(&name.namespace, &name.name),
+                self.databases_by(Link::Tenant(name.clone())).collect(),
+            )
+        })
+    }
+
+    /// The Tenants whose spec or status has a grant to `guest`.
+    fn owners_of(&self, guest: ObjectName) -> impl Iterator<Item = &Tenant> {
+        self.tenants_by(Link::Guest(guest))
+    }
+
+    /// The Database that the Tenant of `own` names in `spec.delivery.database`, with its owner unless that is being deleted.
+    /// A Database that only asks for the same name has never been verified, and does not count.
+    pub(super) fn host_of(&self, own: &Database) -> Option<(&Database, Option<&Tenant>)> {
+        let name = self.bound_tenant(own)?.shared_database(own)?;
+        let mut named = self.databases_by(Link::claim(&own.instance, ClaimKind::Database, name));
+        let host = named.find(|host| host.status.identity.is_some())?;
+        Some((host, self.bound_tenant(host).filter(|owner| !owner.metadata.is_deleting)))
+    }
+
+    /// The Tenants on the other side of a grant from or to `object`, and their Databases.
+    pub(super) fn across_grants(&self, object: &Object) -> BTreeSet<ObjectKey> {
+        let mut tenants: Vec<&Tenant> = Vec::new();
+        match object {
+            Object::Tenant(tenant) => {
+                tenants.extend(self.owners_of(tenant.metadata.key().1));
+                tenants.extend(
+                    tenant
+                        .named_guests()
+                        .iter()
+                        .filter_map(|guest| self.tenant(&guest.namespace, &guest.name)),
+                );
+            }
+            Object::Database(database) => {
+                if let Some((namespace, name)) = database.named_tenant() {
+                    tenants.extend(self.owners_of(ObjectName::new(namespace, name)));
+                }
+                for role in &database.status.guest_roles {
+                    let guests = self.databases_by(Link::claim(&database.instance, ClaimKind::Role, role));
+                    tenants.extend(guests.filter_map(|guest| self.bound_tenant(guest)));
+                }
+            }
+            Object::Instance(_) | Object::Lease(_) => {}
+        }
+        let databases = tenants.iter().flat_map(|tenant| self.carrying(&tenant.metadata.uid));
+        databases
+            .map(|database| database.metadata.key())
+            .chain(tenants.iter().map(|tenant| tenant.metadata.key()))
+            .collect()
+    }
+}

@@ -1,0 +1,142 @@
+//! Decides when a guest's access ends, and when a guest is admitted. `grants` decides whose.
+
+use super::{Action, Cause, ClusterView, Duties, Duty, Scope, ServerView, State};
+use crate::api::postgresql_tenant::grants::GrantReason;
+use crate::controller::database::grants::{Comparison, GrantReport, Obstacle};
+use crate::controller::database::server::{GrantCatalog, Membership, Survey};
+
+/// How many batches of tables one backend call prepares. The Database's other duties and its status wait that long.
+const MAX_BATCHES: usize = 10;
+
+/// One step of the two duties.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum GrantAction {
+    /// Read the members of the groups, and the memberships of the Database's own role.
+    ReadMembers,
+    /// Revoke CONNECT, end the sessions, and revoke the membership, which until then records the unfinished work.
+    End(Vec<Membership>),
+    /// Log in as the owner, and look at the privileges in its database.
+    Survey,
+    /// Create the groups that are missing, and mark both as not prepared.
+    ResetGroups,
+    /// Log in as the owner, and give the groups their privileges on future objects and on a batch of existing ones.
+    Prepare,
+    /// Grant the membership and CONNECT.
+    Admit(Vec<Membership>),
+}
+
+/// What the [`GrantAction`]s of the current backend call have done or found out.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct GrantResults {
+    /// `None` until it is read, and again after each change.
+    pub(crate) catalog: Option<GrantCatalog>,
+    pub(crate) survey: Option<Survey>,
+    pub(crate) ended: Vec<Membership>,
+    /// Whether guests were admitted. A GRANT can succeed without effect, so it is not repeated in the same call.
+    pub(crate) has_admitted: bool,
+    pub(crate) batches: usize,
+    /// Why the preparation cannot go on now.
+    pub(crate) delay: Option<String>,
+}
+
+const fn run(action: GrantAction) -> State {
+    State::Runnable(Action::Grant(action))
+}
+
+fn blocked(obstacle: impl Into<Obstacle>) -> State {
+    State::Blocked(Cause::Grant(obstacle.into()))
+}
+
+/// The state of both duties until the members are read. A Database without grants needs no statement.
+fn unread(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+    let is_on_server =
+        server.ownership.is_guest || server.ownership.groups().any(|group| group.found.is_some());
+    let is_in_objects = !server.guests.is_empty() || cluster.database.status.has_grants;
+    if is_on_server || is_in_objects { run(GrantAction::ReadMembers) } else { State::Done }
+}
+
+fn compare<'a>(cluster: &ClusterView<'a>, server: &ServerView<'a>) -> Option<Comparison<'a>> {
+    let (ownership, results) = (server.ownership, &server.results.grants);
+    Some(Comparison {
+        database: cluster.database,
+        is_in_use: cluster.tenant.is_some_and(|tenant| !tenant.metadata.is_deleting),
+        list: server.guests,
+        ownership,
+        catalog: results.catalog.as_ref()?,
+        survey: results.survey.as_ref(),
+        ended: &results.ended,
+    })
+}
+
+/// Ends the access that no grant covers. Like a revocation, this needs no password and runs in every state.
+pub(super) fn end(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+    let Some(comparison) = compare(cluster, server) else { return unread(cluster, server) };
+    match comparison.to_end() {
+        memberships if memberships.is_empty() => comparison.unended().map_or(State::Done, blocked),
+        memberships => run(GrantAction::End(memberships)),
+    }
+}
+
+/// Prepares the groups, and admits the guests.
+pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+    let (ownership, results) = (server.ownership, &server.results.grants);
+    let Some(comparison) = compare(cluster, server) else { return unread(cluster, server) };
+    if comparison.entitled().next().is_none() {
+        return State::Done;
+    }
+    let is_valid = cluster.tenant.is_some_and(|tenant| tenant.fault.is_none());
+    if cluster.scope != Scope::Provision
+        || !is_valid
+        || !ownership.database.is_ours()
+        || !server.results.has_logged_in
+    {
+        return blocked(GrantReason::OwnerNotReady);
+    }
+    if results.survey.is_none() {
+        return run(GrantAction::Survey);
+    }
+    if let Some(obstacle) = comparison.group_conflict().or_else(|| comparison.open_schema()) {
+        return blocked(obstacle);
+    }
+    if !comparison.is_prepared() {
+        return prepare(server);
+    }
+    match comparison.to_admit() {
+        memberships if memberships.is_empty() => State::Done,
+        _ if results.has_admitted => blocked(GrantReason::GrantPending),
+        memberships => run(GrantAction::Admit(memberships)),
+    }
+}
+
+fn prepare(server: &ServerView<'_>) -> State {
+    let (ownership, results) = (server.ownership, &server.results.grants);
+    // An outdated record must go before the default privileges return, or a crash in between would look like completion.
+    if ownership.groups().any(|group| group.found.is_none()) || ownership.are_groups_prepared() {
+        return run(GrantAction::ResetGroups);
+    }
+    match &results.delay {
+        Some(cause) => blocked(Obstacle::new(GrantReason::Preparing, cause)),
+        None if results.batches >= MAX_BATCHES => blocked(GrantReason::Preparing),
+        None => run(GrantAction::Prepare),
+    }
+}
+
+/// What to report once no duty is runnable. `None` if the Database has no grants, or they could not be read.
+pub(super) fn report(
+    cluster: &ClusterView<'_>,
+    server: &ServerView<'_>,
+    duties: &Duties,
+) -> Option<GrantReport> {
+    let comparison = compare(cluster, server).filter(|_| duties.next().is_none())?;
+    Some(comparison.report(duties.obstacle(Duty::EndGrants), duties.obstacle(Duty::Admit)))
+}
+
+impl Duties {
+    /// What blocks one of the two duties, if the server has answered.
+    pub(crate) fn obstacle(&self, duty: Duty) -> Option<&Obstacle> {
+        match self.cause(duty)? {
+            Cause::Grant(obstacle) => Some(obstacle),
+            _ => None,
+        }
+    }
+}

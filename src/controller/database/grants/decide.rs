@@ -1,0 +1,253 @@
+//! Compares the guests that the objects name with the members that the server has.
+
+use std::collections::BTreeMap;
+
+use super::{Guest, GuestList, texts};
+use crate::api::postgresql_tenant::grants::{Access, GrantReason};
+use crate::controller::ObjectName;
+use crate::controller::database::objects::Database;
+use crate::controller::database::ownership::{Ownership, Verdict, database_of_guest};
+use crate::controller::database::server::{GrantCatalog, GuestRole, Host, Membership, Survey};
+
+/// Why a grant is not active yet, or has not ended yet.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Obstacle {
+    pub(crate) reason: GrantReason,
+    pub(crate) message: String,
+}
+
+impl Obstacle {
+    pub(crate) fn new(reason: GrantReason, message: impl Into<String>) -> Self {
+        Self { reason, message: message.into() }
+    }
+}
+
+impl From<GrantReason> for Obstacle {
+    fn from(reason: GrantReason) -> Self {
+        Self::new(reason, texts::standard(reason))
+    }
+}
+
+/// What a check has found out about the grants from and to one Database.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GrantReport {
+    /// The list that was compared. The report says nothing about any other.
+    pub(crate) list: GuestList,
+    pub(super) guests: BTreeMap<ObjectName, Finding>,
+    /// The roles that must lose their access, and may still have it.
+    pub(super) ending: BTreeMap<String, Obstacle>,
+    /// Whether the database has a guest, or its role is one.
+    pub(crate) has_grants: bool,
+    /// A warning about members that are no guests.
+    pub(crate) note: Option<String>,
+}
+
+/// The state of one declared grant on the server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Finding {
+    /// The role that has the access, or is to get it.
+    pub(super) role: Option<String>,
+    /// The notes about an active grant, or what it waits for.
+    pub(super) state: Result<String, Obstacle>,
+}
+
+/// Everything from which grants are decided.
+#[derive(Clone, Copy)]
+pub(crate) struct Comparison<'a> {
+    pub(crate) database: &'a Database,
+    /// Whether the Database has a Tenant that is not being deleted.
+    pub(crate) is_in_use: bool,
+    pub(crate) list: &'a GuestList,
+    pub(crate) ownership: &'a Ownership,
+    pub(crate) catalog: &'a GrantCatalog,
+    pub(crate) survey: Option<&'a Survey>,
+    /// What this backend call has ended. A membership that another role has granted is still in the catalog afterwards.
+    pub(crate) ended: &'a [Membership],
+}
+
+impl Guest {
+    fn is_entitled(&self, role: &GuestRole) -> bool {
+        self.login
+            .as_ref()
+            .is_ok_and(|login| login.role == role.name && database_of_guest(role) == Some(&login.uid))
+    }
+
+    /// Whether `role` has the marker from before a restore of the cluster. The role of a guest that was simply deleted still
+    /// has the UID of its Database.
+    fn awaits_hand_back(&self, role: &GuestRole) -> bool {
+        let marked = database_of_guest(role);
+        let mut kept = self.kept.iter().filter(|kept| kept.role == role.name).peekable();
+        kept.peek().is_some() && kept.all(|kept| marked.is_some_and(|uid| uid != kept.uid))
+    }
+
+    /// Whether the widest group of `role` is the granted one.
+    fn has_group(&self, role: &GuestRole) -> bool {
+        role.groups.iter().max() == Some(&self.access)
+    }
+}
+
+impl<'a> Comparison<'a> {
+    /// The memberships to end now: in the Database's groups, and those of its own role once its Tenant is gone.
+    pub(crate) fn to_end(self) -> Vec<Membership> {
+        let here = self
+            .unwanted()
+            .filter(|role| self.may_change(role))
+            .map(|role| self.membership(role, &role.groups));
+        let elsewhere =
+            self.catalog.elsewhere.iter().filter(|_| !self.is_in_use && self.ownership.owner.is_ours());
+        here.chain(elsewhere.filter(|membership| !self.ended.contains(membership)).cloned()).collect()
+    }
+
+    /// What is still in the way when there is nothing more [to end](Self::to_end).
+    pub(crate) fn unended(self) -> Option<Obstacle> {
+        if self.unwanted().any(|role| role.can_connect || role.has_sessions) {
+            // A restored Database without a record of grants owes nothing until it is handed back.
+            return (self.ownership.owner.is_ours() || self.database.status.has_grants)
+                .then(|| self.dispute());
+        }
+        // While there is an owner, its status reports this.
+        self.remaining().next().filter(|_| !self.is_in_use).map(|(_, obstacle)| obstacle)
+    }
+
+    /// The guests that are entitled to access, with their roles.
+    pub(crate) fn entitled(self) -> impl Iterator<Item = (&'a Guest, &'a GuestRole)> {
+        let roles = &self.catalog.roles;
+        self.list
+            .guests
+            .iter()
+            .filter_map(|guest| Some((guest, roles.iter().find(|role| guest.is_entitled(role))?)))
+    }
+
+    /// The memberships to grant once the groups are prepared. Both statuses must name a role first, so that no crash and no
+    /// outage can make Covenant forget an access that it has given.
+    pub(crate) fn to_admit(self) -> Vec<Membership> {
+        let is_due = |(guest, role): &(&Guest, &GuestRole)| {
+            !(guest.has_group(role) && role.has_connect)
+                && role.groups.iter().all(|group| *group <= guest.access)
+                && !self.is_unwanted(role)
+                && self.list.recorded.contains(&role.name)
+                && self.database.status.guest_roles.contains(&role.name)
+        };
+        self.entitled().filter(is_due).map(|(guest, role)| self.membership(role, &[guest.access])).collect()
+    }
+
+    /// Whether the groups were given their privileges, and have not lost them all since.
+    pub(crate) fn is_prepared(self) -> bool {
+        self.ownership.are_groups_prepared() && self.catalog.has_default_privileges
+    }
+
+    /// The obstacle if a role that is not ours has the name of a group.
+    pub(crate) fn group_conflict(self) -> Option<Obstacle> {
+        let taken = self.ownership.groups().filter(|group| group.found.is_some() && !group.is_ours());
+        let taken: Vec<_> = taken.collect();
+        (!taken.is_empty()).then(|| texts::group_conflict(&taken, &self.database.metadata.uid))
+    }
+
+    /// The obstacle if a guest could plant a function that the owner then runs.
+    pub(crate) fn open_schema(self) -> Option<Obstacle> {
+        Some(texts::open_schema(self.survey?.open_schemas.first()?, &self.database.database))
+    }
+
+    /// Sums up the check. `unended` and `unadmitted` are what has stopped the two duties, if anything.
+    pub(crate) fn report(self, unended: Option<&Obstacle>, unadmitted: Option<&Obstacle>) -> GrantReport {
+        let or_pending = |obstacle: Option<&Obstacle>| {
+            obstacle.cloned().unwrap_or_else(|| GrantReason::GrantPending.into())
+        };
+        let unwanted =
+            self.unwanted().filter(|role| self.may_change(role) || role.can_connect || role.has_sessions);
+        let unwanted = unwanted.map(|role| (role.name.clone(), or_pending(unended)));
+        let finding = |guest: &Guest| (guest.name.clone(), self.finding(guest, or_pending(unadmitted)));
+        let is_stranger = |role: &&GuestRole| {
+            !role.groups.is_empty()
+                && self.may_change(role)
+                && !self.is_wanted(role)
+                && !self.is_unwanted(role)
+        };
+        let strangers: Vec<&GuestRole> = self.catalog.roles.iter().filter(is_stranger).collect();
+        let is_guest = self.is_in_use && self.ownership.owner.is_ours() && !self.catalog.elsewhere.is_empty();
+        GrantReport {
+            list: self.list.clone(),
+            guests: self.list.guests.iter().map(finding).collect(),
+            ending: self.remaining().chain(unwanted).collect(),
+            has_grants: is_guest || unended.is_some() || self.list.is_in_effect(),
+            note: texts::other_members(&strangers),
+        }
+    }
+
+    fn finding(self, guest: &Guest, unadmitted: Obstacle) -> Finding {
+        let roles = &self.catalog.roles;
+        if let Some(role) = roles.iter().find(|role| guest.awaits_hand_back(role) && guest.has_group(role)) {
+            return Finding {
+                role: Some(role.name.clone()),
+                state: Err(GrantReason::AwaitingHandBack.into()),
+            };
+        }
+        let state = match (&guest.login, roles.iter().find(|role| guest.is_entitled(role))) {
+            (Err(reason), _) => Err((*reason).into()),
+            (_, None) => Err(GrantReason::GuestNotReady.into()),
+            (_, Some(role)) if guest.has_group(role) && role.has_connect && self.is_prepared() => {
+                Ok(texts::notes(role, guest.access, self.survey, self.open_schema()))
+            }
+            (_, Some(role)) if role.groups.iter().any(|group| *group > guest.access) => {
+                Err(texts::membership_remains(&role.name, &self.ownership.writers.name))
+            }
+            (_, Some(_)) => Err(unadmitted),
+        };
+        Finding { role: guest.role().map(str::to_owned), state }
+    }
+
+    fn is_wanted(self, role: &GuestRole) -> bool {
+        let mut guests = self.list.guests.iter();
+        guests.any(|guest| guest.has_group(role) && (guest.is_entitled(role) || guest.awaits_hand_back(role)))
+    }
+
+    /// Whether `role` is a Tenant's, and has a membership that no grant covers and that has not just been ended.
+    fn is_unwanted(self, role: &GuestRole) -> bool {
+        database_of_guest(role).is_some()
+            && role.name != self.database.login_role
+            && role.groups.iter().any(|group| self.ownership.group(*group).verdict != Verdict::Foreign(None))
+            && !self.is_wanted(role)
+            && !self.ended.iter().any(|ended| ended.role == role.name)
+    }
+
+    fn unwanted(self) -> impl Iterator<Item = &'a GuestRole> {
+        self.catalog.roles.iter().filter(move |role| self.is_unwanted(role))
+    }
+
+    /// The former guests that something other than a grant still lets in.
+    fn remaining(self) -> impl Iterator<Item = (String, Obstacle)> {
+        let remains = move |role: &&GuestRole| {
+            (role.can_connect || role.has_sessions)
+                && !self.is_wanted(role)
+                && !self.list.guests.iter().any(|guest| guest.role() == Some(&role.name))
+        };
+        let is_public = self.ownership.database.found.as_ref().is_some_and(|found| found.is_public);
+        let recorded = self.list.recorded.iter().filter_map(move |name| self.catalog.role(name));
+        recorded.filter(remains).map(move |role| {
+            (role.name.clone(), texts::access_remains(role, &self.database.database, is_public))
+        })
+    }
+
+    /// Whether the groups of `role` are ours, and so is the database, unless it is gone.
+    fn may_change(self, role: &GuestRole) -> bool {
+        matches!(self.ownership.database.verdict, Verdict::Ours | Verdict::Absent)
+            && role.groups.iter().all(|group| self.ownership.group(*group).is_ours())
+    }
+
+    fn dispute(self) -> Obstacle {
+        let conflict = self.group_conflict().filter(|_| self.ownership.database.is_ours());
+        conflict.unwrap_or_else(|| GrantReason::OwnerNotReady.into())
+    }
+
+    fn membership(self, role: &GuestRole, groups: &[Access]) -> Membership {
+        let Ownership { database, owner, .. } = self.ownership;
+        Membership {
+            role: role.name.clone(),
+            marker: role.comment.clone().unwrap_or_default(),
+            groups: groups.iter().map(|group| self.ownership.group(*group).name.clone()).collect(),
+            host: database
+                .is_ours()
+                .then(|| Host { database: database.name.clone(), owner: owner.name.clone() }),
+        }
+    }
+}

@@ -1,0 +1,141 @@
+//! Finds out from the objects alone which role each grant is for, or why it has to wait.
+
+use std::collections::BTreeSet;
+
+use crate::api::postgresql_tenant::grants::{Access, GrantReason};
+use crate::controller::ObjectName;
+use crate::controller::database::objects::{Database, Tenant};
+
+/// All that the objects say about the guests of one Database. A decision holds as long as this stays the same.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GuestList {
+    /// The UID and generation of the owner, so that a grant that was added and removed again makes another list.
+    owner: Option<(String, i64)>,
+    pub(crate) guests: Vec<Guest>,
+    /// The roles that may have been admitted. A status names them, so they are only looked at and reported.
+    pub(crate) recorded: BTreeSet<String>,
+}
+
+/// One entry of `spec.grants`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Guest {
+    pub(crate) name: ObjectName,
+    pub(crate) access: Access,
+    /// The role that is entitled to the access, or why there is none.
+    pub(crate) login: Result<Login, GrantReason>,
+    /// The roles of the Databases that a hand-back would give to this guest.
+    pub(crate) kept: Vec<Login>,
+    /// The names of the Databases that were considered.
+    pub(crate) databases: BTreeSet<String>,
+}
+
+/// The login role of a Database.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Login {
+    pub(crate) role: String,
+    /// The UID of the Database. A role of that name with another marker belongs to someone else.
+    pub(crate) uid: String,
+    /// Whether the role is known to have been created. It is looked for again when this changes.
+    is_verified: bool,
+}
+
+impl Login {
+    fn of(database: &Database) -> Self {
+        Self {
+            role: database.login_role.clone(),
+            uid: database.metadata.uid.clone(),
+            is_verified: database.status.identity.is_some(),
+        }
+    }
+}
+
+impl GuestList {
+    /// `owner` is the Tenant that `database` is bound to. `find` returns the Tenant of a name, and the Databases that name it.
+    pub(crate) fn new<'a>(
+        database: &Database,
+        owner: Option<&Tenant>,
+        find: impl Fn(&ObjectName) -> (Option<&'a Tenant>, Vec<&'a Database>),
+    ) -> Self {
+        let Some(owner) = owner.filter(|owner| !owner.metadata.is_deleting) else {
+            return Self {
+                recorded: database.status.guest_roles.iter().cloned().collect(),
+                ..Self::default()
+            };
+        };
+        if owner.grants.is_empty() && owner.status.grants.is_empty() {
+            return Self::default();
+        }
+        let guest = |(name, access): (&ObjectName, &Access)| {
+            let (tenant, mut databases) = find(name);
+            databases.retain(|own| own.named_tenant() == Some((&name.namespace, &name.name)));
+            let is_kept = |own: &&Database| {
+                let is_bound = tenant.is_some_and(|tenant| own.carries(&tenant.metadata.uid));
+                own.instance == database.instance && (!is_bound || own.is_being_handed_back())
+            };
+            Guest {
+                name: name.clone(),
+                access: *access,
+                login: login(database, tenant, &databases),
+                kept: databases.iter().copied().filter(is_kept).map(Login::of).collect(),
+                databases: databases.iter().map(|own| own.metadata.name.clone()).collect(),
+            }
+        };
+        Self {
+            owner: Some((owner.metadata.uid.clone(), owner.metadata.generation)),
+            guests: owner.grants.iter().map(guest).collect(),
+            recorded: owner.status.grants.iter().filter_map(|entry| entry.role.clone()).collect(),
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Whether there is an owner, and its status names a guest's role.
+    pub(super) fn is_in_effect(&self) -> bool {
+        self.owner.is_some() && !self.recorded.is_empty()
+    }
+
+    pub(crate) fn guest(&self, name: &ObjectName) -> Option<&Guest> {
+        self.guests.iter().find(|guest| guest.name == *name)
+    }
+
+    /// The roles to look up on the server, besides the members of the groups.
+    pub(crate) fn roles(&self) -> Vec<&str> {
+        self.guests.iter().filter_map(Guest::role).chain(self.recorded.iter().map(String::as_str)).collect()
+    }
+}
+
+impl Guest {
+    pub(crate) fn role(&self) -> Option<&str> {
+        Some(&self.login.as_ref().ok()?.role)
+    }
+}
+
+/// The login with which `guest` may use the database `shared`. Consent is checked before anything else about the guest, so
+/// that an owner cannot use grants to find out which Tenants exist.
+fn login(shared: &Database, guest: Option<&Tenant>, databases: &[&Database]) -> Result<Login, GrantReason> {
+    if shared.is_import() {
+        return Err(GrantReason::ImportNotSupported);
+    }
+    let consents = |guest: &&Tenant| {
+        guest.delivery.database.as_ref() == Some(&shared.database)
+            && !guest.metadata.is_deleting
+            && !shared.carries(&guest.metadata.uid)
+    };
+    let guest = guest.filter(consents).ok_or(GrantReason::NoConsent)?;
+    // A status can be forged, so it only chooses among the Databases whose spec names the guest.
+    let bound: Vec<&Database> =
+        databases.iter().copied().filter(|own| own.carries(&guest.metadata.uid)).collect();
+    let own =
+        bound.iter().find(|own| bound.len() == 1 || guest.records(own)).ok_or(GrantReason::GuestNotReady)?;
+    if own.instance != shared.instance {
+        Err(GrantReason::OtherInstance)
+    } else if own.is_import() {
+        Err(GrantReason::ImportNotSupported)
+    } else if own.needs_revocation(Some(guest)) {
+        Err(GrantReason::RevocationRequired)
+    } else {
+        Ok(Login::of(own))
+    }
+}

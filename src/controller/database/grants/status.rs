@@ -1,0 +1,80 @@
+//! Builds the owner's `status.grants`.
+//!
+//! Only a report about the current objects can make an entry Active, or take its `role` away. Without one, as while the
+//! server is down, an entry stays as it is, or becomes Ending.
+
+use super::decide::Finding;
+use super::{GrantReport, Guest, GuestList, Obstacle};
+use crate::api::conditions::MAX_MESSAGE_BYTES;
+use crate::api::postgresql_tenant::grants::{GrantReason, GrantState, GrantStatus, GuestName};
+use crate::controller::ObjectName;
+use crate::controller::database::objects::Tenant;
+use crate::rules::text;
+
+/// The entries for `owner`, sorted by guest. `report` is the result of the last check.
+pub(crate) fn entries(owner: &Tenant, list: &GuestList, report: Option<&GrantReport>) -> Vec<GrantStatus> {
+    let entry = |name: &ObjectName| {
+        let (guest, stored) = (list.guest(name), owner.grant_status(name));
+        match report.filter(|report| report.list == *list) {
+            Some(report) => confirmed(guest, stored, report),
+            None => unconfirmed(guest, stored),
+        }
+    };
+    owner.named_guests().iter().filter_map(entry).collect()
+}
+
+fn confirmed(
+    guest: Option<&Guest>,
+    stored: Option<&GrantStatus>,
+    report: &GrantReport,
+) -> Option<GrantStatus> {
+    if let Some(stored) = stored
+        && let Some(obstacle) = stored.role.as_ref().and_then(|role| report.ending.get(role))
+    {
+        return Some(ending(stored, obstacle.clone()));
+    }
+    Some(declared(guest?, report.guests.get(&guest?.name)?.clone()))
+}
+
+fn unconfirmed(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> Option<GrantStatus> {
+    let Some(stored) = stored.filter(|stored| stored.role.is_some()) else {
+        let guest = guest?;
+        let reason = guest.login.as_ref().err().copied().unwrap_or(GrantReason::GrantPending);
+        return Some(declared(
+            guest,
+            Finding { role: guest.role().map(str::to_owned), state: Err(reason.into()) },
+        ));
+    };
+    let is_unchanged = guest.is_some_and(|guest| {
+        let is_held = stored.reason == GrantReason::AwaitingHandBack.as_str() && !guest.kept.is_empty();
+        guest.access.as_str() == stored.access && (guest.role() == stored.role.as_deref() || is_held)
+    });
+    if is_unchanged || stored.is(GrantState::Ending) {
+        return Some(stored.clone());
+    }
+    Some(ending(stored, GrantReason::GrantPending.into()))
+}
+
+fn declared(guest: &Guest, finding: Finding) -> GrantStatus {
+    let (state, reason, message) = match finding.state {
+        Ok(notes) => (GrantState::Active, GrantReason::Granted, notes),
+        Err(Obstacle { reason, message }) => (GrantState::Waiting, reason, message),
+    };
+    GrantStatus {
+        tenant_ref: GuestName { namespace: guest.name.namespace.clone(), name: guest.name.name.clone() },
+        access: guest.access.to_string(),
+        state: state.to_string(),
+        reason: reason.to_string(),
+        message: text::cut(message, MAX_MESSAGE_BYTES),
+        role: finding.role,
+    }
+}
+
+fn ending(stored: &GrantStatus, obstacle: Obstacle) -> GrantStatus {
+    GrantStatus {
+        state: GrantState::Ending.to_string(),
+        reason: obstacle.reason.to_string(),
+        message: text::cut(obstacle.message, MAX_MESSAGE_BYTES),
+        ..stored.clone()
+    }
+}

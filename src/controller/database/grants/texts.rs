@@ -1,0 +1,136 @@
+//! The messages about grants. The owner reads them in `status.grants`, and a waiting guest in its Ready condition.
+
+use super::Obstacle;
+use crate::api::postgresql_tenant::grants::{Access, GrantReason};
+use crate::controller::database::ownership::Role;
+use crate::controller::database::server::{GuestRole, Survey, replaced_marker};
+use crate::format::sql::{identifier, literal};
+use crate::rules::text::first_of;
+
+/// The message for a reason that needs no details.
+pub(super) const fn standard(reason: GrantReason) -> &'static str {
+    match reason {
+        GrantReason::NoConsent => {
+            "The guest does not exist, or its spec.delivery.database does not name this database."
+        }
+        GrantReason::GuestNotReady => {
+            "The guest has no role of its own on the server yet. Its Ready condition says why."
+        }
+        GrantReason::OwnerNotReady => {
+            "Covenant cannot work on the owner's database now. The Ready condition of the owner or of its Database says why."
+        }
+        GrantReason::OtherInstance => {
+            "The guest is on another Instance. A login works only on its own server."
+        }
+        GrantReason::ImportNotSupported => {
+            "The database of the owner or of the guest is imported, so Covenant could not end this access. Remove the \
+             grant, and give the access with SQL."
+        }
+        GrantReason::RevocationRequired => {
+            "The guest's Database was re-opened, and its former team may still know the password. The grant waits until \
+             the guest's password is revoked."
+        }
+        GrantReason::AwaitingHandBack => {
+            "The guest was restored from a backup. It keeps its access while its Database waits to be handed back."
+        }
+        GrantReason::Preparing => "Covenant is granting the privileges on the existing tables.",
+        _ => "The server has not confirmed this change yet.",
+    }
+}
+
+pub(super) fn group_conflict(groups: &[&Role], uid: &str) -> Obstacle {
+    let statement = |group: &&Role| {
+        let marker =
+            literal(&replaced_marker(group.found.as_ref().and_then(|found| found.comment.as_deref()), uid));
+        format!("COMMENT ON ROLE {} IS {marker};", identifier(&group.name))
+    };
+    let message = format!(
+        "Covenant needs {} for the guests, but finds no comment there that names this Database. Rename a role that is \
+         someone else's. If Covenant created it, an administrator of the server checks its members and runs: {}",
+        first_of(groups.iter().map(|group| identifier(&group.name)), 2),
+        groups.iter().map(statement).collect::<Vec<_>>().join(" ")
+    );
+    Obstacle::new(GrantReason::GroupConflict, message)
+}
+
+pub(super) fn open_schema(schema: &str, database: &str) -> Obstacle {
+    let (name, database) = (identifier(schema), identifier(database));
+    let remedy = if schema == "public" {
+        format!(
+            "A superuser runs in the database {database}, and in template1 for future databases: ALTER SCHEMA public OWNER \
+             TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC;"
+        )
+    } else {
+        format!(
+            "The schema's owner runs in the database {database}: REVOKE CREATE ON SCHEMA {name} FROM PUBLIC;"
+        )
+    };
+    let message = format!(
+        "Every role may create objects in the schema {name}, so a guest could run code as the owner. {remedy}"
+    );
+    Obstacle::new(GrantReason::PublicCanCreate, message)
+}
+
+pub(super) fn membership_remains(role: &str, writers: &str) -> Obstacle {
+    let (role, writers) = (identifier(role), identifier(writers));
+    let message = format!(
+        "The guest would still be a writer, because another role has granted that membership. The role that granted it \
+         runs: REVOKE {writers} FROM {role};"
+    );
+    Obstacle::new(GrantReason::MembershipRemains, message)
+}
+
+pub(super) fn access_remains(role: &GuestRole, database: &str, is_public: bool) -> Obstacle {
+    let (name, database) = (identifier(&role.name), identifier(database));
+    let message = if is_public {
+        format!(
+            "The role {name} can still connect, because every role can. The database's owner runs: REVOKE CONNECT ON \
+             DATABASE {database} FROM PUBLIC;"
+        )
+    } else if role.can_connect {
+        format!(
+            "The role {name} can still connect, by a privilege that was given by hand to it or to a role that it belongs \
+             to. Revoke that privilege on the database {database}."
+        )
+    } else {
+        format!(
+            "The role {name} cannot connect, but has sessions that no grant let in. Stop its clients, or have an \
+             administrator of the server end them."
+        )
+    };
+    Obstacle::new(GrantReason::AccessRemains, message)
+}
+
+/// Says how the privileges of an active guest differ from its grant.
+pub(super) fn notes(
+    role: &GuestRole,
+    access: Access,
+    survey: Option<&Survey>,
+    open: Option<Obstacle>,
+) -> String {
+    let wider = role.has_own_privileges.then(|| {
+        format!(
+            "The role {} has privileges or objects in the database outside this grant.",
+            identifier(&role.name)
+        )
+    });
+    let withheld = survey.and_then(|survey| match access {
+        Access::ReadOnly => survey.unreadable.as_ref(),
+        Access::ReadWrite => survey.unwritable.as_ref(),
+    });
+    let narrower = withheld.map(|(schema, name)| {
+        format!(
+            "The guest lacks privileges on some objects, such as {}.{}. They were revoked, or another role owns the object.",
+            identifier(schema),
+            identifier(name)
+        )
+    });
+    [wider, narrower, open.map(|open| open.message)].into_iter().flatten().collect::<Vec<_>>().join(" ")
+}
+
+pub(super) fn other_members(roles: &[&GuestRole]) -> Option<String> {
+    let names = first_of(roles.iter().map(|role| identifier(&role.name)), 3);
+    (!roles.is_empty()).then(|| {
+        format!("The groups for guests have members without a grant, which only an administrator of the server can remove ({names}).")
+    })
+}

@@ -1,0 +1,188 @@
+//! The administrator's part in sharing a database: the groups and their members. The caller decides what may be changed.
+//!
+//! All of it runs in the administrator's own database, where no team can put code.
+
+use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::{GenericClient, Row};
+
+use super::drop::taken;
+use super::inspect::find;
+use super::logins::until_no_sessions;
+use super::session::{LONG, SHORT, Session};
+use super::statements::{self, grants};
+use super::{PgError, PgErrorKind};
+use crate::api::postgresql_tenant::grants::Access;
+use crate::controller::database::server::{
+    GrantCatalog, GuestRole, Host, Membership, group_name, marker, twin_name,
+};
+
+/// How many transactions of an ending change a catalog, and so can collide with another ending.
+const CHANGES: usize = 2;
+
+type Parameter<'a> = (&'a (dyn ToSql + Sync), Type);
+
+impl Session {
+    /// Reads the grants from and to the role `owner` and its `database`. `guests` are looked up even if they are no members.
+    pub(crate) async fn grant_catalog(
+        &self,
+        database: &str,
+        owner: &str,
+        guests: &[&str],
+    ) -> Result<GrantCatalog, PgError> {
+        let client = self.client.lock().await;
+        let (readers, writers) = (group_name(owner, Access::ReadOnly), group_name(owner, Access::ReadWrite));
+        let prefix = marker("");
+        let names: [Parameter<'_>; 4] = [
+            (&database, Type::TEXT),
+            (&readers, Type::TEXT),
+            (&writers, Type::TEXT),
+            (&guests, Type::TEXT_ARRAY),
+        ];
+        let own: [Parameter<'_>; 2] = [(&owner, Type::TEXT), (&prefix, Type::TEXT)];
+        let work = async {
+            let roles = client.query_typed(grants::GUEST_ROLES, &names).await?;
+            let defaults = client.query_typed_one(grants::HAS_DEFAULT_PRIVILEGES, &names).await?;
+            let elsewhere = client.query_typed(grants::MEMBERSHIPS, &own).await?;
+            Ok(GrantCatalog {
+                roles: roles.iter().map(guest_role).collect::<Result<_, _>>()?,
+                has_default_privileges: defaults.try_get(0)?,
+                elsewhere: elsewhere.iter().map(|row| membership(owner, row)).collect::<Result<_, _>>()?,
+            })
+        };
+        self.within(SHORT, "cannot read the guests", work).await
+    }
+
+    /// Creates the groups `missing`, and gives `all` groups this comment, in one transaction.
+    pub(crate) async fn mark_groups(
+        &self,
+        all: &[&str],
+        missing: &[&str],
+        comment: &str,
+    ) -> Result<(), PgError> {
+        let mut sql = Vec::new();
+        for group in missing {
+            sql.push(grants::create_group(group, &self.membership(group).await?));
+        }
+        sql.extend(all.iter().map(|group| statements::set_marker(group, comment)));
+        self.run(SHORT, "cannot set up the groups for guests", &sql.join("; ")).await
+    }
+
+    /// Drops a group, or renames it to `fallback` if it has privileges in another database. Returns whether it was dropped.
+    pub(crate) async fn drop_group(&self, group: &str, uid: &str, fallback: &str) -> Result<bool, PgError> {
+        match self.drop_marked_role(group, uid).await {
+            Err(error) if error.kind == PgErrorKind::DependedOn => {
+                let (action, rename) =
+                    (format!("cannot rename role \"{group}\""), grants::rename_group(group, fallback));
+                self.change_marked(&action, &[group], uid, Some(rename)).await.map(|()| false)
+            }
+            dropped => dropped.map(|()| true),
+        }
+    }
+
+    /// Grants a membership and CONNECT in one transaction, and commits if `is_still_wanted` resolves to true. Returns whether
+    /// it committed.
+    pub(crate) async fn admit(
+        &self,
+        guest: &Membership,
+        is_still_wanted: impl Future<Output = bool>,
+    ) -> Result<bool, PgError> {
+        let Membership { role, groups, host: Some(host), .. } = guest else { return Ok(false) };
+        let mut client = self.client.lock().await;
+        let work = async {
+            let is_old: bool = client.query_typed_one(statements::GRANTEE, &[]).await?.try_get(1)?;
+            let transaction = client.transaction().await?;
+            transaction.batch_execute(&grants::admit(role, groups, host, !is_old)).await?;
+            // The role can no longer be dropped, so this is the one that gets the access.
+            logins(&transaction, guest).await?;
+            let is_wanted = is_still_wanted.await;
+            if is_wanted {
+                transaction.commit().await?;
+            } else {
+                transaction.rollback().await?;
+            }
+            Ok(is_wanted)
+        };
+        self.within(LONG, &format!("cannot admit role \"{role}\""), work).await
+    }
+
+    /// Ends the access of a guest and its twin. The membership goes last, so that an interrupted attempt is found again.
+    pub(crate) async fn end_membership(&self, guest: &Membership) -> Result<(), PgError> {
+        // The Databases of both sides may do this at once. The slower one then fails with "tuple concurrently updated".
+        for _ in 0..CHANGES {
+            match self.try_to_end(guest).await {
+                Err(error) if error.kind == PgErrorKind::Other => {}
+                result => return result,
+            }
+        }
+        self.try_to_end(guest).await
+    }
+
+    async fn try_to_end(&self, guest: &Membership) -> Result<(), PgError> {
+        let action = format!("cannot end the access of role \"{}\"", guest.role);
+        let logins = self.within(SHORT, &action, logins(&*self.client.lock().await, guest)).await?;
+        let leave = grants::revoke_membership(&guest.role, &guest.groups);
+        let Some(host) = &guest.host else { return self.run(SHORT, &action, &leave).await };
+        let revoke = grants::revoke_connect(&logins, host);
+        let mut revoked = self.run(SHORT, &action, &revoke).await;
+        // The lock may be the guest's own.
+        if revoked.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked) {
+            self.end_guest_sessions(host, &logins, true).await?;
+            revoked = self.run(SHORT, &action, &revoke).await;
+        }
+        revoked?;
+        until_no_sessions(&guest.role, || self.end_guest_sessions(host, &logins, false)).await?;
+        self.run(SHORT, &action, &leave).await?;
+        // If something else lets the guest connect, it still has its sessions, whose cursors would outlive the membership.
+        self.end_guest_sessions(host, &logins, true).await.map(drop)
+    }
+
+    async fn end_guest_sessions(
+        &self,
+        host: &Host,
+        logins: &[String],
+        even_if_allowed: bool,
+    ) -> Result<i64, PgError> {
+        let client = self.client.lock().await;
+        let parameters: [Parameter<'_>; 3] =
+            [(&host.database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&even_if_allowed, Type::BOOL)];
+        let work = async { Ok(client.query_typed_one(grants::END_SESSIONS, &parameters).await?.try_get(0)?) };
+        self.within(LONG, &format!("cannot end the sessions of {}", logins.join(" and ")), work).await
+    }
+}
+
+/// The guest's role, and its twin if it has one. Fails if the role's marker has changed since the decision.
+async fn logins(client: &impl GenericClient, guest: &Membership) -> Result<Vec<String>, PgError> {
+    let found = find(client, "", &guest.role, "").await?;
+    if found.role.is_none_or(|role| role.comment.as_ref() != Some(&guest.marker)) {
+        return Err(taken());
+    }
+    let twin = found.twin.filter(|twin| twin.comment.as_ref() == Some(&guest.marker));
+    Ok([guest.role.clone()].into_iter().chain(twin.map(|_| twin_name(&guest.role))).collect())
+}
+
+fn guest_role(row: &Row) -> Result<GuestRole, tokio_postgres::Error> {
+    let (is_reader, is_writer): (bool, bool) = (row.try_get(2)?, row.try_get(3)?);
+    Ok(GuestRole {
+        name: row.try_get(0)?,
+        comment: row.try_get(1)?,
+        groups: is_reader
+            .then_some(Access::ReadOnly)
+            .into_iter()
+            .chain(is_writer.then_some(Access::ReadWrite))
+            .collect(),
+        has_connect: row.try_get(4)?,
+        can_connect: row.try_get(5)?,
+        has_sessions: row.try_get(6)?,
+        has_own_privileges: row.try_get(7)?,
+    })
+}
+
+fn membership(role: &str, row: &Row) -> Result<Membership, tokio_postgres::Error> {
+    let (database, owner): (Option<String>, Option<String>) = (row.try_get(2)?, row.try_get(3)?);
+    Ok(Membership {
+        role: role.to_owned(),
+        marker: row.try_get(0)?,
+        groups: vec![row.try_get(1)?],
+        host: database.zip(owner).map(|(database, owner)| Host { database, owner }),
+    })
+}

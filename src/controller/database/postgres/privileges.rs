@@ -1,0 +1,112 @@
+//! The owner's part in sharing a database: the groups' privileges on schemas, tables and sequences.
+//!
+//! The session must be logged in with the owner's credential. In an administrator's session, a function of the owner could
+//! undo `SET ROLE`.
+
+use std::time::{Duration, Instant};
+
+use tokio_postgres::Row;
+use tokio_postgres::types::{ToSql, Type};
+
+use super::PgError;
+use super::session::{SHORT, Session};
+use super::statements::grants;
+use crate::api::postgresql_tenant::grants::Access;
+use crate::controller::database::server::{Survey, group_name};
+
+/// How long one batch may keep a connection that all teams share.
+const BATCH_TIME: Duration = Duration::from_secs(1);
+/// The most objects in one batch.
+const BATCH_SIZE: i64 = 5000;
+
+/// How a batch has ended.
+pub(crate) enum Batch {
+    /// The groups have their privileges on all objects.
+    Complete,
+    /// Some objects are done, and others are left.
+    Partial,
+    /// No object could be done. This is the error of the first.
+    Stalled(PgError),
+}
+
+impl Session {
+    /// Looks for schemas that are open to all, and for objects that the groups of `owner` cannot use.
+    pub(crate) async fn survey(&self, owner: &str) -> Result<Survey, PgError> {
+        Ok(Survey {
+            open_schemas: self.texts("cannot read the schemas", grants::OPEN_SCHEMAS, &[]).await?,
+            unreadable: self.first_withheld(owner, Access::ReadOnly).await?,
+            unwritable: self.first_withheld(owner, Access::ReadWrite).await?,
+        })
+    }
+
+    async fn first_withheld(&self, owner: &str, access: Access) -> Result<Option<(String, String)>, PgError> {
+        let client = self.client.lock().await;
+        let (group, writes) = (group_name(owner, access), access == Access::ReadWrite);
+        let work = async {
+            let parameters: [(&(dyn ToSql + Sync), Type); 2] = [(&group, Type::TEXT), (&writes, Type::BOOL)];
+            let rows = client.query_typed(grants::FIRST_WITHHELD, &parameters).await?;
+            rows.first().map(|row| Ok((row.try_get(0)?, row.try_get(1)?))).transpose()
+        };
+        self.within(SHORT, "cannot read the privileges", work).await
+    }
+
+    /// Sets the session up for the two kinds of grant below.
+    pub(crate) async fn begin_preparation(&self, owner: &str) -> Result<(), PgError> {
+        self.run(SHORT, "cannot act as the owner", &grants::begin_preparation(owner)).await
+    }
+
+    /// Sets the default privileges of `owner`. They miss what the [open transactions](Self::writing_transactions) have created.
+    pub(crate) async fn grant_on_future_objects(&self, owner: &str) -> Result<(), PgError> {
+        self.run(SHORT, "cannot set the default privileges", &grants::grant_on_future_objects(owner)).await
+    }
+
+    /// The IDs of the unfinished transactions that have written to the database.
+    pub(crate) async fn writing_transactions(&self) -> Result<Vec<String>, PgError> {
+        self.texts("cannot read the transactions", grants::WRITING_TRANSACTIONS, &[]).await
+    }
+
+    /// Gives the groups their privileges on a batch of objects, with one transaction for each. An object that is busy, or was
+    /// renamed meanwhile, is left for the next batch.
+    pub(crate) async fn grant_on_existing_objects(&self, owner: &str) -> Result<Batch, PgError> {
+        let statements = self.missing_grants(owner).await?;
+        let (started, mut done, mut first_error) = (Instant::now(), 0, None);
+        for sql in &statements {
+            match self.run(SHORT, "cannot grant a privilege", sql).await {
+                Ok(()) => done += 1,
+                Err(error) if self.is_closed() => return Err(error),
+                Err(error) => first_error = first_error.or(Some(error)),
+            }
+            if started.elapsed() > BATCH_TIME {
+                break;
+            }
+        }
+        Ok(match first_error {
+            Some(error) if done == 0 => Batch::Stalled(error),
+            // Only an empty list proves it: a migration may have swapped two names during the batch.
+            _ if statements.is_empty() => Batch::Complete,
+            _ => Batch::Partial,
+        })
+    }
+
+    async fn missing_grants(&self, owner: &str) -> Result<Vec<String>, PgError> {
+        let client = self.client.lock().await;
+        let (readers, writers) = (group_name(owner, Access::ReadOnly), group_name(owner, Access::ReadWrite));
+        let work = async {
+            let parameters: [(&(dyn ToSql + Sync), Type); 3] =
+                [(&readers, Type::TEXT), (&writers, Type::TEXT), (&BATCH_SIZE, Type::INT8)];
+            let rows = client.query_typed(grants::UNSHARED_OBJECTS, &parameters).await?;
+            rows.iter().map(|row| grant_on(owner, row)).collect()
+        };
+        self.within(SHORT, "cannot list the tables", work).await
+    }
+}
+
+fn grant_on(owner: &str, object: &Row) -> Result<String, PgError> {
+    let schema = object.try_get(0)?;
+    Ok(match object.try_get(1)? {
+        Some(relation) => {
+            grants::grant_on_relation(owner, schema, relation, object.try_get(2)?, object.try_get(3)?)
+        }
+        None => grants::grant_on_schema(owner, schema),
+    })
+}

@@ -1,0 +1,177 @@
+//! The SQL for sharing a database.
+
+use postgres_protocol::escape::escape_identifier as name;
+
+use crate::api::postgresql_tenant::grants::Access;
+use crate::controller::database::server::{Host, group_name};
+
+/// Lists the direct members of the groups `$2` and `$3`, and the roles `$4`, with what they have in the database `$1`. A
+/// role's `logins` are itself and its twin. The administrator is left out.
+pub const GUEST_ROLES: &str = "
+WITH members AS (SELECT member, rolname FROM pg_auth_members JOIN pg_roles g ON g.oid = roleid WHERE rolname IN ($2, $3))
+SELECT r.rolname::text, shobj_description(r.oid, 'pg_authid'),
+       r.oid IN (SELECT member FROM members WHERE rolname = $2), r.oid IN (SELECT member FROM members WHERE rolname = $3),
+       coalesce(d.datacl @> makeaclitem(r.oid, d.datdba, 'CONNECT', false), false),
+       EXISTS (SELECT FROM unnest(logins) AS login WHERE has_database_privilege(login, d.oid, 'CONNECT')),
+       EXISTS (SELECT FROM pg_stat_activity WHERE datid = d.oid AND usesysid = ANY (logins)),
+       EXISTS (SELECT FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid = ANY (logins) AND dbid = d.oid
+                  AND (deptype = 'a' OR classid = 'pg_largeobject'::regclass))
+           OR coalesce(has_database_privilege(r.oid, d.oid, 'CREATE'), false)
+  FROM pg_roles r LEFT JOIN pg_database d ON d.datname = $1,
+       LATERAL (SELECT r.oid || ARRAY(SELECT member FROM pg_auth_members
+                                       WHERE roleid = r.oid AND pg_get_userbyid(member) = '_' || r.rolname) AS logins) AS own
+ WHERE r.rolname <> current_user AND (r.rolname = ANY ($4) OR r.oid IN (SELECT member FROM members))
+ ORDER BY 1";
+
+/// Whether the database `$1` has any default privilege for the group `$2` or `$3`.
+pub const HAS_DEFAULT_PRIVILEGES: &str = "
+SELECT EXISTS (SELECT FROM pg_shdepend
+                WHERE dbid = (SELECT oid FROM pg_database WHERE datname = $1) AND classid = 'pg_default_acl'::regclass
+                  AND refobjid IN (SELECT oid FROM pg_roles WHERE rolname IN ($2, $3)))";
+
+/// Lists the marked groups of which the role `$1` is a direct member. The columns are that role's comment, the group, and
+/// each database whose owner has the group's marker, with that owner. `$2` is the start of every marker.
+pub const MEMBERSHIPS: &str = "
+SELECT DISTINCT coalesce(shobj_description(member, 'pg_authid'), ''), g.rolname::text, datname::text, o.rolname::text
+  FROM pg_auth_members JOIN pg_roles g ON g.oid = roleid CROSS JOIN shobj_description(g.oid, 'pg_authid') AS comment
+  LEFT JOIN pg_database ON shobj_description(datdba, 'pg_authid') = split_part(comment, ' ', 1)
+  LEFT JOIN pg_roles o ON o.oid = datdba
+ WHERE member = (SELECT oid FROM pg_roles WHERE rolname = $1) AND g.rolname ~ '-(readers|writers)$' AND starts_with(comment, $2)
+ ORDER BY 2, 3";
+
+/// Terminates and counts the sessions of the roles `$2` in the database `$1`. If `$3` is false, skips roles that may connect.
+pub const END_SESSIONS: &str = "
+SELECT count(pg_terminate_backend(pid, 1000)) FROM pg_stat_activity
+ WHERE datname = $1 AND usename = ANY ($2) AND ($3 OR NOT has_database_privilege(usesysid, datid, 'CONNECT'))";
+
+/// Lists the schemas of the connected database in which every role may create objects.
+pub const OPEN_SCHEMAS: &str = "
+SELECT nspname::text FROM pg_namespace WHERE nspname !~ '^pg_' AND has_schema_privilege('public', oid, 'CREATE') ORDER BY 1";
+
+/// Finds the first table, view or sequence that the group `$1` cannot read or, if `$2` is true, cannot write. Objects of
+/// extensions do not count.
+pub const FIRST_WITHHELD: &str = "
+SELECT nspname::text, relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, pg_roles g
+ WHERE g.rolname = $1 AND c.oid > 16383 AND relkind IN ('r','p','v','m','f','S') AND relpersistence <> 't'
+   AND NOT (has_schema_privilege(g.oid, n.oid, 'USAGE') AND has_table_privilege(g.oid, c.oid, 'SELECT')
+            AND CASE WHEN NOT $2 THEN true
+                     WHEN relkind = 'S' THEN has_sequence_privilege(g.oid, c.oid, 'USAGE')
+                     ELSE has_table_privilege(g.oid, c.oid, 'INSERT') AND has_table_privilege(g.oid, c.oid, 'UPDATE')
+                          AND has_table_privilege(g.oid, c.oid, 'DELETE') END)
+   AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = c.tableoid AND objid = c.oid AND deptype = 'e')
+ ORDER BY 1, 2 LIMIT 1";
+
+/// Lists the IDs of the open and the prepared transactions that have written to the connected database.
+pub const WRITING_TRANSACTIONS: &str = "
+SELECT backend_xid::text FROM pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL
+UNION SELECT transaction::text FROM pg_prepared_xacts WHERE database = current_database()";
+
+/// Lists at most `$3` objects of the current role on which the readers `$1` or the writers `$2` lack their privileges. The
+/// columns are the schema, the relation or NULL, whether it is a sequence, and whether it is a table that can be locked.
+pub const UNSHARED_OBJECTS: &str = "
+WITH groups AS MATERIALIZED (SELECT r.oid AS readers, w.oid AS writers FROM pg_roles r, pg_roles w
+                              WHERE r.rolname = $1 AND w.rolname = $2)
+SELECT nspname::text, NULL, false, false FROM pg_namespace, groups
+ WHERE nspname !~ '^pg_' AND pg_get_userbyid(nspowner) IN (current_user, 'pg_database_owner')
+   AND (nspacl @> makeaclitem(readers, nspowner, 'USAGE', false)
+        AND nspacl @> makeaclitem(writers, nspowner, 'USAGE', false)) IS NOT TRUE
+UNION ALL
+SELECT nspname::text, relname::text, relkind = 'S',
+       relkind IN ('r','p') AND coalesce(has_table_privilege(c.oid, 'UPDATE, DELETE, TRUNCATE'), true)
+  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, groups
+ WHERE relkind IN ('r','p','v','m','f','S') AND relpersistence <> 't' AND pg_get_userbyid(relowner) = current_user
+   AND has_schema_privilege(n.oid, 'USAGE')
+   AND (relacl @> makeaclitem(readers, relowner, 'SELECT', false)
+        AND relacl @> makeaclitem(writers, relowner, CASE relkind WHEN 'S' THEN 'USAGE' ELSE 'INSERT' END, false)) IS NOT TRUE
+ LIMIT $3";
+
+/// The quoted names of the readers and the writers of `owner`.
+fn groups(owner: &str) -> [String; 2] {
+    [Access::ReadOnly, Access::ReadWrite].map(|access| name(&group_name(owner, access)))
+}
+
+fn names(roles: &[String]) -> String {
+    roles.iter().map(|role| name(role)).collect::<Vec<_>>().join(", ")
+}
+
+/// Creates a group. `membership` is a statement from [`grant_role`](super::grant_role).
+pub fn create_group(group: &str, membership: &str) -> String {
+    format!("CREATE ROLE {} NOLOGIN; {membership}", name(group))
+}
+
+/// Renames a group that cannot be dropped.
+pub fn rename_group(group: &str, to: &str) -> String {
+    format!("ALTER ROLE {} RENAME TO {}", name(group), name(to))
+}
+
+/// Sets up a session of the owner for many small transactions, whatever the team has set on its role. They need not wait for
+/// the disk: the commit that records their completion flushes them too.
+pub fn begin_preparation(owner: &str) -> String {
+    format!(
+        "SET ROLE {}; SET default_transaction_read_only = off; SET synchronous_commit = off; SET lock_timeout = '100ms'",
+        name(owner)
+    )
+}
+
+/// Gives the groups their privileges on everything that `owner` creates from now on.
+pub fn grant_on_future_objects(owner: &str) -> String {
+    let [readers, writers] = groups(owner);
+    let grant = format!("ALTER DEFAULT PRIVILEGES FOR ROLE {} GRANT", name(owner));
+    format!(
+        "SET LOCAL synchronous_commit = on; {grant} USAGE ON SCHEMAS TO {readers}, {writers}; \
+         {grant} SELECT ON TABLES TO {readers}, {writers}; {grant} SELECT ON SEQUENCES TO {readers}, {writers}; \
+         {grant} INSERT, UPDATE, DELETE ON TABLES TO {writers}; {grant} USAGE ON SEQUENCES TO {writers}"
+    )
+}
+
+/// Lets the groups of `owner` use a schema.
+pub fn grant_on_schema(owner: &str, schema: &str) -> String {
+    format!("GRANT USAGE ON SCHEMA {} TO {}", name(schema), groups(owner).join(", "))
+}
+
+/// Gives the groups of `owner` their privileges on one relation.
+///
+/// GRANT takes no lock that a migration waits for, so the migration would fail with "tuple concurrently updated". The lock
+/// here conflicts with migrations, but not with reading or writing rows.
+pub fn grant_on_relation(
+    owner: &str,
+    schema: &str,
+    relation: &str,
+    is_sequence: bool,
+    locks: bool,
+) -> String {
+    let ([readers, writers], relation) = (groups(owner), format!("{}.{}", name(schema), name(relation)));
+    let lock = locks.then(|| format!("LOCK TABLE ONLY {relation} IN SHARE UPDATE EXCLUSIVE MODE NOWAIT; "));
+    let writing = if is_sequence { "USAGE" } else { "INSERT, UPDATE, DELETE" };
+    format!(
+        "{}GRANT SELECT ON {relation} TO {readers}, {writers}; GRANT {writing} ON {relation} TO {writers}",
+        lock.unwrap_or_default()
+    )
+}
+
+/// Makes `role` a member of the groups `joined`, and lets it connect. Memberships have options since PostgreSQL 16.
+pub fn admit(role: &str, joined: &[String], host: &Host, has_options: bool) -> String {
+    let (role, database, [_, writers]) = (name(role), name(&host.database), groups(&host.owner));
+    let options = if has_options { " WITH INHERIT TRUE, SET FALSE" } else { "" };
+    format!(
+        "GRANT {} TO {role}{options}; SET LOCAL ROLE {}; GRANT CONNECT ON DATABASE {database} TO {role}; \
+         GRANT TEMPORARY ON DATABASE {database} TO {writers}",
+        names(joined),
+        name(&host.owner)
+    )
+}
+
+/// Revokes CONNECT as the owner, because a REVOKE by another role can silently do nothing.
+pub fn revoke_connect(roles: &[String], host: &Host) -> String {
+    format!(
+        "SET LOCAL ROLE {}; REVOKE CONNECT ON DATABASE {} FROM {} CASCADE",
+        name(&host.owner),
+        name(&host.database),
+        names(roles)
+    )
+}
+
+/// Takes `role` out of `groups`. This only warns if another role has granted the membership.
+pub fn revoke_membership(role: &str, groups: &[String]) -> String {
+    format!("REVOKE {} FROM {}", names(groups), name(role))
+}

@@ -1,0 +1,57 @@
+//! What keeps a grant from beginning or from ending, and the advice that removes it.
+
+use super::{READ, READER, WRITE, grant, guest, may, recheck, until_admitted, until_ended, until_state};
+use crate::binding::lab::TENANT;
+use crate::dataplane::world::{new_database, on_each};
+
+#[test]
+#[ignore = "slow"]
+fn the_statements_in_a_grants_message_remove_its_obstacle() {
+    on_each("grant-advice", |world| {
+        let follow = |state, reason, part| {
+            world.follow_sql("orders", &until_state(world, "reports", state, reason), part);
+            recheck(world);
+        };
+        let owner = world.tenant("orders", &new_database());
+        world.sql_as(&owner, "CREATE TABLE items (); CREATE SCHEMA scratch");
+        world.sql(
+            "orders",
+            "GRANT CREATE ON SCHEMA public, scratch TO PUBLIC; GRANT CONNECT ON DATABASE orders TO PUBLIC",
+        );
+        guest(world, "reports");
+        grant(world, &[("reports", "ReadWrite")]);
+        // The guest can log in, but is not Ready without the grant's privileges.
+        world.until_says(TENANT, "reports", "ALTER SCHEMA public");
+        assert!(!may(world, &world.secret("reports"), READ));
+        follow("Waiting", "PublicCanCreate", "ALTER SCHEMA");
+        world.until_says(TENANT, "reports", "scratch");
+        follow("Waiting", "PublicCanCreate", "REVOKE CREATE");
+        let secret = until_admitted(world, "reports");
+
+        // Since PostgreSQL 16, each grantor has a membership of its own.
+        if world.sql("postgres", "SELECT current_setting('server_version_num')::int >= 160000") == "t" {
+            world.sql("postgres", r#"GRANT "orders-writers" TO reports"#);
+            grant(world, &[READER]);
+            follow("Waiting", "MembershipRemains", "REVOKE");
+        }
+        grant(world, &[READER]);
+        until_admitted(world, "reports");
+        assert!(may(world, &secret, READ) && !may(world, &secret, WRITE));
+
+        let _cursor = world.session(&secret, "orders", "DECLARE c CURSOR WITH HOLD FOR TABLE items");
+        world.sql("postgres", r#"COMMENT ON ROLE "orders-readers" IS NULL"#);
+        grant(world, &[]);
+        follow("Ending", "GroupConflict", "COMMENT ON ROLE");
+        follow("Ending", "AccessRemains", "REVOKE CONNECT");
+        until_ended(world, "reports", &secret);
+
+        grant(world, &[READER]);
+        until_admitted(world, "reports");
+        let lock = world.session(&owner, "orders", "BEGIN; ALTER DATABASE orders CONNECTION LIMIT 50");
+        grant(world, &[]);
+        until_state(world, "reports", "Ending", "GrantFailed");
+        drop(lock);
+        recheck(world);
+        until_ended(world, "reports", &secret);
+    });
+}
