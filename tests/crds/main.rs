@@ -10,6 +10,8 @@
 )]
 #![cfg(feature = "cli")]
 
+mod json_schemas;
+
 use std::path::Path;
 
 use covenant::api::{Kind, crd};
