@@ -8,6 +8,7 @@
 pub mod cel;
 pub mod conditions;
 pub mod crd;
+pub mod events;
 pub mod kind;
 pub mod message;
 pub mod names;

@@ -14,6 +14,11 @@ pub fn short_names(kind: Kind) -> &'static [&'static str] {
     }
 }
 
+/// The name by which suggested commands call a kind.
+pub(super) fn short_name(kind: Kind) -> &'static str {
+    short_names(kind).first().copied().unwrap_or_else(|| kind.singular())
+}
+
 /// The singular and plural by which the manual calls a kind.
 const fn manual_names(kind: Kind) -> [&'static str; 2] {
     match kind {

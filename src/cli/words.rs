@@ -7,7 +7,9 @@ use crate::api::conditions::{
     PasswordChangeReason, PodsCondition, PodsReason, RotationReason, TenantReason, ViolationReason,
     ViolationRule, WorkloadFindingReason,
 };
+use crate::api::events::{ChangeKind, ContractEvent, EventReason, WebhookEvent};
 use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
+use crate::api::postgresql_tenant::grants::{Access, GrantReason, GrantState};
 use crate::api::words::closed_words;
 use crate::rules::finding::Fault;
 use crate::rules::id::{Layer, RuleId};
@@ -19,6 +21,9 @@ const CONTRACT: &str = "WHY A CONTRACT IS OR IS NOT READY";
 const CLAIM: &str = "WHY A POSTGRESQL OBJECT IS OR IS NOT READY";
 const REFUSAL: &str = "WHY AN OBJECT IS REFUSED, OR CANNOT BE VALIDATED";
 const RULE: &str = "RULES FOR WHAT IS ADMITTED, AS LOGS AND CODE SCANNING NAME THEM";
+
+/// The category of the findings of `covenant scan`.
+pub(super) const FINDING: &str = "reason of covenant scan";
 
 /// A term and one of its meanings. A term such as `Ready` has a `Word` for each meaning.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,6 +85,7 @@ pub fn all() -> Vec<Word> {
             ViolationRule => "rule in status.violations of a SecretContract",
             ViolationReason => "reason in status.violations of a SecretContract",
             WorkloadFindingReason => "reason in status.workloadFindings of a SecretContract",
+            ContractEvent => "reason of an Event of a SecretContract",
         }
         CLAIM: {
             DatabaseCondition => "condition of a PostgreSQLInstance, PostgreSQLDatabase or PostgreSQLTenant",
@@ -91,11 +97,17 @@ pub fn all() -> Vec<Word> {
             InstancePhase => "phase of a PostgreSQLInstance",
             DatabasePhase => "phase of a PostgreSQLDatabase",
             TenantPhase => "phase of a PostgreSQLTenant",
+            Access => "level of access of a grant",
+            GrantState => "state in status.grants of a PostgreSQLTenant",
+            GrantReason => "reason in status.grants of a PostgreSQLTenant",
+            EventReason => "reason of an Event of a PostgreSQL object",
+            ChangeKind => "change to a server or Secret, in Events, logs and metrics",
         }
         REFUSAL: {
             Fault => "reason of a field in a refusal",
             CheckReason => "reason of covenant check",
-            ScanReason => "reason of covenant scan",
+            ScanReason => FINDING,
+            WebhookEvent => "reason of an Event of the webhook configuration",
         }
     );
     let status = "status of a condition of any kind";

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 
 use super::objects;
 use super::request::{RequestError, bounded};
+use crate::api::events::Reason;
 use crate::api::raw;
 use crate::process::clock;
 
@@ -62,7 +63,24 @@ impl Events {
     }
 
     /// Records an Event about `object` in the background. `note` is truncated to 1 KiB.
+    pub fn publish(
+        &self,
+        object: &Value,
+        importance: Importance,
+        action: &str,
+        reason: impl Into<Reason>,
+        note: &str,
+    ) {
+        self.send(object, importance, action, reason.into().as_str(), note);
+    }
+
+    /// Like [`Self::publish`], with any text as the reason.
+    #[deprecated(note = "use `publish`, whose reasons `covenant explain` knows")]
     pub fn record(&self, object: &Value, importance: Importance, action: &str, reason: &str, note: &str) {
+        self.send(object, importance, action, reason, note);
+    }
+
+    fn send(&self, object: &Value, importance: Importance, action: &str, reason: &str, note: &str) {
         let metadata = raw::object(Some(object), "metadata");
         let namespace = raw::text(metadata, "namespace");
         let event = json!({
@@ -193,7 +211,7 @@ mod tests {
             ("4", "one", Method::PATCH, json!(3)),
             ("5", "another", Method::PATCH, json!(2)),
         ] {
-            events.record(&object(version), Importance::Normal, "Evaluate", "R", note);
+            events.send(&object(version), Importance::Normal, "Evaluate", "R", note);
             let (method, name, counted) = requests.recv().await.unwrap();
             assert_eq!((method, counted), (expected, count), "{version}");
             assert_eq!(names.entry(note).or_insert(name.clone()), &name, "{version}");

@@ -106,7 +106,7 @@ pub struct Restart {
 }
 
 /// The progress of a restart.
-#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum RestartState {
     /// Pods are being replaced.
     Running,

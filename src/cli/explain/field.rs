@@ -8,6 +8,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 
 use crate::api::Kind;
 use crate::cli::exit::Failure;
+use crate::cli::kinds::short_name;
 use crate::cli::layout::{Style, paragraphs};
 use crate::rules::suggestion::{misplaced_field, nearest};
 
@@ -43,6 +44,44 @@ pub fn explain(kind: Kind, path: &str) -> Result<String, Failure> {
         text.push_str(&paragraphs(first_sentence(&description(field, Some(name))), 8, width));
     }
     Ok(text)
+}
+
+/// Lists the fields of all kinds whose path ends in `topic`, such as `maxOverlap` or `spec.rotation`.
+pub(super) fn named(topic: &str) -> Option<String> {
+    let end = format!(".{}", steps(topic).collect::<Vec<_>>().join(".")).to_ascii_lowercase();
+    list("field", |path, _| path.to_ascii_lowercase().ends_with(&end))
+}
+
+/// Lists the fields that have `topic` among their allowed values.
+pub(super) fn with_value(topic: &str) -> Option<String> {
+    list("field that takes this value", |_, schema| {
+        let mut values = schema.enum_.iter().flatten().filter_map(|value| value.0.as_str());
+        values.any(|value| value.eq_ignore_ascii_case(topic))
+    })
+}
+
+fn list(category: &str, is_meant: impl Fn(&str, &JSONSchemaProps) -> bool) -> Option<String> {
+    let width = Style::of_output().width;
+    let all = Kind::ALL.into_iter().flat_map(|kind| descendants(kind.schema(), short_name(kind)));
+    let texts: Vec<String> = all
+        .filter(|(path, schema)| is_meant(path, schema))
+        .map(|(path, schema)| {
+            let text = description(schema, steps(&path).last().as_ref());
+            format!("{path}  ({category})\n\n{}", paragraphs(&text, 4, width))
+        })
+        .collect();
+    (!texts.is_empty()).then(|| texts.join("\n"))
+}
+
+/// Every field below the one at `path`, with its own path.
+fn descendants<'a>(schema: &'a JSONSchemaProps, path: &str) -> Vec<(String, &'a JSONSchemaProps)> {
+    let mut found = Vec::new();
+    for (name, field) in inside(schema).properties.iter().flatten() {
+        let path = format!("{path}.{name}");
+        found.push((path.clone(), field));
+        found.extend(descendants(field, &path));
+    }
+    found
 }
 
 /// Splits a field path into names and drops indices: `spec.requiredKeys[2].name` gives `spec`, `requiredKeys`, `name`.
@@ -135,21 +174,13 @@ fn constraints(schema: &JSONSchemaProps) -> Vec<String> {
 mod tests {
     use super::*;
 
-    fn paths(schema: &JSONSchemaProps, path: &str, found: &mut Vec<(String, String)>) {
-        for (name, field) in inside(schema).properties.iter().flatten() {
-            let path = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
-            found.push((path.clone(), description(field, Some(name))));
-            paths(field, &path, found);
-        }
-    }
-
     #[test]
     fn every_field_of_every_kind_is_explained_with_the_schemas_own_text() {
         for kind in Kind::ALL {
-            let mut fields = Vec::new();
-            paths(kind.schema(), "", &mut fields);
+            let fields = descendants(kind.schema(), "");
             assert!(fields.len() > 20, "{kind}");
-            for (path, description) in fields {
+            for (path, field) in fields {
+                let description = description(field, steps(&path).last().as_ref());
                 let text = explain(kind, &path).unwrap_or_else(|error| panic!("{error}"));
                 let flat = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
                 assert!(

@@ -10,7 +10,7 @@ pub const GLOSSARY: [(&str, &str); 11] = [
     (
         "hand back",
         "To bind a Released Database to a new Tenant that has the namespace and name of its former Tenant, for example \
-         after a restore. An administrator asks for it with the hand-back annotation.",
+         after a restore. An administrator asks for it with `covenant hand-back`.",
     ),
     (
         "maker",
@@ -20,8 +20,8 @@ pub const GLOSSARY: [(&str, &str); 11] = [
     ("owner", "The PostgreSQL role that owns a Tenant's database. It is also the Tenant's first login."),
     (
         "re-open",
-        "To make a Released Database, with its data, available to other Tenants. An administrator does so by removing \
-         spec.tenantRef.",
+        "To make a Released Database, with its data, available to other Tenants. An administrator does so with \
+         `covenant reopen`.",
     ),
     (
         "revoke",

@@ -5,6 +5,8 @@
 
 mod field;
 mod glossary;
+mod reference;
+mod values;
 
 use std::fmt::Write as _;
 
@@ -14,7 +16,7 @@ use super::kinds::{kind, short_names};
 use super::layout::{Style, paragraphs, remedy};
 use super::words::{self, Word};
 use crate::api::Kind;
-use crate::rules::suggestion::{misplaced_field, nearest};
+use crate::rules::suggestion::nearest;
 
 /// Explains a term or field. Without a topic, lists all terms.
 pub fn explain(topic: Option<&str>) -> Result<String, Failure> {
@@ -23,33 +25,43 @@ pub fn explain(topic: Option<&str>) -> Result<String, Failure> {
     let topic = topic.trim();
     let topic = topic.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(topic);
     let (first, path) = topic.split_once('.').map_or((topic, None), |(first, path)| (first, Some(path)));
-    if let Ok(kind) = kind(first) {
+    // A name such as `database.ayatori.ddupan.top/revoke` begins like a kind, too.
+    if let Some(kind) = kind(first).ok().filter(|_| !topic.contains('/')) {
         return field::explain(kind, path.unwrap_or_default());
     }
     let known = words::all();
-    let meant: Vec<&Word> = known.iter().filter(|word| word.word.eq_ignore_ascii_case(topic)).collect();
-    let mut texts: Vec<String> = meant.into_iter().map(entry_text).collect();
-    if let Some((word, meaning)) = glossary::find(topic) {
-        texts.push(format!("{word}  (glossary)\n\n{}", paragraphs(meaning, 4, Style::of_output().width)));
-    }
+    let is_meant = |name: &str| name.eq_ignore_ascii_case(topic);
+    let mut texts: Vec<String> = known.iter().filter(|word| is_meant(&word.word)).map(word_text).collect();
+    texts.extend(glossary::find(topic).map(|(word, meaning)| entry(word, "glossary", meaning)));
+    texts.extend(values::find(topic).map(|(word, category, meaning)| entry(&word, category, &meaning)));
+    let names = reference::names()
+        .filter(|(name, ..)| is_meant(name) || name.rsplit('/').next().is_some_and(is_meant));
+    texts.extend(names.map(|(name, category, meaning)| entry(name, category, &meaning)));
+    texts.extend(field::named(topic));
     if texts.is_empty() {
-        return Err(unknown(topic, &known));
+        return field::with_value(topic).ok_or_else(|| unknown(topic, &known));
     }
     Ok(texts.join("\n"))
 }
 
-fn entry_text(word: &Word) -> String {
+fn entry(word: &str, category: &str, meaning: &str) -> String {
     let style = Style::of_output();
-    let width = style.width;
-    let step = if word.next_step.is_empty() { String::new() } else { remedy(word.next_step, 4, width) };
-    let title = style.line(&format!("{}  ({})", word.word, word.of));
-    format!("{title}\n{}{step}", paragraphs(&word.meaning, 4, width))
+    format!("{}\n{}", style.line(&format!("{word}  ({category})")), paragraphs(meaning, 4, style.width))
+}
+
+fn word_text(word: &Word) -> String {
+    let width = Style::of_output().width;
+    let mut text = entry(&word.word, &word.of, &word.meaning);
+    if !word.next_step.is_empty() {
+        text += &remedy(word.next_step, 4, width);
+    }
+    if word.of == words::FINDING {
+        text.extend(reference::example(&word.word, width));
+    }
+    text
 }
 
 fn unknown(topic: &str, known: &[Word]) -> Failure {
-    if let Some(remedy) = misplaced_field(topic) {
-        return Failure::new(format!("{topic} is a field"), remedy);
-    }
     let names = || known.iter().map(|word| word.word.as_str()).chain(GLOSSARY.map(|(word, _)| word));
     let end = format!("/{}", topic.to_ascii_lowercase());
     let near = names()
@@ -103,7 +115,10 @@ mod tests {
                 let text = explain(Some(&spelling)).unwrap_or_else(|error| panic!("{error}"));
                 let flat = text.split_whitespace().collect::<Vec<_>>().join(" ");
                 assert!(flat.contains(&word.meaning) && flat.contains(&word.of), "{word:?}: {text}");
-                assert!(text.lines().all(|line| line.chars().count() <= 100), "{text}");
+                // The manifests of an example cannot be wrapped.
+                let mut prose =
+                    text.split("\n\n").filter(|part| !part.contains("$ covenant ")).flat_map(str::lines);
+                assert!(prose.all(|line| line.chars().count() <= 100), "{text}");
             }
         }
     }
@@ -113,7 +128,7 @@ mod tests {
         let list = explain(None).unwrap();
         let listed: Vec<&str> = list.split([' ', ',', '\n']).collect();
         assert!(words::all().iter().all(|word| listed.contains(&word.word.as_str())), "{list}");
-        assert!(list.lines().count() < 120, "{list}");
+        assert!(list.lines().count() < 150, "{list}");
     }
 
     #[test]
@@ -122,6 +137,36 @@ mod tests {
             assert!(explain(Some(topic)).unwrap().contains(&format!("{word}  (glossary)")), "{topic}");
         }
         assert_eq!(explain(Some("[KeyNotMade]")), explain(Some("KeyNotMade")));
+    }
+
+    #[test]
+    fn every_finding_has_an_example_or_a_fix() {
+        for reason in crate::rules::scan::ScanReason::ALL {
+            let example = reference::example(reason.as_str(), Style::of_output().width).unwrap();
+            assert!(example.len() > 40 && !example.contains("```"), "{reason}: {example}");
+            assert!(explain(Some(reason.as_str())).unwrap().contains(&example), "{reason}");
+        }
+    }
+
+    #[test]
+    fn fields_values_and_annotations_are_found_without_their_context() {
+        for (topic, expected) in [
+            ("maxoverlap", "pgt.spec.rotation.maxOverlap"),
+            ("spec.rotation", "sctr.spec.rotation"),
+            ("spec.requiredKeys[0].maxLength", "sctr.spec.requiredKeys.maxLength"),
+            ("minLength", "sctr.spec.requiredKeys.minLength"),
+            ("reclaimPolicy", "pgi.spec.defaults.reclaimPolicy"),
+            ("Retain", "pgdb.spec.reclaimPolicy"),
+            ("former-uid", "/former-uid  (annotation)"),
+            ("database.ayatori.ddupan.top/tenant-uid", "(label)"),
+            ("keys unknown", "it is not known whether"),
+            ("unknown", "Nothing in the input creates"),
+            ("Stuck", "progress deadline"),
+        ] {
+            let text = explain(Some(topic)).unwrap();
+            assert!(text.contains(expected), "{topic}: {text}");
+        }
+        assert!(explain(Some("")).is_err());
     }
 
     #[test]

@@ -27,6 +27,7 @@ use clap::ValueEnum;
 
 use self::collect::{Base, Scan};
 use self::indexer::Indexer;
+pub(super) use self::report::Outcome;
 use self::report::ScanReport;
 use self::side::SideReader;
 use super::config::Config;

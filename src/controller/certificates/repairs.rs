@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 
 use super::Process;
+use crate::api::events::WebhookEvent;
 use crate::api::names;
 use crate::cluster::events::Importance;
 use crate::controller::certificates::plan::{Change, Configuration, describe};
@@ -15,8 +16,6 @@ const REPAIRS: u32 = 100;
 /// How often the token bucket gains a token.
 const REPAIR_EVERY: Duration = Duration::from_secs(3);
 
-/// The reason of the Event that reports a repair. Other Kubernetes controllers use the same reason.
-const REASON: &str = "DriftCorrected";
 /// The action of the Event.
 const ACTION: &str = "Restore";
 
@@ -53,7 +52,7 @@ pub(super) fn report(process: &Process, configuration: &Configuration, changes: 
         "metadata": {"name": names::WEBHOOK_CONFIGURATION, "uid": configuration.version.uid},
     });
     let note = format!("it was changed; put back: {what}");
-    process.events.record(&object, Importance::Warning, ACTION, REASON, &note);
+    process.events.publish(&object, Importance::Warning, ACTION, WebhookEvent::DriftCorrected, &note);
 }
 
 #[cfg(test)]

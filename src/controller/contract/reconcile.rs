@@ -17,6 +17,7 @@ use super::restart::execute::{Counts, Observation, Pods, Waker};
 use super::watches::{Metadata, Version, key, version};
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
+use crate::api::events::ContractEvent;
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::cluster::events::{Events, Importance};
 use crate::cluster::request::{FailureClass, RequestError};
@@ -263,7 +264,7 @@ impl Contracts {
             if !before.conditions.is_empty() && was != is {
                 let importance =
                     if is == ConditionStatus::True { Importance::Normal } else { Importance::Warning };
-                self.events.record(contract, importance, ACTION, verdict.reason.as_str(), &verdict.message());
+                self.events.publish(contract, importance, ACTION, verdict.reason, &verdict.message());
             }
         }
     }
@@ -286,7 +287,13 @@ impl Contracts {
                  until they are restarted.",
                 secret.name
             );
-            self.events.record(contract, Importance::Warning, ACTION, "ImmutableSecretReplaced", &note);
+            self.events.publish(
+                contract,
+                Importance::Warning,
+                ACTION,
+                ContractEvent::ImmutableSecretReplaced,
+                &note,
+            );
         }
     }
 

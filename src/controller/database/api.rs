@@ -129,7 +129,7 @@ impl<'a> Api<'a> {
         }
         if let Some(event) = &write.event {
             let importance = if event.reason.is_warning() { Importance::Warning } else { Importance::Normal };
-            controller.events.record(&stored, importance, "Evaluate", event.reason.as_str(), &event.message);
+            controller.events.publish(&stored, importance, "Evaluate", event.reason, &event.message);
         }
         self.apply(resource, stored)
     }

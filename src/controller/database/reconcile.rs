@@ -312,7 +312,7 @@ impl<'a> Reconcile<'a> {
             if kind.has_event() {
                 let regarding = super::api::reference(object);
                 let importance = if kind.is_warning() { Importance::Warning } else { Importance::Normal };
-                controller.events.record(&regarding, importance, "Reconcile", change, &message);
+                controller.events.publish(&regarding, importance, "Reconcile", kind, &message);
             }
         }
         report.result

@@ -57,7 +57,9 @@ impl Page {
     /// Asserts that `docs/reference/<name>` matches the generated text. With `COVENANT_UPDATE=1`, rewrites the file first.
     fn assert_current(&self, name: &str) {
         let path = repository().join("docs/reference").join(name);
-        if std::env::var_os("COVENANT_UPDATE").is_some() {
+        // `covenant explain` embeds some pages, so a needless write would cause a rebuild.
+        let is_current = std::fs::read_to_string(&path).is_ok_and(|text| text == self.0);
+        if !is_current && std::env::var_os("COVENANT_UPDATE").is_some() {
             std::fs::write(&path, &self.0).unwrap();
         }
         assert!(

@@ -2,8 +2,9 @@
 
 use covenant::cli::explain::GLOSSARY;
 use covenant::cli::words::{self, Word};
+use regex::Regex;
 
-use super::{Page, code};
+use super::{Page, code, files, read};
 
 /// Groups the terms that `covenant explain` knows under Markdown headings, in definition order. If `are_rules` is true,
 /// returns only the rule identifiers. Otherwise returns all other terms.
@@ -62,4 +63,22 @@ fn glossary() {
     let mut page = Page::new("Glossary", "`covenant explain WORD` shows the same texts.");
     page.table(["Word", "Meaning"], GLOSSARY.map(|(word, meaning)| [word.to_owned(), meaning.to_owned()]));
     page.assert_current("glossary.md");
+}
+
+/// Reasons, conditions and phases are declared with two macros, so this finds a list that `words::all` has missed.
+#[test]
+fn every_declared_word_is_explained() {
+    let list = Regex::new(r"(?ms)^(?:closed_words|ready_reasons)! \{.*? enum (\w+) \{(.*?)^\}").unwrap();
+    let variant = Regex::new(r#"(?m)^ {8}([A-Z]\w*)(?: = "([^"]+)")?"#).unwrap();
+    let source: String = files("src").iter().map(read).collect();
+    let mut declared = Vec::new();
+    // The steps of a reconcile are the controller's internals.
+    for found in list.captures_iter(&source).filter(|found| &found[1] != "StepName") {
+        let variants = variant.captures_iter(found.get(2).unwrap().as_str());
+        declared.extend(variants.map(|variant| variant.get(2).or(variant.get(1)).unwrap().as_str()));
+    }
+    assert!(["SecretDelivered", "RightsMissing", "nonEmpty"].iter().all(|word| declared.contains(word)));
+    let known = words::all();
+    declared.retain(|word| known.iter().all(|known| known.word != *word));
+    assert!(declared.is_empty(), "add the enums of these words to src/cli/words.rs: {declared:?}");
 }

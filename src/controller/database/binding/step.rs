@@ -7,6 +7,7 @@ use std::ops::ControlFlow;
 use serde::Serialize;
 use serde_json::Value;
 
+pub use crate::api::events::EventReason;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
@@ -177,34 +178,6 @@ pub struct Event {
     pub reason: EventReason,
     /// The Event's message.
     pub message: String,
-}
-
-closed_words! {
-    /// The reasons of Events.
-    pub enum EventReason {
-        /// A Tenant and a Database now refer to each other.
-        Bound,
-        /// There is a conflict that an administrator must resolve.
-        Conflict,
-        /// A Database's Tenant was deleted, and the data was retained.
-        Released,
-        /// An administrator has removed a Released Database's `spec.tenantRef`, so it can be bound again.
-        Reopened,
-        /// A retained Database was given to a new Tenant with the same namespace and name as its former Tenant.
-        HandedBack,
-        /// The hand-back annotation was removed without effect.
-        HandBackIgnored,
-        /// The Database of a bound Tenant is gone.
-        DatabaseLost,
-        /// An object cannot be deleted yet, for example because it is still in use.
-        DeletionBlocked,
-        /// A Database was deleted, and its data was kept on the server.
-        DatabaseRetained,
-        /// A guest has got the access of a grant. Both the owner and the guest get this Event.
-        GrantActive,
-        /// A grant has ended: the guest has no session in the database, and cannot connect.
-        GrantEnded,
-    }
 }
 
 impl EventReason {

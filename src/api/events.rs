@@ -1,0 +1,126 @@
+//! The reasons of Covenant's Events. `covenant explain` prints the doc comments of the variants.
+
+use super::conditions::{ContractReason, PodsReason};
+use super::words::closed_words;
+
+/// The reason of an Event. It can only be made from a documented word, so that `covenant explain` knows every reason.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Reason(&'static str);
+
+impl Reason {
+    /// The value of the Event's `reason`.
+    pub const fn as_str(self) -> &'static str {
+        self.0
+    }
+}
+
+macro_rules! reasons_from {
+    ($($words:ty),+) => {
+        $(impl From<$words> for Reason {
+            fn from(word: $words) -> Self {
+                Self(word.as_str())
+            }
+        })+
+    };
+}
+
+reasons_from!(ChangeKind, ContractEvent, ContractReason, EventReason, PodsReason, WebhookEvent);
+
+closed_words! {
+    /// The reasons of a contract's Events, apart from those that its conditions have too.
+    pub enum ContractEvent {
+        /// Covenant has begun to restart a workload, because its Secret changed.
+        RestartStarted,
+        /// All Pods of a restarted workload are new and available.
+        RestartFinished,
+        /// An immutable Secret was deleted and created again. A node that has cached the old one may still give its content
+        /// to Pods.
+        ImmutableSecretReplaced => "give the new Secret another name, or recreate all Pods that use it",
+    }
+}
+
+closed_words! {
+    /// The reasons of the Events about the webhook's configuration.
+    pub enum WebhookEvent {
+        /// Someone changed the ValidatingWebhookConfiguration, and the controller has put its settings back.
+        DriftCorrected => "if this repeats, find the tool that changes the configuration, and make it ignore those fields",
+    }
+}
+
+closed_words! {
+    /// The reasons of the Events about binding and deleting PostgreSQL objects.
+    pub enum EventReason {
+        /// A Tenant and a Database now refer to each other.
+        Bound,
+        /// There is a conflict that an administrator must resolve.
+        Conflict,
+        /// A Database's Tenant was deleted, and the data was retained.
+        Released,
+        /// An administrator has removed a Released Database's `spec.tenantRef`, so it can be bound again.
+        Reopened,
+        /// A retained Database was given to a new Tenant with the same namespace and name as its former Tenant.
+        HandedBack,
+        /// The hand-back annotation was removed without effect.
+        HandBackIgnored,
+        /// The Database of a bound Tenant is gone.
+        DatabaseLost,
+        /// An object cannot be deleted yet, for example because it is still in use.
+        DeletionBlocked,
+        /// A Database was deleted, and its data was kept on the server.
+        DatabaseRetained,
+        /// A guest has got the access of a grant. Both the owner and the guest get this Event.
+        GrantActive,
+        /// A grant has ended: the guest has no session in the database, and cannot connect.
+        GrantEnded,
+    }
+}
+
+closed_words! {
+    /// The kinds of change. Each is a label value of `covenant_database_changes_total`. Some are also used as Event reasons.
+    pub enum ChangeKind {
+        /// A login role was created.
+        RoleCreated,
+        /// A Database took over the role of an earlier Database. Also used when the second login role, which rotation needs,
+        /// regains its membership in the owner role.
+        RoleAdopted,
+        /// A database was created.
+        DatabaseCreated,
+        /// A new database was set to accept connections from its owner.
+        DatabaseOpened,
+        /// The owner of a new database was allowed to create tables in the schema `public`.
+        SchemaGranted,
+        /// A role's connection limit was set or removed.
+        ConnectionLimitSet,
+        /// The administrator was granted the ADMIN OPTION on a role.
+        AdminOptionGranted,
+        /// An extension was installed.
+        ExtensionCreated,
+        /// A new password became the current one.
+        PasswordRotated,
+        /// A role was given LOGIN during a password rotation. Either the Tenant's next login role got a new password, or the
+        /// owner role was re-enabled without a password so that its scheduled jobs can run.
+        LoginOpened,
+        /// A role's login was disabled, and its sessions were terminated.
+        LoginClosed,
+        /// A group for the guests of a database was created.
+        GroupCreated,
+        /// The groups were given their privileges on all tables of the database.
+        GroupsPrepared,
+        /// A guest was made a member of a group, and allowed to connect.
+        GuestAdmitted,
+        /// What a grant gave to a guest was revoked, and its sessions in that database were terminated.
+        GuestRemoved,
+        /// A group was renamed instead of dropped, because it has privileges in another database.
+        GroupRetained,
+        /// A role and its database were renamed in preparation for dropping them.
+        RenamedForDrop,
+        /// A database was dropped.
+        DatabaseDropped,
+        /// A role was dropped.
+        RoleDropped,
+        /// A Tenant's Secret was created or changed.
+        SecretDelivered,
+        /// Someone had edited the data of a Tenant's Secret, and it was put back.
+        SecretEditUndone,
+    }
+}
