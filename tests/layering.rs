@@ -56,6 +56,7 @@ const PURE: &[&str] = &[
     "api",
     "rules",
     "status",
+    "cli/request/plan",
     "controller/certificates/plan",
     "controller/contract/restart",
     "controller/database/binding",

@@ -537,6 +537,9 @@ spec:
                       type: object
                   type: object
                 type: array
+              imported:
+                description: True if the database was imported, so that Covenant never changes its password.
+                type: boolean
               installedExtensions:
                 description: >-
                   The extensions that were installed for the Tenant; at most 256, without

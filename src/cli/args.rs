@@ -6,12 +6,16 @@ use std::path::{Path, PathBuf};
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 pub use super::flags::{ClusterFlags, input_paths, namespace};
-use super::{check, crds, scan, status};
+use super::{check, crds, request, scan, status};
 
 /// The output of `--version`. Besides Covenant's version, it lists the supported Kubernetes releases, and the Go release
 /// whose regular expression syntax SecretContract patterns use.
 const VERSION: &str =
     concat!(env!("CARGO_PKG_VERSION"), "\nKubernetes 1.34 to 1.37\nRegular expressions as in Go 1.27");
+
+/// The end of the help of each command that makes a request.
+const REQUEST_EXIT_CODES: &str = "Exit code: 0 when the request is complete, 1 when it cannot apply or is still pending, 2 \
+    when a flag is wrong, a permission is missing or the object cannot be read.";
 
 /// Keeps the contracts between application teams and their Kubernetes platform: what a Secret must hold, and which
 /// database a team gets.
@@ -59,6 +63,36 @@ pub enum Command {
     /// Reads your own cluster with your own permissions and writes nothing. Exit code: 0 when all selected objects are
     /// Ready, 1 when one is not, 2 when they cannot be read.
     Status(status::Flags),
+    /// Give a database a new password, and wait until its Secret has it.
+    ///
+    /// On a Tenant, which needs spec.rotation, the old login keeps working during the overlap. On a Database, the old
+    /// password stops working at once, so the command asks first.
+    ///
+    /// Example: covenant rotate pgt/orders --namespace shop
+    #[command(after_long_help = REQUEST_EXIT_CODES)]
+    Rotate(request::PasswordFlags),
+    /// Replace a leaked password at once, and end its sessions.
+    ///
+    /// Asks first, then waits until the old password fails and the Secret has the new one. Pods cannot log in until they
+    /// are restarted.
+    ///
+    /// Example: covenant revoke pgt/orders --namespace shop
+    #[command(after_long_help = REQUEST_EXIT_CODES)]
+    Revoke(request::PasswordFlags),
+    /// Offer a Released Database, with its data, to any Tenant.
+    ///
+    /// Asks first, then waits until the Database is Available. You need the RBAC verb reopen.
+    ///
+    /// Example: covenant reopen pgdb/orders
+    #[command(after_long_help = REQUEST_EXIT_CODES)]
+    Reopen(request::ReopenFlags),
+    /// Give a Released Database back to its recreated or restored Tenant.
+    ///
+    /// Asks first, then waits until the Tenant has its Secret. You need the RBAC verb reopen.
+    ///
+    /// Examples: covenant hand-back pgdb/orders; covenant hand-back --all
+    #[command(after_long_help = REQUEST_EXIT_CODES)]
+    HandBack(request::HandBackFlags),
     /// Explain a term in Covenant's output, or a field of a kind.
     ///
     /// Examples: covenant explain KeysInvalid; covenant explain contract/env-name-grammar; covenant explain

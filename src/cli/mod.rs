@@ -21,8 +21,10 @@ pub mod kinds;
 pub mod layout;
 pub mod manpages;
 mod paths;
+mod read_errors;
 pub mod report;
 pub mod repository;
+pub mod request;
 pub mod scan;
 mod secret;
 pub mod server;
@@ -38,6 +40,8 @@ use clap::error::ErrorKind;
 use args::Command;
 use exit::{Code, Failure};
 use stdout::print;
+
+use crate::api::postgresql_tenant::requests::Request;
 
 /// Parses the command line, which starts with the program name, and runs the command.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
@@ -65,6 +69,10 @@ fn run(command: Command) -> Result<Code, Failure> {
         Command::Scan(flags) => scan::run(&flags),
         Command::Check(flags) => check::run(&flags),
         Command::Status(flags) => status::run(&flags),
+        Command::Rotate(flags) => request::new_password(Request::Rotate, &flags),
+        Command::Revoke(flags) => request::new_password(Request::Revoke, &flags),
+        Command::Reopen(flags) => request::reopen(&flags),
+        Command::HandBack(flags) => request::hand_back(&flags),
         Command::Explain { topic } => print(&explain::explain(topic.as_deref())?),
         Command::Crds(flags) => print(&crds::run(flags)?),
         Command::Completions { shell } => print(&manpages::completions(shell)),

@@ -1,5 +1,5 @@
-//! Read-only access to the user's cluster, with the user's permissions. The client is configured to reject every write.
-//! Objects are read with the same code as in the controller.
+//! Access to the user's cluster, with the user's permissions. The client rejects every write, unless it was connected for
+//! writing. Objects are read with the same code as in the controller.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,6 +16,7 @@ use super::flags::ClusterFlags;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cluster::discovery::{self, Discovery};
+use crate::cluster::fence::Fence;
 use crate::cluster::pages::{self, Items};
 use crate::cluster::retry::{self, Policy};
 use crate::cluster::{client, contract_facts, injection, objects, request, stored_secret};
@@ -62,13 +63,22 @@ impl ClusterFlags {
 impl Server {
     /// Connects to the cluster, choosing the kubeconfig and context as kubectl does.
     pub fn connect(cluster: &ClusterFlags) -> Result<Self, Failure> {
+        Self::fenced(cluster, &Fence::closed())
+    }
+
+    /// Like [`Self::connect`], but the client may write.
+    pub(super) fn connect_for_writing(cluster: &ClusterFlags) -> Result<Self, Failure> {
+        Self::fenced(cluster, &Fence::open())
+    }
+
+    fn fenced(cluster: &ClusterFlags, fence: &Fence) -> Result<Self, Failure> {
         let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime =
             runtime.map_err(|error| Failure::new(format!("cannot start threads: {error}"), "try again"))?;
         let (kubeconfig, context) = (cluster.kubeconfig.as_deref(), cluster.context.as_deref());
         let client = runtime
-            .block_on(client::of_person(kubeconfig, context, "covenant"))
+            .block_on(client::of_person_fenced(kubeconfig, context, "covenant", fence))
             .map_err(Failure::unusable)?;
         let policy = Policy::new(cluster.request_timeout.unwrap_or(REQUEST_TIMEOUT));
         let server = Self { runtime, client, policy };
@@ -235,7 +245,12 @@ impl Server {
         });
     }
 
-    fn wait<T>(&self, future: impl Future<Output = T>) -> T {
+    pub(super) const fn client(&self) -> &Client {
+        &self.client
+    }
+
+    /// Runs `future`, with `--request-timeout` for each of its requests.
+    pub(super) fn wait<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(self.policy.scope(future))
     }
 }

@@ -45,18 +45,28 @@ pub async fn fenced(kubeconfig: Option<&Path>, process: &str, fence: &Fence) -> 
 
 /// Creates a read-only client for the CLI. It finds the cluster as kubectl does: from the given file and
 /// context, then from the default kubeconfig, then from the in-cluster configuration.
-#[allow(clippy::unused_async, reason = "a client can only be created inside a runtime")]
 pub async fn of_person(
     kubeconfig: Option<&Path>,
     context: Option<&str>,
     process: &str,
+) -> Result<Client, StartError> {
+    of_person_fenced(kubeconfig, context, process, &Fence::closed()).await
+}
+
+/// Like [`of_person`], but the client may write while `fence` is open.
+#[allow(clippy::unused_async, reason = "a client can only be created inside a runtime")]
+pub(crate) async fn of_person_fenced(
+    kubeconfig: Option<&Path>,
+    context: Option<&str>,
+    process: &str,
+    fence: &Fence,
 ) -> Result<Client, StartError> {
     let is_in_cluster = kubeconfig.is_none() && context.is_none() && is_in_pod() && !has_default_kubeconfig();
     let mut config = if is_in_cluster { of_pod()? } else { kubeconfig::load(kubeconfig, context)? };
     // `--request-timeout` is the only limit.
     config.connect_timeout = None;
     config.write_timeout = None;
-    client(config, process, &Fence::closed())
+    client(config, process, fence)
 }
 
 /// Logs a warning with the address and the usual cause if the API server is unreachable. Does nothing outside a Pod.

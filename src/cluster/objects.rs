@@ -148,7 +148,20 @@ pub async fn replace_status(
 /// Applies `fields` to the object `name` as a JSON merge patch. A UID and resourceVersion in `fields` are
 /// preconditions.
 pub async fn merge(client: &Client, path: &str, name: &str, fields: &Value) -> Result<Value, RequestError> {
-    request(client, Method::PATCH, &with_query(&object_path(path, name)?, false), MERGE, Some(fields)).await
+    merge_as(client, names::CONTROLLER, path, name, fields, false).await
+}
+
+/// Like [`merge`], for any field manager.
+pub(crate) async fn merge_as(
+    client: &Client,
+    manager: &str,
+    path: &str,
+    name: &str,
+    fields: &Value,
+    dry_run: bool,
+) -> Result<Value, RequestError> {
+    let target = with_manager(&object_path(path, name)?, manager, dry_run);
+    request(client, Method::PATCH, &target, MERGE, Some(fields)).await
 }
 
 /// Deletes the object `name` in the collection at `path`, but only if its UID and resourceVersion still match.
@@ -188,8 +201,12 @@ fn object_path(path: &str, name: &str) -> Result<String, RequestError> {
 
 /// Appends the `fieldManager` and `dryRun` query parameters to the URL path `target`.
 pub(super) fn with_query(target: &str, dry_run: bool) -> String {
+    with_manager(target, names::CONTROLLER, dry_run)
+}
+
+fn with_manager(target: &str, manager: &str, dry_run: bool) -> String {
     let dry_run = if dry_run { "&dryRun=All" } else { "" };
-    format!("{target}?fieldManager={}{dry_run}", names::CONTROLLER)
+    format!("{target}?fieldManager={manager}{dry_run}")
 }
 
 #[cfg(test)]

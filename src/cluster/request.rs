@@ -196,13 +196,14 @@ pub(super) async fn exchange(
         Box::pin(policy.read(target, |target| send_once(client, Method::GET, target, media_types, None)))
             .await?
     } else {
+        let limit = Policy::current().map_or(TIME_LIMIT, |policy| policy.timeout);
         // The timer starts when this is first polled, and so after the wait for a permit.
         let reply = Box::pin(async {
-            tokio::time::timeout(TIME_LIMIT, send_once(client, method, target, media_types, body)).await
+            tokio::time::timeout(limit, send_once(client, method, target, media_types, body)).await
         });
         #[cfg(feature = "controller")]
         let reply = super::limit::when_permitted(reply);
-        reply.await.map_err(|_| RequestError::timeout(TIME_LIMIT))??
+        reply.await.map_err(|_| RequestError::timeout(limit))??
     };
     Ok((reply.code, reply.body))
 }

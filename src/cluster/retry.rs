@@ -27,7 +27,7 @@ tokio::task_local! {
 /// A timeout for each request, within which the request is repeated as the server asks.
 #[derive(Clone, Debug)]
 pub struct Policy {
-    timeout: Duration,
+    pub(super) timeout: Duration,
     /// When the server was last found to answer nothing at all.
     unresponsive_at: Arc<Mutex<Option<Instant>>>,
 }

@@ -110,7 +110,8 @@ fn good_objects_pass_and_every_refused_sample_is_refused() {
 fn cluster_and_check_refuse_the_same_grants() {
     let covenant = &Installation::new();
     let grant = |reference: Value| json!({"tenantRef": reference, "access": "ReadOnly"});
-    let many = |count: usize| (0..count).map(|number| grant(json!({"name": format!("guest{number}")}))).collect();
+    let many =
+        |count: usize| (0..count).map(|number| grant(json!({"name": format!("guest{number}")}))).collect();
     let references = [
         json!({"name": "orders"}),
         json!({"namespace": "other", "name": "orders"}),
@@ -124,7 +125,11 @@ fn cluster_and_check_refuse_the_same_grants() {
         (many(33), &[": Too many: 33"]),
         (
             json!([{"tenantRef": {"name": "web"}, "access": "readonly"}, {"tenantRef": {}}]),
-            &["[0].access: Unsupported value", "[1].tenantRef.name: Required value", "[1].access: Required value"],
+            &[
+                "[0].access: Unsupported value",
+                "[1].tenantRef.name: Required value",
+                "[1].access: Required value",
+            ],
         ),
         (
             json!(references.map(grant)),
@@ -143,8 +148,11 @@ fn cluster_and_check_refuse_the_same_grants() {
             "spec": {"provision": {"instanceRef": {"name": "main"}}, "grants": grants}})
         .to_string();
         let created = covenant.kubectl_with_input(&["create", "--dry-run=server", "-f-"], &tenant);
-        let checked = program::run(Command::new(COVENANT).args(["check", "-"]).env_remove("GITHUB_ACTIONS"), &tenant);
-        for (is_accepted, printed) in [(created.is_success(), created.stderr), (checked.code == 0, checked.out)] {
+        let checked =
+            program::run(Command::new(COVENANT).args(["check", "-"]).env_remove("GITHUB_ACTIONS"), &tenant);
+        for (is_accepted, printed) in
+            [(created.is_success(), created.stderr), (checked.code == 0, checked.out)]
+        {
             assert_eq!(is_accepted, errors.is_empty(), "{printed}");
             assert_eq!(printed.matches("spec.grants").count(), errors.len(), "{printed}");
             assert!(errors.iter().all(|error| printed.contains(&format!("spec.grants{error}"))), "{printed}");

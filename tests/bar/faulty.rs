@@ -70,7 +70,11 @@ pub(crate) fn all() -> Vec<Faulty> {
         object: object(kind, "default", "delivery", &spec),
     };
     let spec = claims::tenant(json!({"grants": [{"tenantRef": {"name": "grants"}, "access": "ReadOnly"}]}));
-    let grants = Faulty { what: format!("{kind} a grant to itself"), kind, object: object(kind, "default", "grants", &spec) };
+    let grants = Faulty {
+        what: format!("{kind} a grant to itself"),
+        kind,
+        object: object(kind, "default", "grants", &spec),
+    };
     let is_usable = |faulty: &Faulty| {
         faulty.findings().has_errors()
             && faulty.object.to_string().len() <= LONGEST

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use clap::CommandFactory as _;
 use regex::Regex;
 
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
@@ -101,15 +102,16 @@ fn code(page: &Path) -> Vec<String> {
 
 #[test]
 fn every_command_and_flag_exists() {
-    let names = ["scan", "check", "status", "explain", "crds", "completions", "man", "demo"];
-    let commands = BTreeMap::from(names.map(|name| (name, flags(COVENANT, &[name]))));
+    let tool = covenant::cli::args::Arguments::command();
+    let names = tool.get_subcommands().map(clap::Command::get_name);
+    let commands: BTreeMap<_, _> = names.map(|name| (name, flags(COVENANT, &[name]))).collect();
     let mut known: BTreeSet<String> = commands.values().flatten().cloned().collect();
     for program in [env!("CARGO_BIN_EXE_covenant-webhook"), env!("CARGO_BIN_EXE_covenant-controller")] {
         known.extend(flags(program, &[]));
     }
     // Also accept these flags. They are not Covenant's, but the documentation mentions them for kubectl and Cargo.
     known.extend(["--force-conflicts", "--locked", "--profile"].map(str::to_owned));
-    let call = Regex::new(r"(?:^|[ (|])covenant ([a-z]+)((?: [^ |#;)]+)*)").unwrap();
+    let call = Regex::new(r"(?:^|[ (|])covenant ([a-z][a-z-]*)((?: [^ |#;)]+)*)").unwrap();
     let flag = Regex::new("^--?[A-Za-z][A-Za-z-]*").unwrap();
     let mut wrong = Vec::new();
     let mut count = 0;

@@ -281,6 +281,16 @@ pub struct PostgreSQLDatabaseStatus {
     pub conditions: Vec<Condition>,
 }
 
+impl PostgreSQLDatabaseStatus {
+    /// Whether Covenant saw the first Tenant being deleted before provisioning began.
+    pub(crate) fn was_released_unprovisioned(&self) -> bool {
+        self.attempt.is_none()
+            && self.identity.is_none()
+            && self.last_release.is_none()
+            && self.release.as_ref().is_some_and(|release| release.completed.is_some())
+    }
+}
+
 /// Records that provisioning has started.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]

@@ -160,6 +160,9 @@ pub struct PostgreSQLTenantStatus {
     /// The PostgreSQLDatabase that the Tenant is bound to. Covenant sets it after that Database refers to the Tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub database_ref: Option<DatabaseIdentity>,
+    /// True if the database was imported, so that Covenant never changes its password.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub imported: bool,
     /// Name of the delivered Secret in the Tenant's namespace.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 253))]

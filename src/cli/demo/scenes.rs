@@ -95,15 +95,8 @@ const SCENES: &[Scene] = &[
         "kubectl patch sctr/checkout-database --type=merge --patch='{\"spec\":{\"rotation\":{\"restartOnChange\":true}}}'",
         &["patched"],
     ),
-    shows(
-        "kubectl annotate postgresqldatabases --all database.ayatori.ddupan.top/rotate=monday",
-        &["annotated"],
-    )
-    .under("The administrator asks for a new password"),
-    shows(
-        "kubectl wait --for=jsonpath='{.status.rotation}'=monday postgresqldatabases --all --timeout=30s",
-        &["met"],
-    ),
+    shows("covenant revoke pgt/checkout --yes", &["main-checkout-postgresql"])
+        .under("The password has leaked, and the team revokes it"),
     shows("kubectl wait --for=jsonpath='{.status.replicas}'=2 deployment/checkout --timeout=60s", &["met"])
         .under("The Pod has the old password, so Covenant restarts the application. On a node, the new Pod would take over"),
     shows("covenant status sctr/checkout-database", &["is Ready", "PodsCurrent is False (RestartRunning)"]),

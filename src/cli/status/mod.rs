@@ -20,17 +20,17 @@ use std::time::Duration;
 use events::Events;
 use report::Report;
 use serde::Serialize;
-use subject::{Subject, place, unreadable};
+use subject::Subject;
 
 use super::exit::{Code, Failure};
 use super::flags::ClusterFlags;
 use super::kinds::kind;
 use super::layout::Style;
+use super::read_errors::{not_found, place, unreadable};
 use super::report::API_VERSION;
 use super::server::Server;
 use super::stdout::{print, print_json};
 use crate::api::Kind;
-use crate::format::shell;
 use crate::process::clock::now;
 use crate::process::flags::duration_between;
 
@@ -203,18 +203,7 @@ fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Res
     };
     let found =
         server.get(kind, in_kind, name).map_err(|failure| unreadable(kind, "get", namespace, failure))?;
-    let Some(object) = found else {
-        let title = in_kind.map_or_else(|| name.clone(), |namespace| format!("{namespace}/{name}"));
-        let remedy = match in_kind {
-            Some(namespace) => format!(
-                "kubectl get {} --namespace {} lists the existing ones, and -A those of all namespaces",
-                kind.resource(),
-                shell::quote(namespace)
-            ),
-            None => format!("kubectl get {} lists the existing ones", kind.resource()),
-        };
-        return Err(Failure::new(format!("there is no {kind} {title}"), remedy));
-    };
+    let object = found.ok_or_else(|| not_found(kind, in_kind, name))?;
     Ok(vec![Subject { is_named: true, ..Subject::new(kind, object) }])
 }
 

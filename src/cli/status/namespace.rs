@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::subject::{Subject, unreadable};
+use super::subject::Subject;
 use crate::api::Kind;
 use crate::cli::exit::{Failure, tell};
 use crate::cli::json::text_at;
+use crate::cli::read_errors::unreadable;
 use crate::cli::server::Server;
 use crate::rules::facts::ReadFailure;
 

@@ -9,6 +9,7 @@
 mod accidents;
 pub mod advice;
 mod backup;
+mod commands;
 pub mod crashes;
 mod drops;
 mod foreign_tables;

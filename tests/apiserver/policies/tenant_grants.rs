@@ -18,7 +18,8 @@ fn only_a_reader_of_the_secret_may_give_more_access() {
     let secret = json!([{"apiGroups": [""], "resources": ["secrets"], "verbs": ["get"],
         "resourceNames": ["main-orders-postgresql"]}]);
     let editor = User::new("grants-editor").with_cluster_role("covenant-tenant-editor");
-    let owner = User::new("grants-owner").with_cluster_role("covenant-tenant-editor").with_rules(NAMESPACE, &secret);
+    let owner =
+        User::new("grants-owner").with_cluster_role("covenant-tenant-editor").with_rules(NAMESPACE, &secret);
     let reader = grant(Some("analytics"), "reports", "ReadOnly");
     let writer = grant(None, "web", "ReadWrite");
     let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
@@ -33,7 +34,10 @@ fn only_a_reader_of_the_secret_may_give_more_access() {
 
     let may = |user: &User, spec: &Value| {
         let patch = format!("--patch={}", json!({"spec": spec}));
-        let answer = user.kubectl(&["patch", "pgt/orders", "-n", NAMESPACE, "--type=merge", "--dry-run=server", &patch], "");
+        let answer = user.kubectl(
+            &["patch", "pgt/orders", "-n", NAMESPACE, "--type=merge", "--dry-run=server", &patch],
+            "",
+        );
         assert!(answer.is_success() || answer.stderr.contains(REFUSAL), "{spec}: {}", answer.stderr);
         answer.is_success()
     };
@@ -53,7 +57,9 @@ fn only_a_reader_of_the_secret_may_give_more_access() {
     ] {
         assert!(!may(&editor, &wider) && may(&owner, &wider), "{wider}");
     }
-    for other_secret in [json!({"secretName": "other"}), json!({"provision": null, "databaseRef": {"name": "legacy"}})] {
+    for other_secret in
+        [json!({"secretName": "other"}), json!({"provision": null, "databaseRef": {"name": "legacy"}})]
+    {
         assert!(!may(&owner, &other_secret), "{other_secret}");
     }
     editor.kubectl(&["delete", "-f-"], &tenant).success();

@@ -28,6 +28,7 @@ fn annotations_and_labels() {
         page.block(&format!("## {heading}"));
         page.table(["Name", "Meaning"], named.map(|[doc, _, value]| [code(value), plain(doc)]));
     }
+    page.block(include_str!("requests.md"));
     page.assert_current("annotations.md");
 }
 

@@ -14,10 +14,7 @@ impl Database {
     /// A status without signs of provisioning is not proof, because a restore from backup may have erased them. So
     /// `status.release.completed` must also be set. The controller sets that field only if it saw the Tenant being deleted.
     pub(super) fn was_never_provisioned(&self) -> bool {
-        self.is_dynamic()
-            && !self.has_provisioning_record()
-            && self.status.last_release.is_none()
-            && self.status.release.as_ref().is_some_and(|release| release.completed.is_some())
+        self.is_dynamic() && self.status.was_released_unprovisioned()
     }
 }
 

@@ -189,6 +189,7 @@ pub(super) fn bound_fields(planner: &Planner<'_>, database: &Database) -> Postgr
         database: Some(database.database.clone()),
         login_role: Some(database.login_role.clone()),
         database_ref: Some(record),
+        imported: database.is_import(),
         ..planner.tenant.status.clone()
     }
 }

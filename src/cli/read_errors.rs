@@ -1,0 +1,51 @@
+//! The errors for Covenant's objects that a command cannot read from the cluster.
+
+use super::exit::Failure;
+use super::server::failed_read;
+use crate::api::Kind;
+use crate::format::shell;
+use crate::rules::facts::ReadFailure;
+
+/// A message suffix such as ` in namespace shop`.
+pub(super) fn place(is_namespaced: bool, namespace: Option<&str>) -> String {
+    match namespace {
+        _ if !is_namespaced => String::new(),
+        Some(namespace) => format!(" in namespace {namespace}"),
+        None => " in any namespace".to_owned(),
+    }
+}
+
+/// Converts a failed get or list request to an error message with a remedy.
+pub(super) fn unreadable(kind: Kind, verb: &str, namespace: Option<&str>, failure: ReadFailure) -> Failure {
+    let place = place(kind.namespaced(), namespace);
+    let role = match kind {
+        Kind::SecretContract => "covenant-contract-viewer",
+        Kind::PostgreSQLTenant => "covenant-tenant-viewer",
+        Kind::PostgreSQLInstance | Kind::PostgreSQLDatabase => "covenant-resource-admin",
+    };
+    match failure {
+        ReadFailure::Status(401 | 403) => Failure::new(
+            format!("you may not {verb} {}{place}", kind.resource()),
+            format!("an administrator can bind the ClusterRole {role} to you"),
+        ),
+        ReadFailure::Status(404) => Failure::new(
+            format!("the cluster does not know the kinds of {}", kind.group()),
+            "Covenant is not installed there: choose another cluster with --context, or install it",
+        ),
+        other => failed_read(&format!("{} cannot be read{place}", kind.resource()), other),
+    }
+}
+
+/// The error for a named object that does not exist.
+pub(super) fn not_found(kind: Kind, namespace: Option<&str>, name: &str) -> Failure {
+    let title = namespace.map_or_else(|| name.to_owned(), |namespace| format!("{namespace}/{name}"));
+    let remedy = match namespace {
+        Some(namespace) => format!(
+            "kubectl get {} --namespace {} lists the existing ones, and -A those of all namespaces",
+            kind.resource(),
+            shell::quote(namespace)
+        ),
+        None => format!("kubectl get {} lists the existing ones", kind.resource()),
+    };
+    Failure::new(format!("there is no {kind} {title}"), remedy)
+}

@@ -1,0 +1,98 @@
+//! Reads the objects of a request from the API server, and writes the request.
+
+use std::collections::BTreeMap;
+
+use kube::Client;
+use serde_json::Value;
+
+use super::plan::objects::{Objects, Peer, Target};
+use crate::api::Kind;
+use crate::cli::exit::Failure;
+use crate::cli::json::text_at;
+use crate::cli::read_errors::{not_found, unreadable};
+use crate::cli::server::Server;
+use crate::cluster::objects;
+use crate::cluster::request::RequestError;
+use crate::rules::facts::ReadFailure;
+
+/// Requests have their own field manager, because Flux removes annotations that were set with kubectl's.
+const FIELD_MANAGER: &str = "covenant-request";
+
+/// Reads `target`, and then its Database or Tenant. Returns `None` if `target` does not exist.
+pub(super) async fn read(client: &Client, target: &Target) -> Result<Option<Objects>, ReadFailure> {
+    let Some(object) = get(client, target).await? else { return Ok(None) };
+    let mut objects = Objects::new(target.kind, object);
+    if let Some(peer) = objects.peer_target() {
+        objects.peer = match get(client, &peer).await {
+            Err(ReadFailure::Status(403)) => Peer::Forbidden,
+            read => read?.map_or(Peer::Absent, Peer::Found),
+        };
+    }
+    Ok(Some(objects))
+}
+
+async fn get(client: &Client, target: &Target) -> Result<Option<Value>, ReadFailure> {
+    match objects::get(client, &collection(target), &target.name).await {
+        Err(error) if error.code() == Some(404) && error.object.is_some() => Ok(None),
+        read => read.map(Some).map_err(|error| error.failure),
+    }
+}
+
+fn collection(target: &Target) -> String {
+    objects::collection(target.kind, target.namespace.as_deref())
+}
+
+/// Like [`read`], for an object that the user has named.
+pub(super) fn existing(server: &Server, target: &Target) -> Result<Objects, Failure> {
+    let namespace = target.namespace.as_deref();
+    server
+        .wait(read(server.client(), target))
+        .map_err(|failure| unreadable(target.kind, "get", namespace, failure))?
+        .ok_or_else(|| not_found(target.kind, namespace, &target.name))
+}
+
+/// Lists all Databases, each with its Tenant.
+pub(super) fn all_databases(server: &Server) -> Result<Vec<Objects>, Failure> {
+    let list = |kind| server.list(kind, None).map_err(|failure| unreadable(kind, "list", None, failure));
+    let databases = list(Kind::PostgreSQLDatabase)?;
+    let tenants: BTreeMap<Target, Value> = list(Kind::PostgreSQLTenant)?
+        .into_iter()
+        .map(|tenant| (Target::of(Kind::PostgreSQLTenant, &tenant), tenant))
+        .collect();
+    let with_tenant = |database| {
+        let objects = Objects::new(Kind::PostgreSQLDatabase, database);
+        let tenant = objects.peer_target().and_then(|target| tenants.get(&target).cloned());
+        Objects { peer: tenant.map_or(Peer::Absent, Peer::Found), ..objects }
+    };
+    Ok(databases.into_iter().map(with_tenant).collect())
+}
+
+/// Applies a merge patch, and returns the stored object. Unless it is a dry run, it fails with a conflict if the object has
+/// changed since it was read.
+pub(super) async fn patch(
+    client: &Client,
+    Objects { target, object, .. }: &Objects,
+    mut patch: Value,
+    dry_run: bool,
+) -> Result<Value, RequestError> {
+    if !dry_run
+        && let Value::Object(fields) = &mut patch
+        && let Value::Object(metadata) = fields.entry("metadata").or_insert_with(|| serde_json::json!({}))
+    {
+        metadata.insert("resourceVersion".to_owned(), text_at(object, "/metadata/resourceVersion").into());
+    }
+    objects::merge_as(client, FIELD_MANAGER, &collection(target), &target.name, &patch, dry_run).await
+}
+
+/// The error for a patch that the API server did not accept.
+pub(super) fn rejection(target: &Target, error: &RequestError) -> Failure {
+    let what = format!("{target} was not changed: {error}");
+    let role = if target.kind.namespaced() { "covenant-tenant-editor" } else { "covenant-resource-admin" };
+    match error.code() {
+        Some(403) => {
+            Failure::new(what, format!("the ClusterRole {role} has the permissions for this command"))
+        }
+        Some(400 | 422) => Failure::stopped(what),
+        _ => Failure::unusable(what),
+    }
+}

@@ -1,0 +1,108 @@
+//! The flags of `covenant rotate`, `revoke`, `reopen` and `hand-back`.
+
+use std::time::Duration;
+
+use crate::api::Kind;
+use crate::cli::exit::Failure;
+use crate::cli::flags::{ClusterFlags, namespace};
+use crate::cli::kinds::kind;
+use crate::process::flags::duration_between;
+
+/// Flags of `covenant rotate` and `covenant revoke`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct PasswordFlags {
+    /// The Tenant or Database, as pgt/NAME or pgdb/NAME.
+    #[arg(value_name = "KIND/NAME", required = true)]
+    pub(super) target: Vec<String>,
+
+    /// Namespace of the Tenant. Defaults to the namespace of the kubeconfig context.
+    #[arg(short, long, value_name = "NAME", value_parser = namespace)]
+    pub(super) namespace: Option<String>,
+
+    #[command(flatten)]
+    pub(super) common: CommonFlags,
+}
+
+/// Flags of `covenant reopen`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct ReopenFlags {
+    /// The Released Database.
+    #[arg(value_name = "pgdb/NAME", required = true)]
+    pub(super) target: Vec<String>,
+
+    #[command(flatten)]
+    pub(super) common: CommonFlags,
+}
+
+/// Flags of `covenant hand-back`.
+#[derive(Clone, Debug, clap::Args)]
+pub struct HandBackFlags {
+    /// The Released Database.
+    #[arg(value_name = "pgdb/NAME", required_unless_present = "all")]
+    pub(super) target: Vec<String>,
+
+    /// Hand back every Database of the cluster that a recreated Tenant waits for.
+    #[arg(long, conflicts_with = "target")]
+    pub(super) all: bool,
+
+    #[command(flatten)]
+    pub(super) common: CommonFlags,
+}
+
+#[derive(Clone, Debug, clap::Args)]
+pub(super) struct CommonFlags {
+    /// Do not ask for confirmation.
+    #[arg(short, long)]
+    pub(super) yes: bool,
+
+    /// Say what would happen, and check that the cluster would accept the request. Changes nothing.
+    #[arg(long)]
+    pub(super) dry_run: bool,
+
+    /// How long to wait until the request is complete. It is not cancelled after that time.
+    #[arg(long, value_name = "DURATION", default_value = "2m", value_parser = duration_between("0s", "24h"))]
+    pub(super) timeout: Duration,
+
+    #[command(flatten)]
+    pub(super) cluster: ClusterFlags,
+}
+
+/// Parses `KIND/NAME` or `KIND NAME`. If there is only one possible kind, the name is enough.
+pub(super) fn target<'a>(words: &'a [String], kinds: &[Kind]) -> Result<(Kind, &'a str), Failure> {
+    let parts: Vec<&str> = words.iter().flat_map(|word| word.split('/')).collect();
+    let parsed = match (parts.as_slice(), kinds) {
+        ([kind_name, name], _) => kind(kind_name).ok().zip(Some(*name)),
+        ([name], [only]) => Some((*only, *name)),
+        _ => None,
+    };
+    parsed.filter(|(kind, name)| kinds.contains(kind) && !name.is_empty()).ok_or_else(|| {
+        let remedy = if kinds.contains(&Kind::PostgreSQLTenant) {
+            "name one Tenant as pgt/NAME, or one Database as pgdb/NAME"
+        } else {
+            "name one Database as pgdb/NAME; kubectl get pgdb lists them with their Tenants"
+        };
+        Failure::new(format!("this command cannot take {:?}", words.join(" ")), remedy)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_target_is_one_object_of_a_possible_kind() {
+        let (tenant, database) = (Kind::PostgreSQLTenant, Kind::PostgreSQLDatabase);
+        for (line, kinds, expected) in [
+            ("pgt/a", &[tenant, database][..], Some(tenant)),
+            ("database a", &[tenant, database], Some(database)),
+            ("a", &[database], Some(database)),
+            ("a", &[tenant, database], None),
+            ("pgt/a", &[database], None),
+            ("pgdb/", &[database], None),
+            ("pgdb/a pgdb/b", &[database], None),
+        ] {
+            let words: Vec<_> = line.split(' ').map(str::to_owned).collect();
+            assert_eq!(target(&words, kinds).ok(), expected.zip(Some("a")), "{line}");
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! `covenant rotate`, `revoke`, `reopen` and `hand-back`, the only commands that write to the cluster.
+//!
+//! Each makes a *request*: one patch of a Tenant or Database, which the controller then carries out. `plan` decides, without
+//! I/O, whether a request can apply and whether it is complete. `wait` writes it and polls, through `api`.
+
+mod api;
+mod flags;
+mod plan;
+mod wait;
+
+use std::io::{self, IsTerminal as _, Write as _};
+
+use self::flags::{CommonFlags, target};
+pub use self::flags::{HandBackFlags, PasswordFlags, ReopenFlags};
+use self::plan::hand_back::{self, HandBack, Selection};
+use self::plan::objects::{Objects, Target};
+use self::plan::password::NewPassword;
+use self::plan::reopen::Reopen;
+use self::plan::request::Plan;
+use self::wait::{Task, say};
+use super::exit::{Code, Failure, tell};
+use super::server::Server;
+use crate::api::Kind;
+use crate::api::postgresql_tenant::requests::Request;
+use crate::process::clock::now;
+
+/// Runs `covenant rotate` or `covenant revoke`.
+pub(super) fn new_password(request: Request, flags: &PasswordFlags) -> Result<Code, Failure> {
+    let (kind, name) = target(&flags.target, &[Kind::PostgreSQLTenant, Kind::PostgreSQLDatabase])?;
+    let server = Server::connect_for_writing(&flags.common.cluster)?;
+    let target = Target::new(kind, flags.namespace.as_deref().unwrap_or_else(|| server.namespace()), name);
+    // The time has fractions of a second, so no earlier request has the same value.
+    run_one(&server, &target, &flags.common, |objects| NewPassword::plan(request, now().to_string(), objects))
+}
+
+/// Runs `covenant reopen`.
+pub(super) fn reopen(flags: &ReopenFlags) -> Result<Code, Failure> {
+    let target = database(&flags.target)?;
+    run_one(&Server::connect_for_writing(&flags.common.cluster)?, &target, &flags.common, Reopen::plan)
+}
+
+/// Runs `covenant hand-back`.
+pub(super) fn hand_back(flags: &HandBackFlags) -> Result<Code, Failure> {
+    let target = (!flags.all).then(|| database(&flags.target)).transpose()?;
+    let server = Server::connect_for_writing(&flags.common.cluster)?;
+    match target {
+        Some(target) => run_one(&server, &target, &flags.common, HandBack::plan),
+        None => hand_back_all(&server, &flags.common),
+    }
+}
+
+fn database(words: &[String]) -> Result<Target, Failure> {
+    target(words, &[Kind::PostgreSQLDatabase]).map(|(kind, name)| Target::new(kind, "", name))
+}
+
+fn hand_back_all(server: &Server, flags: &CommonFlags) -> Result<Code, Failure> {
+    let (mut tasks, mut has_refusal) = (Vec::new(), false);
+    for objects in api::all_databases(server)? {
+        match hand_back::select(&objects) {
+            Selection::Chosen(plan) => tasks.push(Task::new(plan, objects)),
+            Selection::Refused(why) => {
+                tell(format!("{}: {why}", objects.target));
+                has_refusal = true;
+            }
+            Selection::Skipped(why) => say(&format!("Skipped {}: {why}", objects.target))?,
+            Selection::Unconcerned => {}
+        }
+    }
+    let code = if tasks.is_empty() {
+        say("No Database was handed back.")?;
+        Code::Good
+    } else {
+        run(server, tasks, flags)?
+    };
+    Ok(if has_refusal && code == Code::Good { Code::Found } else { code })
+}
+
+fn run_one<P: Plan>(
+    server: &Server,
+    target: &Target,
+    flags: &CommonFlags,
+    plan: impl FnOnce(&Objects) -> Result<P, String>,
+) -> Result<Code, Failure> {
+    let objects = api::existing(server, target)?;
+    let plan = plan(&objects).map_err(|why| Failure::stopped(format!("{target} was not changed: {why}")))?;
+    run(server, vec![Task::new(plan, objects)], flags)
+}
+
+fn run<P: Plan>(server: &Server, tasks: Vec<Task<P>>, flags: &CommonFlags) -> Result<Code, Failure> {
+    let asks = !flags.yes && tasks.iter().any(|task| task.plan.needs_confirmation());
+    for Task { plan, objects, .. } in &tasks {
+        // Nobody should be asked to confirm a request that the cluster would deny.
+        if flags.dry_run || asks {
+            let dry_run = server.wait(api::patch(server.client(), objects, plan.patch(), true));
+            dry_run.map_err(|error| api::rejection(&objects.target, &error))?;
+        }
+        let effect = format!("{}: {}", objects.target, plan.effect(objects));
+        if flags.dry_run {
+            say(&effect)?;
+        } else if asks {
+            // Like the question, this has to be visible if the output is redirected.
+            tell(effect);
+        }
+    }
+    if flags.dry_run {
+        say("This was a dry run. Nothing was changed.")?;
+        return Ok(Code::Good);
+    }
+    if asks {
+        confirm()?;
+    }
+    server.wait(wait::complete(server.client(), tasks, flags.timeout))
+}
+
+fn confirm() -> Result<(), Failure> {
+    if !io::stdin().is_terminal() {
+        let what = "nothing was changed, because there is no terminal to ask for confirmation";
+        return Err(Failure::new(what, "add --yes to go ahead"));
+    }
+    let _ = write!(io::stderr(), "Continue? [y/N] ");
+    let answer = io::stdin().lines().next().and_then(Result::ok).unwrap_or_default();
+    if matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes") {
+        Ok(())
+    } else {
+        Err(Failure::stopped("nothing was changed"))
+    }
+}

@@ -1,0 +1,162 @@
+//! Plans `covenant hand-back`. The controller has the last word on whether a Tenant gets the Database.
+
+use serde_json::{Value, json};
+
+use super::objects::{
+    Objects, Peer, has_annotation, is_deleting, phase, readiness_note, require_released, tenant_uid, uid,
+    unmet, with_cause,
+};
+use super::request::{Plan, Progress};
+use crate::api::conditions::DatabaseCondition::Ready;
+use crate::api::names::{HAND_BACK_ANNOTATION, TENANT_DATABASE_PREFIX};
+use crate::api::phases::TenantPhase;
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_tenant::effective::EffectiveTenant;
+use crate::cli::json::text_at;
+use crate::status::stored;
+
+/// How often the annotation may vanish. The controller removes a request that it declines, which looks the same as a
+/// GitOps tool removing it.
+const ATTEMPTS: u32 = 3;
+
+/// A request to give a Released Database to the recreated Tenant.
+pub(crate) struct HandBack {
+    tenant_uid: String,
+    is_annotated: bool,
+    removals: u32,
+}
+
+/// What `--all` does with one Database.
+pub(crate) enum Selection {
+    Chosen(HandBack),
+    /// A Tenant waits for it and cannot get it, or it is too early to tell.
+    Refused(String),
+    /// Its Tenant is gone, and no other waits for it.
+    Skipped(String),
+    /// It is in use, or free.
+    Unconcerned,
+}
+
+pub(crate) fn select(objects: &Objects) -> Selection {
+    let database = &objects.object;
+    match (HandBack::plan(objects), objects.found_peer()) {
+        (Ok(plan), _) => Selection::Chosen(plan),
+        _ if tenant_uid(database).is_empty() || is_deleting(database) => Selection::Unconcerned,
+        (_, Some(tenant)) if uid(tenant) == tenant_uid(database) => Selection::Unconcerned,
+        (Err(why), Some(tenant)) if !has_secret(tenant) || asks_for(tenant, database) => {
+            Selection::Refused(why)
+        }
+        (Err(why), _) if require_released(database).is_err() => Selection::Refused(why),
+        (Err(why), _) => Selection::Skipped(why),
+    }
+}
+
+impl HandBack {
+    /// Plans the request, or says why it cannot apply. A hand-back that has begun is waited for again.
+    pub(crate) fn plan(objects: &Objects) -> Result<Self, String> {
+        let (database, title) = (&objects.object, objects.peer_title());
+        let status: PostgreSQLDatabaseStatus = stored(database);
+        let plan = |tenant| Self { tenant_uid: uid(tenant).to_owned(), is_annotated: false, removals: 0 };
+        if let Some(tenant) = objects.served_tenant().filter(|_| status.hand_back_pending == Some(true)) {
+            return Ok(plan(tenant));
+        }
+        require_released(database)?;
+        if objects.target.name.starts_with(TENANT_DATABASE_PREFIX) && status.was_released_unprovisioned() {
+            return Err("it was never provisioned, so it has no data. Delete it to free its names".to_owned());
+        }
+        let tenant = match &objects.peer {
+            Peer::Found(tenant) if uid(tenant) != tenant_uid(database) && !is_deleting(tenant) => tenant,
+            Peer::Forbidden => {
+                return Err(format!("you may not get {title} to see whether it waits for this Database"));
+            }
+            _ => return Err(format!("no Tenant waits for it. Create {title} again first")),
+        };
+        if !asks_for(tenant, database) {
+            return Err(format!(
+                "{title} asks for another database. Its Instance, database, role, locale and encoding must be those of \
+                 this Database"
+            ));
+        }
+        match text_at(tenant, "/status/databaseRef/name") {
+            name if name.is_empty() || name == objects.target.name => Ok(plan(tenant)),
+            name => Err(format!("{title} is bound to the Database {name}")),
+        }
+    }
+
+    /// The progress while the Database does not name the new Tenant.
+    fn before_binding(&mut self, objects: &Objects) -> Progress {
+        let is_annotated = has_annotation(&objects.object, HAND_BACK_ANNOTATION);
+        self.removals += u32::from(self.is_annotated && !is_annotated);
+        self.is_annotated = is_annotated;
+        if is_annotated {
+            Progress::Pending("the controller to accept the request".to_owned())
+        } else if self.removals < ATTEMPTS {
+            Progress::Missing
+        } else {
+            Progress::Failed(format!(
+                "the request was removed {ATTEMPTS} times without effect. If Covenant declined it, an Event says why: {}",
+                objects.target.command("status")
+            ))
+        }
+    }
+}
+
+impl Plan for HandBack {
+    fn effect(&self, objects: &Objects) -> String {
+        let name = text_at(&objects.object, "/spec/database");
+        format!(
+            "this gives the database {name:?}, with its data and password, to the new {}.",
+            objects.peer_title()
+        )
+    }
+
+    fn patch(&self) -> Value {
+        json!({"metadata": {"annotations": {HAND_BACK_ANNOTATION: "now"}}})
+    }
+
+    fn observe(&mut self, objects: &Objects) -> Progress {
+        let database = &objects.object;
+        let Some(tenant) = objects.found_peer().filter(|tenant| uid(tenant) == self.tenant_uid) else {
+            return Progress::Failed(
+                "its new Tenant was deleted, or it was re-opened in the meantime".to_owned(),
+            );
+        };
+        if tenant_uid(database) != self.tenant_uid {
+            return self.before_binding(objects);
+        }
+        if stored::<PostgreSQLDatabaseStatus>(database).hand_back_pending == Some(true) {
+            return Progress::Pending(with_cause(
+                "the controller to verify the database",
+                unmet(database, Ready),
+            ));
+        }
+        if text_at(tenant, "/status/databaseRef/uid") != uid(database) || !has_secret(tenant) {
+            return Progress::Pending(with_cause("the Tenant's Secret", unmet(tenant, Ready)));
+        }
+        let secret = text_at(tenant, "/status/secretName");
+        Progress::Complete {
+            result: format!(
+                "it belongs to {} again. Pods can log in with the Secret {secret}.",
+                objects.peer_title()
+            ),
+            notes: readiness_note(tenant).into_iter().collect(),
+        }
+    }
+}
+
+fn has_secret(tenant: &Value) -> bool {
+    matches!(TenantPhase::from_word(phase(tenant)), Some(TenantPhase::Ready | TenantPhase::Provisioning))
+}
+
+/// Whether the Tenant's spec describes this Database.
+fn asks_for(tenant: &Value, database: &Value) -> bool {
+    let tenant = EffectiveTenant::of_object(tenant);
+    let at = |pointer| database.pointer(pointer).and_then(Value::as_str);
+    let Some(new) = tenant.source.provision() else {
+        return tenant.source.database_ref() == at("/metadata/name");
+    };
+    let names = ["/spec/instanceRef/name", "/spec/database", "/spec/loginRole"].map(at);
+    let locale = [new.locale, new.encoding];
+    names == [new.instance, tenant.database(), tenant.login_role()]
+        && (locale == [None, None] || locale == ["/spec/locale", "/spec/encoding"].map(at))
+}

@@ -1,0 +1,10 @@
+//! Decides whether a request can apply, and whether it is complete. These decisions use only the objects that were read.
+
+pub(super) mod hand_back;
+pub(super) mod objects;
+pub(super) mod password;
+mod proof;
+pub(super) mod reopen;
+pub(super) mod request;
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,223 @@
+//! Plans `covenant rotate` and `covenant revoke`.
+
+use serde_json::{Value, json};
+
+use super::objects::{
+    Objects, Peer, condition, is_deleting, is_import, phase, readiness_note, unmet, with_cause,
+};
+use super::proof::{Proof, Stage, Values};
+use super::request::{Plan, Progress};
+use crate::api::conditions::DatabaseCondition::{
+    PasswordChangePending, Ready, RotationComplete, ServerReachable,
+};
+use crate::api::conditions::TenantReason;
+use crate::api::phases::{DatabasePhase, TenantPhase};
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::postgresql_tenant::requests::Request;
+use crate::api::postgresql_tenant::rotation::Requests;
+use crate::cli::json::text_at;
+use crate::status::stored;
+
+/// The reasons of a Tenant whose Secret may not log in.
+const UNUSABLE_SECRET: [TenantReason; 5] = [
+    TenantReason::CredentialRefused,
+    TenantReason::DatabaseLost,
+    TenantReason::DeliveryFailed,
+    TenantReason::DeliveryPending,
+    TenantReason::SecretNameTaken,
+];
+
+/// A request for a new password.
+pub(crate) struct NewPassword {
+    request: Request,
+    value: String,
+    /// Whether the old login keeps working for a while.
+    has_overlap: bool,
+    proof: Proof,
+    /// The Tenant's resourceVersion from before the request was written.
+    tenant_version: Option<String>,
+}
+
+impl NewPassword {
+    /// Plans a request with a `value` that was never used, or says why it cannot apply.
+    pub(crate) fn plan(request: Request, value: String, objects: &Objects) -> Result<Self, String> {
+        check(request, objects)?;
+        let has_overlap = request == Request::Rotate && objects.is_on_tenant();
+        Ok(Self { request, value, has_overlap, proof: Proof::default(), tenant_version: None })
+    }
+
+    fn values(&self, objects: &Objects) -> Values {
+        let (answered, recorded) = if objects.is_on_tenant() {
+            let status: PostgreSQLTenantStatus = stored(&objects.object);
+            (status.answered(), status.pending_requests)
+        } else {
+            let status: PostgreSQLDatabaseStatus = stored(&objects.object);
+            (status.answered(), status.pending_requests)
+        };
+        let [annotated, recorded, answered] =
+            [Requests::of_object(&objects.object), recorded, answered].map(|requests| match self.request {
+                Request::Rotate => requests.rotate,
+                Request::Revoke => requests.revoke,
+            });
+        Values { annotated, recorded, answered }
+    }
+
+    fn awaited_password(&self, object: &Value) -> String {
+        // The Ready message includes the note about a pending change.
+        let cause = unmet(object, Ready)
+            .or_else(|| condition(object, PasswordChangePending))
+            .or_else(|| unmet(object, ServerReachable))
+            .or_else(|| unmet(object, RotationComplete).filter(|_| self.has_overlap));
+        with_cause("the new password", cause)
+    }
+
+    /// The progress once the password is replaced. The command succeeds only when the Secret works.
+    fn delivery(&self, objects: &Objects) -> Progress {
+        let Some(tenant) = objects.served_tenant() else {
+            if objects.peer == Peer::Forbidden && phase(&objects.object) == DatabasePhase::Bound.as_str() {
+                return Progress::Failed(format!(
+                    "the password is replaced, but you may not get {} to see whether its Secret has the new one",
+                    objects.peer_title()
+                ));
+            }
+            return self.complete(None);
+        };
+        match awaited_secret(tenant, objects.database()) {
+            Some(awaited) => Progress::Settling(awaited),
+            // A GitOps tool has taken the Database back to the value that the Tenant showed all along, which proves nothing.
+            None if tenant_version(objects) == self.tenant_version => Progress::Missing,
+            None => self.complete(Some(tenant)),
+        }
+    }
+
+    fn complete(&self, tenant: Option<&Value>) -> Progress {
+        let result = match self.request {
+            Request::Revoke => "the old password no longer works, and its sessions have ended.",
+            Request::Rotate if self.has_overlap => "the new login works.",
+            Request::Rotate => "the old password no longer works.",
+        };
+        let mut notes = Vec::new();
+        if let Some(tenant) = tenant {
+            notes.push(format!(
+                "The Secret {}/{} has the new password. Restart the Pods that use it, unless a contract with \
+                 restartOnChange does that.",
+                text_at(tenant, "/metadata/namespace"),
+                text_at(tenant, "/status/secretName")
+            ));
+            let previous = text_at(tenant, "/status/login/previousUsername");
+            if self.has_overlap && !previous.is_empty() {
+                notes.push(format!(
+                    "The old login {previous:?} works until the overlap ends. The condition RotationComplete shows what \
+                     that waits for."
+                ));
+            }
+            notes.extend(readiness_note(tenant));
+        }
+        if self.request == Request::Revoke {
+            notes.push(
+                "If you use a connection pooler, disconnect its clients: they stay logged in there."
+                    .to_owned(),
+            );
+        }
+        Progress::Complete { result: result.to_owned(), notes }
+    }
+}
+
+impl Plan for NewPassword {
+    fn effect(&self, objects: &Objects) -> String {
+        let change = match self.request {
+            Request::Rotate if self.has_overlap => {
+                return "this puts a new login into its Secret. The old login keeps working during the overlap.".to_owned();
+            }
+            Request::Rotate if phase(&objects.object) == DatabasePhase::Bound.as_str() => "at once",
+            Request::Rotate | Request::Revoke => "at once, and ends all its sessions",
+        };
+        let pods = match objects.served_tenant() {
+            Some(tenant) => format!("Pods in the namespace {}", text_at(tenant, "/metadata/namespace")),
+            None => "Clients".to_owned(),
+        };
+        format!("this replaces the password {change}. {pods} cannot log in until they have the new one.")
+    }
+
+    fn needs_confirmation(&self) -> bool {
+        !self.has_overlap
+    }
+
+    fn patch(&self) -> Value {
+        json!({"metadata": {"annotations": {self.request.annotation(): self.value}}})
+    }
+
+    fn observe(&mut self, objects: &Objects) -> Progress {
+        let values = self.values(objects);
+        match (self.proof.observe(&self.value, &values), check(self.request, objects)) {
+            (Stage::Answered, _) => self.delivery(objects),
+            (_, Err(why)) => Progress::Failed(format!("the request can no longer apply: {why}")),
+            (Stage::Missing, _) => {
+                self.tenant_version = tenant_version(objects);
+                Progress::Missing
+            }
+            (Stage::Annotated, _) => Progress::Pending("the controller to record the request".to_owned()),
+            (Stage::Recorded, _) => Progress::Pending(self.awaited_password(&objects.object)),
+        }
+    }
+}
+
+/// Fails with the reason if the controller would not carry out `request`.
+fn check(request: Request, objects: &Objects) -> Result<(), String> {
+    let object = &objects.object;
+    if objects.database().map_or_else(|| stored::<PostgreSQLTenantStatus>(object).imported, is_import) {
+        return Err("Covenant never changes the password of an imported database. Change it on the server, and where the \
+                    Database's spec.credentialRef points"
+            .to_owned());
+    }
+    if request == Request::Rotate && is_deleting(object) {
+        return Err(format!(
+            "it is being deleted. To end its password: {}",
+            objects.target.command("revoke")
+        ));
+    }
+    if !objects.is_on_tenant() {
+        return Ok(());
+    }
+    let Some(database) = objects.peer_target().filter(|_| phase(object) != TenantPhase::Lost.as_str()) else {
+        return Err(format!(
+            "it is not bound to a Database. To see why: {}",
+            objects.target.command("status")
+        ));
+    };
+    if request == Request::Rotate && object.pointer("/spec/rotation").is_none() {
+        return Err(format!(
+            "it has no spec.rotation. To rotate without failed logins, add \"rotation: {{}}\" to its spec first. To replace \
+             the password at once and end its sessions: {}. An administrator can do so and keep the sessions: {}",
+            objects.target.command("revoke"),
+            database.command("rotate")
+        ));
+    }
+    Ok(())
+}
+
+fn tenant_version(objects: &Objects) -> Option<String> {
+    objects.served_tenant().map(|tenant| text_at(tenant, "/metadata/resourceVersion").to_owned())
+}
+
+/// What keeps the Tenant's Secret from having a password that works and is not about to be replaced.
+fn awaited_secret(tenant: &Value, database: Option<&Value>) -> Option<String> {
+    const ANOTHER: &str = "another request, which replaces the password again";
+    let status: PostgreSQLTenantStatus = stored(tenant);
+    if status.requests(tenant).wants_revocation(&status.answered()) {
+        return Some(with_cause(ANOTHER, condition(tenant, PasswordChangePending)));
+    }
+    let not_ready = unmet(tenant, Ready);
+    let reason = not_ready.as_ref().and_then(|ready| TenantReason::from_word(&ready.reason));
+    let mut is_usable =
+        status.binding.is_some() && reason.is_none_or(|reason| !UNUSABLE_SECRET.contains(&reason));
+    if let Some(database) = database {
+        let of_database: PostgreSQLDatabaseStatus = stored(database);
+        if of_database.requests(database).is_pending(&of_database.answered()) {
+            return Some(with_cause(ANOTHER, condition(database, PasswordChangePending)));
+        }
+        is_usable &= !of_database.answered().is_pending(&status.answered_of_database());
+    }
+    (!is_usable).then(|| with_cause("a working password in the Tenant's Secret", not_ready))
+}

@@ -1,0 +1,114 @@
+//! Proves from an object's versions that a password was replaced after a request was made.
+//!
+//! The status shows only the last completed value, and another person or a GitOps tool can overwrite the annotation at any
+//! time. A request that was made later is as good as ours. An earlier one is not, even if it completes later: its password
+//! may be the one that has leaked.
+
+use std::collections::BTreeSet;
+
+/// The values of `rotate` or `revoke` in one version of an object.
+pub(super) struct Values {
+    pub(super) annotated: Option<String>,
+    /// From `status.pendingRequests`.
+    pub(super) recorded: Option<String>,
+    /// The last completed value.
+    pub(super) answered: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Stage {
+    #[default]
+    Missing,
+    Annotated,
+    Recorded,
+    Answered,
+}
+
+#[derive(Default)]
+pub(super) struct Proof {
+    /// The values that were seen before ours.
+    earlier: BTreeSet<String>,
+    /// Those of them that were not complete when ours was written.
+    unfinished: BTreeSet<String>,
+    /// Our value, and the new values that followed it in the annotation. Empty until ours was seen.
+    later: BTreeSet<String>,
+    stage: Stage,
+}
+
+impl Proof {
+    /// Takes in the next version of the object, and returns how far the request with the value `own` is.
+    pub(super) fn observe(&mut self, own: &str, values: &Values) -> Stage {
+        let Values { annotated, recorded, answered } = values;
+        let all = || [annotated, recorded, answered].into_iter().flatten().cloned();
+        let pending = || all().filter(|value| Some(value) != answered.as_ref());
+        if self.later.is_empty() && all().all(|value| value != own) {
+            self.earlier.extend(all());
+            self.unfinished = pending().collect();
+            return Stage::Missing;
+        }
+        self.later.insert(own.to_owned());
+        self.later.extend(annotated.clone().filter(|value| !self.earlier.contains(value)));
+        let is_later =
+            |value: &Option<String>| value.as_ref().is_some_and(|value| self.later.contains(value));
+        // The controller drops a recorded request only for a value that was annotated after it. That value causes a new
+        // password too, unless it was under way already.
+        let is_successor = |value: &String| self.stage == Stage::Recorded && !self.unfinished.contains(value);
+        self.stage = if self.stage == Stage::Answered || is_later(answered) {
+            Stage::Answered
+        } else if is_later(recorded) || pending().any(|value| is_successor(&value)) {
+            Stage::Recorded
+        } else if pending().next().is_none() && answered.as_ref().is_some_and(is_successor) {
+            Stage::Answered
+        } else if is_later(annotated) {
+            Stage::Annotated
+        } else {
+            Stage::Missing
+        };
+        self.stage
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Stage::{Annotated, Answered, Missing, Recorded};
+    use super::*;
+
+    #[test]
+    fn only_our_request_or_a_later_one_counts() {
+        // Each version is "annotated recorded answered".
+        for (versions, expected) in [
+            ("- - -", Missing),
+            ("- - -, own - -", Annotated),
+            ("- - -, own - -, - own -", Recorded),
+            ("- - -, own - -, own - own", Answered),
+            // The reply to the write was lost.
+            ("- - -, - - own", Answered),
+            // Someone else asks too.
+            ("- - -, other - other", Missing),
+            ("- - -, own - -, other - -", Annotated),
+            ("- - -, own - -, other - other", Answered),
+            ("- - -, own own -, - other -", Recorded),
+            ("- - -, own own -, - - other", Answered),
+            ("- - -, own - -, - - other", Missing),
+            ("old old -, own old -, own - old", Annotated),
+            ("old old -, own old -, - - old", Missing),
+            // A GitOps tool puts its value back.
+            ("git - git, own - git, git - git", Missing),
+            ("git - git, own - git, git own git", Recorded),
+            ("git - git, own own git, git - git", Answered),
+            ("git - git, own - git, git git own, git - git", Answered),
+            ("git git old, own own old, git git old", Missing),
+            ("git git old, own own old, git - git", Missing),
+            // The status is lost.
+            ("- - old, own own old, - - -", Missing),
+        ] {
+            let (mut proof, mut stage) = (Proof::default(), Missing);
+            for version in versions.split(", ") {
+                let value = |index| version.split(' ').nth(index).filter(|it| *it != "-").map(str::to_owned);
+                stage = proof
+                    .observe("own", &Values { annotated: value(0), recorded: value(1), answered: value(2) });
+            }
+            assert_eq!(stage, expected, "{versions}");
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! Tables of objects, and what each plan decides about them.
+
+use serde_json::{Value, json};
+
+use super::hand_back::{self, HandBack, Selection};
+use super::objects::{Objects, Peer};
+use super::password::NewPassword;
+use super::reopen::Reopen;
+use super::request::Plan;
+use crate::api::Kind::{self, PostgreSQLDatabase as Database, PostgreSQLTenant as Tenant};
+use crate::api::postgresql_tenant::requests::Request::{Revoke, Rotate};
+
+const RELEASED: &str = "pgdb.status.phase=Released pgt.metadata.uid=new pgt.status=null";
+
+/// A bound Tenant and Database after `edits`, such as `pgt.status.phase=Lost`. `pgt.@revoke` is an annotation, and
+/// `pgt.ready` the reason of a False Ready.
+fn objects(kind: Kind, edits: &str) -> Objects {
+    let conditions = json!([{"type": "Ready", "status": "True"}]);
+    let mut both = json!({
+        "pgt": {
+            "metadata": {"namespace": "team", "name": "shop", "uid": "t"},
+            "spec": {"provision": {"instanceRef": {"name": "main"}}, "rotation": {}},
+            "status": {"phase": "Ready", "databaseRef": {"name": "tenant-t", "uid": "d"}, "binding": {},
+                "conditions": conditions},
+        },
+        "pgdb": {
+            "metadata": {"name": "tenant-t", "uid": "d"},
+            "spec": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop",
+                "tenantRef": {"namespace": "team", "name": "shop", "uid": "t"}},
+            "status": {"phase": "Bound", "conditions": conditions},
+        },
+    });
+    for (path, text) in edits.split_whitespace().map(|edit| edit.split_once('=').unwrap()) {
+        let (parents, field) = path.rsplit_once('.').unwrap_or(("", path));
+        let parent = parents.split_terminator('.').fold(&mut both, |value, name| &mut value[name]);
+        match (field, serde_json::from_str(text).unwrap_or_else(|_| json!(text))) {
+            (_, Value::Null) => drop(parent.as_object_mut().unwrap().remove(field)),
+            ("ready", _) => {
+                parent["status"]["conditions"] = json!([{"type": "Ready", "status": "False", "reason": text}])
+            }
+            (_, value) if field.starts_with('@') => {
+                parent["metadata"]["annotations"][field.replace('@', "database.ayatori.ddupan.top/")] = value;
+            }
+            (_, value) => parent[field] = value,
+        }
+    }
+    if both["pgt"].is_object() {
+        both["pgt"]["metadata"]["resourceVersion"] = both["pgt"].to_string().into();
+    }
+    let (own, peer) = if kind == Tenant { ("pgt", "pgdb") } else { ("pgdb", "pgt") };
+    let peer = match both[peer].take() {
+        Value::Null => Peer::Absent,
+        Value::String(_) => Peer::Forbidden,
+        found => Peer::Found(found),
+    };
+    Objects { peer, ..Objects::new(kind, both[own].take()) }
+}
+
+/// Shows a plan the `versions`, which are separated by commas, and checks its last decision.
+#[track_caller]
+fn assert_progress(mut plan: impl Plan, kind: Kind, versions: &str, expected: &str) {
+    let all: Vec<_> = versions.split(',').map(|edits| plan.observe(&objects(kind, edits))).collect();
+    assert!(format!("{:?}", all.last().unwrap()).starts_with(expected), "{versions}: {all:?}");
+}
+
+fn verdict<P>(plan: Result<P, String>) -> String {
+    plan.err().unwrap_or_else(|| "applies".to_owned())
+}
+
+#[test]
+fn a_password_request_is_refused_if_it_cannot_apply() {
+    for (request, kind, edits, expected) in [
+        (Rotate, Tenant, "pgdb=forbidden", "applies"),
+        (Rotate, Tenant, "pgt.spec.rotation=null", "covenant revoke pgt/shop --namespace team"),
+        (Revoke, Tenant, "pgt.spec.rotation=null", "applies"),
+        (Revoke, Tenant, "pgdb.spec.source=Import", "imported"),
+        (Revoke, Tenant, "pgdb=forbidden pgt.status.imported=true", "imported"),
+        (Rotate, Database, "pgdb.spec.source=Import", "imported"),
+        (Revoke, Tenant, "pgt.status=null", "not bound"),
+        (Revoke, Tenant, "pgt.status.phase=Lost", "not bound"),
+        (Rotate, Database, "pgdb.metadata.deletionTimestamp=now", "being deleted"),
+        (Revoke, Database, "pgdb.metadata.deletionTimestamp=now", "applies"),
+        (Rotate, Database, RELEASED, "applies"),
+    ] {
+        let verdict = verdict(NewPassword::plan(request, "own".to_owned(), &objects(kind, edits)));
+        assert!(verdict.contains(expected), "{edits}: {verdict}");
+    }
+}
+
+#[test]
+fn a_password_request_is_complete_when_the_secret_works() {
+    for (request, kind, versions, expected) in [
+        (Revoke, Tenant, "pgt.@revoke=own", "Pending"),
+        (Revoke, Tenant, "pgt.status.login.revoked=own pgdb=forbidden", "Complete"),
+        (Revoke, Tenant, "pgt.status.login.revoked=own pgt.@revoke=git", "Settling"),
+        (Revoke, Tenant, "pgt.status.login.revoked=own pgdb.@rotate=other", "Settling"),
+        (Revoke, Tenant, "pgt.status.login.revoked=own pgt.ready=CredentialRefused", "Settling"),
+        (Revoke, Tenant, "pgt.status.login.revoked=own pgt.ready=ExtensionPending", "Complete"),
+        (Rotate, Tenant, "pgt.status.login.request=own pgt.@rotate=git", "Complete"),
+        (Rotate, Tenant, "pgt.@rotate=own pgt.spec.rotation=null", "Failed"),
+        (Rotate, Database, "pgdb.status.rotation=own", "Settling"),
+        (Rotate, Database, "pgdb.status.rotation=own pgt.status.rotation=own", "Complete"),
+        (Revoke, Database, "pgdb.status.revocation=own pgt=forbidden", "Failed"),
+        (Revoke, Database, "pgdb.status.revocation=own pgt.metadata.uid=new", "Complete"),
+        (
+            Revoke,
+            Database,
+            "pgt.status.revocation=git, pgdb.status.revocation=own, pgdb.status.revocation=git pgt.status.revocation=git",
+            "Missing",
+        ),
+    ] {
+        let plan = NewPassword::plan(request, "own".to_owned(), &objects(kind, "")).unwrap();
+        assert_progress(plan, kind, versions, expected);
+    }
+}
+
+#[test]
+fn only_a_released_database_is_handed_on() {
+    for (edits, reopen, hand_back, with_all) in [
+        ("", "applies", "applies", "chosen"),
+        ("pgt=null", "applies", "no Tenant waits", "skipped"),
+        ("pgt.spec.provision.locale=C", "applies", "another database", "refused"),
+        ("pgt.spec.provision.database=b pgt.status.phase=Ready", "applies", "another database", "skipped"),
+        ("pgt.status.databaseRef.name=b", "applies", "bound to the Database b", "refused"),
+        ("pgdb.status.release.completed=true", "applies", "never provisioned", "refused"),
+        ("pgdb.status=null", "Pending, not Released", "Pending, not Released", "refused"),
+        ("pgdb.status.phase=Bound pgt.metadata.uid=t", "is Bound", "is Bound", "unconcerned"),
+        (
+            "pgdb.status.phase=Bound pgt.metadata.uid=t pgdb.status.handBackPending=true",
+            "is Bound",
+            "applies",
+            "chosen",
+        ),
+        ("pgdb.status.phase=Releasing pgt=null", "is Releasing", "is Releasing", "refused"),
+        ("pgdb.@hand-back=now", "being handed back", "applies", "chosen"),
+        ("pgdb.spec.tenantRef=null", "not kept", "not kept", "unconcerned"),
+        ("pgdb.metadata.deletionTimestamp=now", "being deleted", "being deleted", "unconcerned"),
+    ] {
+        let objects = objects(Database, &format!("{RELEASED} {edits}"));
+        assert!(verdict(Reopen::plan(&objects)).contains(reopen), "{edits}");
+        assert!(verdict(HandBack::plan(&objects)).contains(hand_back), "{edits}");
+        let selection = match hand_back::select(&objects) {
+            Selection::Chosen(_) => "chosen",
+            Selection::Refused(_) => "refused",
+            Selection::Skipped(_) => "skipped",
+            Selection::Unconcerned => "unconcerned",
+        };
+        assert_eq!(selection, with_all, "{edits}");
+    }
+}
+
+#[test]
+fn a_reopening_is_complete_when_the_database_is_verified() {
+    let (free, recorded) = ("pgdb.spec.tenantRef=null", "pgdb.status.lastRelease.tenantRef.uid=t");
+    for (versions, expected) in [
+        (free.to_owned(), "Pending"),
+        (format!("{free}, {RELEASED}"), "Missing"),
+        (format!("{free} {recorded} pgdb.ready=ServerUnreachable"), "Pending"),
+        (format!("{free} {recorded} pgdb.metadata.generation=2"), "Pending"),
+        (format!("{free} {recorded}"), "Complete"),
+        (format!("{free}, {recorded} pgdb.spec.tenantRef.uid=new"), "Complete"),
+        (format!("{recorded} pgdb.spec.tenantRef.uid=new"), "Failed"),
+    ] {
+        assert_progress(Reopen::plan(&objects(Database, RELEASED)).unwrap(), Database, &versions, expected);
+    }
+}
+
+#[test]
+fn a_hand_back_is_complete_when_the_new_tenant_has_its_secret() {
+    let removed = format!("{RELEASED} pgdb.@hand-back=now, {RELEASED}");
+    let bound = "pgt.metadata.uid=new pgdb.spec.tenantRef.uid=new";
+    for (versions, expected) in [
+        (format!("{removed}, {removed}"), "Missing"),
+        (format!("{removed}, {removed}, {removed}"), "Failed"),
+        (format!("{RELEASED} pgt.metadata.uid=third"), "Failed"),
+        (format!("{bound} pgdb.status.handBackPending=true"), "Pending"),
+        (format!("{bound} pgt.status.phase=Bound"), "Pending"),
+        (format!("{bound} pgt.status.databaseRef.uid=backup"), "Pending"),
+        (bound.to_owned(), "Complete"),
+    ] {
+        assert_progress(HandBack::plan(&objects(Database, RELEASED)).unwrap(), Database, &versions, expected);
+    }
+}

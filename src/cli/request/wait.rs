@@ -1,0 +1,173 @@
+//! Writes requests, and polls until they are complete, the time is up, or the user interrupts.
+
+use std::time::{Duration, Instant};
+
+use kube::Client;
+
+use super::api;
+use super::plan::objects::{Objects, uid};
+use super::plan::request::{Plan, Progress};
+use crate::cli::exit::{Code, Failure, printable, tell};
+use crate::cli::layout::Style;
+use crate::cli::stdout::print;
+use crate::cluster::request::FailureClass;
+use crate::process::signals;
+
+const PAUSE: Duration = Duration::from_millis(250);
+/// The least time between two writes of a request, so that the command does not race a GitOps tool that keeps undoing it.
+const REWRITE_PAUSE: Duration = Duration::from_secs(2);
+/// How often a write is tried without a pause if the object has changed since it was read.
+const CONFLICT_ATTEMPTS: usize = 5;
+
+/// One request, and what is known about it.
+pub(super) struct Task<P> {
+    pub(super) plan: P,
+    /// The objects as they were when the request was planned.
+    pub(super) objects: Objects,
+    /// `None` while the outcome of a write is unknown.
+    progress: Option<Progress>,
+    written_at: Option<Instant>,
+    announced: String,
+    exit: Option<Code>,
+}
+
+/// Carries all `tasks` through, and returns the worst of their exit codes.
+pub(super) async fn complete<P: Plan>(
+    client: &Client,
+    mut tasks: Vec<Task<P>>,
+    timeout: Duration,
+) -> Result<Code, Failure> {
+    let interrupt = signals::termination().map_err(Failure::unusable)?.stop;
+    let polling = async {
+        // The first round writes the requests, however short the timeout is.
+        let mut pause = poll_all(client, &mut tasks).await;
+        let rounds = async {
+            while tasks.iter().any(|task| task.exit.is_none()) {
+                tokio::time::sleep(pause).await;
+                pause = poll_all(client, &mut tasks).await;
+            }
+        };
+        let _ = tokio::time::timeout(timeout, rounds).await;
+    };
+    let cause = tokio::select! {
+        () = Box::pin(polling) => "timed out",
+        () = interrupt.cancelled() => "interrupted",
+    };
+    for task in tasks.iter().filter(|task| task.exit.is_none()) {
+        tell(format!("{cause}: {}", task.unfinished()));
+    }
+    let codes = tasks.iter().map(|task| task.exit.unwrap_or(Code::Found));
+    Ok(codes.max_by_key(|code| *code as u8).unwrap_or(Code::Good))
+}
+
+/// Polls each unfinished task. Returns the pause before the next round, which grows with the load on the API server.
+async fn poll_all<P: Plan>(client: &Client, tasks: &mut [Task<P>]) -> Duration {
+    let begun = Instant::now();
+    for task in tasks.iter_mut().filter(|task| task.exit.is_none()) {
+        if let Err(failure) = task.poll(client).await.and_then(|()| task.report()) {
+            tell(&failure);
+            task.exit = Some(failure.code());
+        }
+    }
+    begun.elapsed().max(PAUSE)
+}
+
+impl<P: Plan> Task<P> {
+    pub(super) const fn new(plan: P, objects: Objects) -> Self {
+        let progress = Some(Progress::Missing);
+        Self { plan, objects, progress, written_at: None, announced: String::new(), exit: None }
+    }
+
+    /// Reads the objects, and writes the request if it is missing. An error that may pass is left to the next poll.
+    async fn poll(&mut self, client: &Client) -> Result<(), Failure> {
+        for _ in 0..CONFLICT_ATTEMPTS {
+            let Some(objects) = self.read(client).await else { break };
+            self.progress = Some(self.plan.observe(&objects));
+            let is_too_soon = self.written_at.is_some_and(|time| time.elapsed() < REWRITE_PAUSE);
+            if self.progress != Some(Progress::Missing) || is_too_soon {
+                break;
+            }
+            self.progress = None;
+            match api::patch(client, &objects, self.plan.patch(), false).await {
+                Ok(object) => {
+                    if self.written_at.replace(Instant::now()).is_some() {
+                        tell(format!("{}: the request had vanished, and was written again", objects.target));
+                    }
+                    self.progress = Some(self.plan.observe(&Objects { object, ..objects }));
+                    break;
+                }
+                Err(error) => match error.class() {
+                    FailureClass::Conflict | FailureClass::NotFound => {
+                        self.progress = Some(Progress::Missing);
+                    }
+                    FailureClass::Server | FailureClass::Transport => {
+                        self.announce(&format!("the cluster to accept the request: {error}"));
+                        break;
+                    }
+                    _ => return Err(api::rejection(&objects.target, &error)),
+                },
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads the objects again. If that is not possible, the progress says why.
+    async fn read(&mut self, client: &Client) -> Option<Objects> {
+        match api::read(client, &self.objects.target).await {
+            Ok(Some(objects)) if uid(&objects.object) == uid(&self.objects.object) => return Some(objects),
+            Ok(_) => self.progress = Some(Progress::Failed(self.objects.deletion())),
+            Err(failure) => match &mut self.progress {
+                Some(Progress::Pending(awaited) | Progress::Settling(awaited)) => {
+                    *awaited = format!("the API server: {failure}");
+                }
+                _ => self.announce(&format!("the API server: {failure}")),
+            },
+        }
+        None
+    }
+
+    /// Prints the progress if it is new, and ends the task if it is final.
+    fn report(&mut self) -> Result<(), Failure> {
+        match self.progress.clone() {
+            Some(Progress::Pending(awaited) | Progress::Settling(awaited)) => self.announce(&awaited),
+            Some(Progress::Complete { result, notes }) => {
+                say(&format!("{}: {result}", self.objects.target))?;
+                notes.iter().try_for_each(|note| say(note))?;
+                self.exit = Some(Code::Good);
+            }
+            Some(Progress::Failed(why)) => {
+                return Err(Failure::stopped(format!("{}: {why}", self.objects.target)));
+            }
+            Some(Progress::Missing) | None => {}
+        }
+        Ok(())
+    }
+
+    fn announce(&mut self, awaited: &str) {
+        if self.announced != awaited {
+            tell(format!("{} waits for {awaited}", self.objects.target));
+            awaited.clone_into(&mut self.announced);
+        }
+    }
+
+    /// What is true of a request that the command stops waiting for.
+    fn unfinished(&self) -> String {
+        let target = &self.objects.target;
+        let state = match self.progress {
+            Some(Progress::Pending(_)) => "is still pending, and Covenant completes it when it can",
+            Some(Progress::Settling(_)) => "has replaced the password, but a working Secret is still pending",
+            Some(_) => {
+                return format!(
+                    "the request is not on {target}, and may have had no effect. Run the command again"
+                );
+            }
+            None => return format!("the request may not have reached {target}. Run the command again"),
+        };
+        format!("the request on {target} {state}. To follow it: {}", target.command("status"))
+    }
+}
+
+/// Prints one paragraph to standard output.
+pub(super) fn say(text: &str) -> Result<(), Failure> {
+    print(&Style::of_findings().line(&printable(text))).map(drop)
+}

@@ -1,0 +1,6 @@
+//! Tests `covenant rotate`, `revoke`, `reopen` and `hand-back`, run by users who have one of the shipped roles. What a
+//! command promises is checked right after its exit, without waiting.
+
+mod passwords;
+mod released;
+mod user;

@@ -1,0 +1,75 @@
+//! `covenant hand-back` and `covenant reopen`.
+
+use serde_json::json;
+
+use super::user::{GROUP, User};
+use crate::binding::lab::{DATABASE, TENANT};
+use crate::dataplane::team::rotating_database;
+use crate::dataplane::world::{World, majors, new_database};
+
+/// Deletes a Tenant, and returns the name of its Database once that is Released.
+fn release(world: &World, tenant: &str) -> String {
+    let database = world.database_of(tenant);
+    world.lab.delete(TENANT, tenant);
+    world.lab.until_reason(DATABASE, &database, "Released");
+    database
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_administrator_hands_databases_back_and_reopens_them() {
+    let world = World::new("commands-released", *majors().last().unwrap());
+    let admin = User::new(&world, "covenant-resource-admin");
+    let secret = world.tenant("shop", &new_database());
+    world.tenant("blog", &rotating_database());
+    world.ask(TENANT, "blog", "rotate", "1");
+    let twin = world.until_rotated("blog", "1");
+    admin.run(&format!("reopen pgdb/{} --yes", world.database_of("shop")), 1, "Bound, not Released");
+    let [shop, blog] = ["shop", "blog"].map(|tenant| release(&world, tenant));
+    admin.run(&format!("hand-back pgdb/{shop} --yes"), 1, "no Tenant waits");
+    world.lab.create(TENANT, "shop", &new_database());
+
+    world.lab.plane().create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
+        "metadata": {"name": "patcher"}, "rules": [{"apiGroups": [GROUP], "resources": ["*"], "verbs": ["get", "patch"]}]}));
+    let patcher = User::new(&world, "patcher");
+    for command in ["hand-back", "reopen"] {
+        patcher.run(&format!("{command} pgdb/{shop} --yes"), 2, "must be allowed to reopen");
+        admin.run(&format!("{command} pgdb/{shop}"), 2, "--yes");
+        admin.run(&format!("{command} pgdb/{shop} --dry-run"), 0, "Nothing was changed");
+    }
+
+    world.kill();
+    let command = admin.start("hand-back --all --yes").until_it_says("to accept");
+    world.take_back(DATABASE, &shop, "hand-back");
+    let command = command.until_it_says("written again");
+    world.start();
+    command.finish(0, &format!("Skipped PostgreSQLDatabase {blog}"));
+    assert!(world.secret("shop") == secret && world.logs_in(&secret));
+
+    admin.run(&format!("reopen pgdb/{blog} --yes"), 0, "it is Available");
+    assert!(!world.logs_in(&twin));
+    assert_eq!(world.lab.get(DATABASE, &blog)["status"]["phase"], "Available");
+}
+
+#[test]
+#[ignore = "slow"]
+fn handing_on_times_out_while_the_server_is_down() {
+    let world = World::new("commands-down", *majors().last().unwrap());
+    let admin = User::new(&world, "covenant-resource-admin");
+    let [_, leaked] = ["shop", "blog"].map(|tenant| world.tenant(tenant, &new_database()));
+    let [shop, blog] = ["shop", "blog"].map(|tenant| release(&world, tenant));
+    admin.run(&format!("revoke pgdb/{blog} --yes"), 0, "no longer works");
+    assert!(!world.logs_in(&leaked));
+    world.lab.create(TENANT, "shop", &new_database());
+    world.lab.quiet();
+
+    world.server.stop().unwrap();
+    admin.run(&format!("hand-back pgdb/{shop} --yes --timeout 2s"), 1, "still pending");
+    admin.run(&format!("reopen pgdb/{blog} --yes --timeout 2s"), 1, "still pending");
+    world.lab.until_reason(DATABASE, &shop, "ServerUnreachable");
+    let again = admin.start(&format!("hand-back pgdb/{shop} --yes")).until_it_says("to verify");
+    world.server.restart().unwrap();
+    again.finish(0, "main-shop-postgresql");
+    assert!(world.logs_in(&world.secret("shop")));
+    world.lab.until_reason(DATABASE, &blog, "Available");
+}
