@@ -9,10 +9,9 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::duties::GrantAction;
 use crate::controller::database::ownership::Ownership;
-use crate::controller::database::postgres::{Batch, Login, PgErrorKind, Session};
+use crate::controller::database::postgres::{Batch, Login, PgErrorKind, Session, Transactions};
 use crate::controller::database::server::{Membership, drop_name, group_name, marker, prepared_marker};
-
-const OPEN_TRANSACTIONS: &str = "Covenant waits for the transactions that were open in the database when sharing began, because they may create tables.";
+use crate::rules::text::first_of;
 
 impl Worker<'_> {
     pub(super) async fn act_on_grants(
@@ -150,8 +149,9 @@ impl Worker<'_> {
         session.begin_preparation(owner).await?;
         let has_defaults = results.catalog.as_ref().is_some_and(|catalog| catalog.has_default_privileges);
         results.catalog.take_if(|_| !has_defaults);
-        if !self.share_future_objects(session, has_defaults).await? {
-            results.delay = Some(OPEN_TRANSACTIONS.to_owned());
+        let open = self.share_future_objects(session, has_defaults).await?;
+        if !open.is_empty() {
+            results.delay = Some(waits_for(&open));
             return Ok(());
         }
         match session.grant_on_existing_objects(owner).await? {
@@ -167,18 +167,21 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// Sets the default privileges, unless this process has done so. Returns whether the transactions that were open then
-    /// have ended. Waiting for all transactions instead would never end in a busy database.
-    async fn share_future_objects(&self, session: &Session, has_defaults: bool) -> Result<bool, Stop> {
+    /// Sets the default privileges, unless this process has done so. Returns the transactions that have been open
+    /// since. Waiting for all transactions instead would never end in a busy database.
+    async fn share_future_objects(
+        &self,
+        session: &Session,
+        has_defaults: bool,
+    ) -> Result<Transactions, Stop> {
         let awaited = self.backend.preparations.lock().remove(self.uid()).filter(|_| has_defaults);
         if awaited.is_none() {
             session.grant_on_future_objects(&self.database.login_role).await?;
         }
         let mut open = session.writing_transactions().await?;
-        open.retain(|transaction| awaited.as_ref().is_none_or(|awaited| awaited.contains(transaction)));
-        let have_ended = open.is_empty();
-        self.backend.preparations.lock().insert(self.uid().to_owned(), open);
-        Ok(have_ended)
+        open.retain(|id, _| awaited.as_ref().is_none_or(|awaited| awaited.contains_key(id)));
+        self.backend.preparations.lock().insert(self.uid().to_owned(), open.clone());
+        Ok(open)
     }
 
     async fn record_preparation(
@@ -228,4 +231,14 @@ impl Worker<'_> {
         }
         Ok(())
     }
+}
+
+fn waits_for(open: &Transactions) -> String {
+    let names = open.iter().map(|(id, pid)| {
+        pid.map_or_else(|| format!("prepared transaction {id}"), |pid| format!("PID {pid}"))
+    });
+    format!(
+        "Covenant waits for the transactions that were open when sharing began, because they may create tables ({}).",
+        first_of(names, 5)
+    )
 }

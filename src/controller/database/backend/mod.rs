@@ -48,6 +48,7 @@ use super::delivery::{self, Withdrawn};
 use super::duties::{Duties, Scope, TestedLogins};
 use super::grants::GuestList;
 use super::objects::{Database, Instance, Metadata, Tenant};
+use super::postgres::Transactions;
 use super::provision::DropCause;
 use super::server::{Endpoint, ServerInfo};
 use crate::api::conditions::InstanceReason;
@@ -180,7 +181,7 @@ pub struct PostgresBackend {
     /// The logins that may be delivered, by the UID of their Database.
     tested: Mutex<HashMap<String, TestedLogins>>,
     /// The transactions that the preparation for guests waits for, by the UID of the Database.
-    preparations: Mutex<HashMap<String, Vec<String>>>,
+    preparations: Mutex<HashMap<String, Transactions>>,
     /// Set once a check has found the admission policy that limits which Secrets this controller may write.
     guarded: OnceCell<()>,
 }

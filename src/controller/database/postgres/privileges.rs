@@ -3,6 +3,7 @@
 //! The session must be logged in with the owner's credential. In an administrator's session, a function of the owner could
 //! undo `SET ROLE`.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use tokio_postgres::Row;
@@ -18,6 +19,9 @@ use crate::controller::database::server::{Survey, group_name};
 const BATCH_TIME: Duration = Duration::from_secs(1);
 /// The most objects in one batch.
 const BATCH_SIZE: i64 = 5000;
+
+/// Transactions by their ID, each with its process unless it is prepared.
+pub(crate) type Transactions = BTreeMap<String, Option<i32>>;
 
 /// How a batch has ended.
 pub(crate) enum Batch {
@@ -60,9 +64,14 @@ impl Session {
         self.run(SHORT, "cannot set the default privileges", &grants::grant_on_future_objects(owner)).await
     }
 
-    /// The IDs of the unfinished transactions that have written to the database.
-    pub(crate) async fn writing_transactions(&self) -> Result<Vec<String>, PgError> {
-        self.texts("cannot read the transactions", grants::WRITING_TRANSACTIONS, &[]).await
+    /// The unfinished transactions that have written to the database.
+    pub(crate) async fn writing_transactions(&self) -> Result<Transactions, PgError> {
+        let client = self.client.lock().await;
+        let work = async {
+            let rows = client.query_typed(grants::WRITING_TRANSACTIONS, &[]).await?;
+            rows.iter().map(|row| Ok((row.try_get(0)?, row.try_get(1)?))).collect()
+        };
+        self.within(SHORT, "cannot read the transactions", work).await
     }
 
     /// Gives the groups their privileges on a batch of objects, with one transaction for each. An object that is busy, or was

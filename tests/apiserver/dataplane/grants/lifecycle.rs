@@ -123,12 +123,20 @@ fn restores_keep_the_declared_guests_and_end_the_others() {
         let (owner, reader) = owner_and_reader(world);
         world.sql_as(&owner, r#"CREATE TABLE cards (); REVOKE ALL ON cards FROM "orders-readers""#);
         let _session = world.session(&reader, "orders", READ);
+        guest(world, "worker");
+        grant(world, &[READER, ("worker", "ReadWrite")]);
+        until_admitted(world, "worker");
         world.lab.quiet();
-        let (backup, [orders, reports]) =
-            (back_up(world), ["orders", "reports"].map(|name| world.database_of(name)));
+        let (backup, [orders, reports, worker]) =
+            (back_up(world), ["orders", "reports", "worker"].map(|name| world.database_of(name)));
         lose_cluster(world);
         world.start();
         restore(world, &backup);
+        // The owner's Database can do nothing yet, so a guest has to leave by itself.
+        hand_back(world, "worker", &worker);
+        world.lab.until_reason(TENANT, "worker", "Ready");
+        world.lab.until_gone(DATABASE, &world.drop_tenant("worker"));
+        assert_eq!(world.count("worker"), (0, 0));
         hand_back(world, "orders", &orders);
         until_state(world, "reports", "Waiting", "AwaitingHandBack");
         hand_back(world, "reports", &reports);
@@ -154,6 +162,8 @@ fn restores_keep_the_declared_guests_and_end_the_others() {
         until_admitted(world, "reports");
         let _session = world.session(&reader, "orders", READ);
         world.sql("postgres", r#"CREATE TABLE copied (); GRANT SELECT ON copied TO "orders-readers""#);
+        // The drop ends this access too, so it must not wait for it.
+        world.sql("postgres", "GRANT CONNECT ON DATABASE orders TO PUBLIC");
         let uid = uid(&world.lab.get(DATABASE, &orders));
         world.lab.until_gone(DATABASE, &world.drop_tenant("orders"));
         assert_eq!((world.count("orders"), groups(world)), ((0, 0), format!("covenant-drop-{uid}-readers")));

@@ -32,7 +32,7 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
         guest(world, "reports");
         guest(world, "worker");
         grant(world, &[READER, ("worker", "ReadWrite")]);
-        assert!(until_state(world, "reports", "Waiting", "Preparing").contains("transactions"));
+        assert!(until_state(world, "reports", "Waiting", "Preparing").contains("(PID "));
         let _vacuum = world.session(&owner, "orders", "BEGIN; LOCK items IN SHARE UPDATE EXCLUSIVE MODE");
         world.sql("postgres", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'orders' AND backend_xid IS NOT NULL");
         until_entry(world, "reports", "it names the busy table", |entry| {

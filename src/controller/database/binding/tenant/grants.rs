@@ -4,6 +4,7 @@
 //! conditions alone, so no grant can make an owner not Ready.
 
 use super::Planner;
+use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::grants::{GrantReason, GrantState, GrantStatus};
 use crate::api::postgresql_tenant::requests::Request;
@@ -84,7 +85,11 @@ fn as_guest(planner: &Planner<'_>, own: &Database) -> Option<Step> {
         .graph
         .databases_on(&own.instance)
         .any(|host| host.status.guest_roles.contains(&own.login_role));
-    (!is_named && !own.status.has_grants).then(|| with(None).with_event(EventReason::GrantEnded, message))
+    // That Database may have been abandoned, so the Tenant's own last check must agree.
+    let is_out = !own.status.has_grants
+        || tenant.shared_database(own).is_none()
+        || tenant.reason() == Some(TenantReason::DatabaseNotAccessible);
+    (!is_named && is_out).then(|| with(None).with_event(EventReason::GrantEnded, message))
 }
 
 /// The owner's active entry for this Tenant, or why it is not active. `None` if the owner declares no grant to it.

@@ -63,6 +63,7 @@ fn cell(duties: &Duties, duty: Duty) -> &'static str {
         (State::Blocked(_), None | Some(Cause::After(_))) => "no cause",
         (_, Some(Cause::Failed(reason, _))) => reason.as_str(),
         (_, Some(Cause::Waiting(waiting))) => waiting.reason.as_str(),
+        (_, Some(Cause::Grant(obstacle))) => obstacle.reason.as_str(),
         (_, Some(Cause::Server(_))) => "server",
         (_, Some(Cause::NoAttempt)) => "attempt",
         (_, Some(Cause::Binding(_))) => "binding",

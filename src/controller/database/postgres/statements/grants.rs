@@ -61,10 +61,11 @@ SELECT nspname::text, relname::text FROM pg_class c JOIN pg_namespace n ON n.oid
    AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = c.tableoid AND objid = c.oid AND deptype = 'e')
  ORDER BY 1, 2 LIMIT 1";
 
-/// Lists the IDs of the open and the prepared transactions that have written to the connected database.
+/// Lists the IDs of the open and the prepared transactions that have written to the connected database, each with its
+/// process, if it has one.
 pub const WRITING_TRANSACTIONS: &str = "
-SELECT backend_xid::text FROM pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL
-UNION SELECT transaction::text FROM pg_prepared_xacts WHERE database = current_database()";
+SELECT backend_xid::text, pid FROM pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL
+UNION SELECT transaction::text, NULL FROM pg_prepared_xacts WHERE database = current_database()";
 
 /// Lists at most `$3` objects of the current role on which the readers `$1` or the writers `$2` lack their privileges. The
 /// columns are the schema, the relation or NULL, whether it is a sequence, and whether it is a table that can be locked.
