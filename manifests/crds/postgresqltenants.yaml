@@ -199,6 +199,7 @@ spec:
                   type: object
                 maxItems: 32
                 type: array
+                x-kubernetes-list-type: atomic
               provision:
                 description: >-
                   Requests a new database. Exactly one of provision and databaseRef must be set.
@@ -536,7 +537,9 @@ spec:
                           type: string
                       type: object
                   type: object
+                maxItems: 1024
                 type: array
+                x-kubernetes-list-type: atomic
               imported:
                 description: True if the database was imported, so that Covenant never changes its password.
                 type: boolean

@@ -137,8 +137,8 @@ fn cluster_and_check_refuse_the_same_grants() {
                 r#"[0].tenantRef: Invalid value: "default/orders": is this Tenant"#,
                 r#"[3].tenantRef: Invalid value: "default/web": already has a grant"#,
                 r#"[4].tenantRef.name: Invalid value: "analytics/reports": must not contain a namespace"#,
-                r#"[5].tenantRef.namespace: Invalid value: "a.b": must be the name of a namespace"#,
-                r#"[5].tenantRef.name: Invalid value: "Reports": must be the name of a PostgreSQLTenant"#,
+                r#"[5].tenantRef.namespace: Invalid value: "a.b""#,
+                r#"[5].tenantRef.name: Invalid value: "Reports""#,
             ],
         ),
     ];

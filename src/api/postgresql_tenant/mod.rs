@@ -99,7 +99,7 @@ pub struct PostgreSQLTenantSpec {
     /// The other Tenants that may use this database; at most 32, each named once. To add or widen a grant, you need the
     /// permission get on this Tenant's Secret. Removing one ends the guest's sessions. Omitted: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(length(max = MAX_GRANTS))]
+    #[schemars(length(max = MAX_GRANTS), extend("x-kubernetes-list-type" = "atomic"))]
     pub grants: Vec<Grant>,
 }
 
@@ -200,6 +200,7 @@ pub struct PostgreSQLTenantStatus {
     /// The state of each grant. A grant that was removed from the spec stays here until its guest has no session in the
     /// database and cannot connect.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 1024), extend("x-kubernetes-list-type" = "atomic"))]
     pub grants: Vec<GrantStatus>,
     /// The access that another Tenant's grant gives this Tenant: ReadOnly or ReadWrite.
     #[serde(skip_serializing_if = "Option::is_none")]
