@@ -4,6 +4,7 @@
 mod advice;
 mod commands;
 mod events;
+mod grants;
 mod managed_secrets;
 mod namespace;
 mod notes;
@@ -145,6 +146,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     };
     managed_secrets::advise(&server, &mut subjects);
     restarts::advise(&server, &mut subjects);
+    grants::add(&mut subjects);
     notes::add(&server, &mut subjects);
     match flags.output {
         Output::Json => {

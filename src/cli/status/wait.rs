@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+use super::grants;
 use super::requests::{Reading, Tracker};
 use super::subject::Subject;
 use crate::api::Kind;
@@ -84,7 +85,10 @@ fn awaited(
     subjects: &[Subject],
     password: Option<String>,
 ) -> Result<Option<String>, Failure> {
-    let in_status = subjects.iter().filter(|subject| subject.counts).find_map(awaited_in_status);
+    let in_status = subjects
+        .iter()
+        .filter(|subject| subject.counts)
+        .find_map(|subject| awaited_in_status(subject).or_else(|| grants::awaited(subject)));
     if let Some(awaited) = in_status.or(password) {
         return Ok(Some(awaited));
     }

@@ -1,0 +1,102 @@
+//! Shows both sides of a shared database: each grant of its owner, and the access of a guest.
+
+use serde_json::Value;
+
+use super::subject::Subject;
+use crate::api::Kind;
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::postgresql_tenant::grants::{GrantReason, GrantState, GrantStatus};
+use crate::cli::json::text_at;
+use crate::status::stored;
+
+/// Adds a note for each grant to the reports of Tenants.
+pub(super) fn add(subjects: &mut [Subject]) {
+    for subject in subjects.iter_mut().filter(|subject| subject.kind == Kind::PostgreSQLTenant) {
+        subject.report.notes.extend(notes(&subject.object));
+    }
+}
+
+fn notes(tenant: &Value) -> Vec<String> {
+    let status: PostgreSQLTenantStatus = stored(tenant);
+    let mut notes: Vec<String> = status.grants.iter().map(describe).collect();
+    // An outdated status may be about another database than the one in the spec.
+    let is_current =
+        status.observed_generation == tenant.pointer("/metadata/generation").and_then(Value::as_i64);
+    if let Some(access) = status.granted_access.filter(|_| is_current) {
+        let database = text_at(tenant, "/spec/delivery/database");
+        notes.push(format!("Guest in the database {database:?}: {access}"));
+    }
+    notes
+}
+
+fn describe(grant: &GrantStatus) -> String {
+    let GrantStatus { tenant_ref: guest, access, state, reason, message, .. } = grant;
+    let title = format!("Grant to {}/{}: {access}, {state}", guest.namespace, guest.name);
+    let known = GrantReason::from_word(reason);
+    let title = if known == Some(GrantReason::Granted) { title } else { format!("{title} ({reason})") };
+    let detail = if message.is_empty() { known.map_or("", GrantReason::next_step) } else { message };
+    if detail.is_empty() { title } else { format!("{title}: {detail}") }
+}
+
+/// Describes the first grant that `--wait` waits for: one that must end, or that Covenant is putting into effect. A grant that
+/// waits for somebody else does not hold up the owner's deployment.
+pub(super) fn awaited(subject: &Subject) -> Option<String> {
+    let status: PostgreSQLTenantStatus = stored(&subject.object);
+    let is_unfinished = |grant: &&GrantStatus| {
+        grant.state == GrantState::Ending.as_str()
+            || matches!(
+                GrantReason::from_word(&grant.reason),
+                Some(GrantReason::GrantPending | GrantReason::Preparing)
+            )
+    };
+    let GrantStatus { tenant_ref: guest, state, reason, .. } = status.grants.iter().find(is_unfinished)?;
+    let owner = subject.report.title();
+    Some(format!("the grant of {owner} to {}/{} is {state} ({reason})", guest.namespace, guest.name))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn owner(state: &str, reason: &str, message: &str) -> Value {
+        json!({"status": {"grants": [{"tenantRef": {"namespace": "analytics", "name": "reports"},
+            "access": "ReadOnly", "state": state, "reason": reason, "message": message}]}})
+    }
+
+    #[test]
+    fn grant_is_shown_with_its_message_or_else_its_remedy() {
+        for (tenant, expected) in [
+            (owner("Active", "Granted", ""), "Active"),
+            (
+                owner("Ending", "AccessRemains", "PUBLIC may connect."),
+                "Ending (AccessRemains): PUBLIC may connect.",
+            ),
+            (
+                owner("Waiting", "OtherInstance", ""),
+                "Waiting (OtherInstance): create the guest on the owner's Instance",
+            ),
+        ] {
+            assert_eq!(notes(&tenant), [format!("Grant to analytics/reports: ReadOnly, {expected}")]);
+        }
+    }
+
+    #[test]
+    fn access_of_a_guest_is_shown_only_for_its_current_spec() {
+        let mut guest = json!({"metadata": {"generation": 1}, "spec": {"delivery": {"database": "orders"}},
+            "status": {"observedGeneration": 1, "grantedAccess": "ReadWrite"}});
+        assert_eq!(notes(&guest), ["Guest in the database \"orders\": ReadWrite"]);
+        guest["metadata"]["generation"] = json!(2);
+        assert!(notes(&guest).is_empty());
+    }
+
+    #[test]
+    fn wait_covers_every_ending_but_no_missing_consent() {
+        let waits = |state, reason| {
+            awaited(&Subject::new(Kind::PostgreSQLTenant, owner(state, reason, ""))).is_some()
+        };
+        assert!(waits("Ending", "AccessRemains") && waits("Waiting", "Preparing"));
+        assert!(!waits("Active", "Granted") && !waits("Waiting", "NoConsent"));
+    }
+}
