@@ -1,14 +1,15 @@
 //! `covenant demo`: starts a local control plane with Covenant, runs a scripted tour, and keeps running so that the user can
 //! try it.
 //!
-//! `install` applies the manifests. `scenes`, `rotation` and `injection` contain the script of the tour. `scene` defines one step,
-//! and `text` prints it.
+//! `install` applies the manifests. `scenes`, `rotation`, `sharing` and `injection` contain the script of the tour. `scene` defines
+//! one step, and `text` prints it.
 
 mod injection;
 mod install;
 mod rotation;
 mod scene;
 mod scenes;
+mod sharing;
 mod text;
 
 use std::io::{self, Write as _};

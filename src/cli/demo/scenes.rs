@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use super::scene::{Scene, refuses, shows};
 use super::text::{self, quote, say};
-use super::{injection, rotation};
+use super::{injection, rotation, sharing};
 use crate::api::names;
 use crate::cli::layout::{DEMO_COLUMNS, Paint, Style};
 use crate::controlplane::postgresql::PostgreSql;
@@ -142,7 +142,9 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) ->
 /// Runs and prints each command of the demo. Returns the number of unexpected results.
 pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usize, Error> {
     let mut count = 0;
-    for scene in SCENES.iter().chain(rotation::SCENES).chain(injection::SCENES).chain(SCAN) {
+    for scene in
+        SCENES.iter().chain(rotation::SCENES).chain(sharing::SCENES).chain(injection::SCENES).chain(SCAN)
+    {
         if !scene.heading.is_empty() {
             text::heading(scene.heading);
         }

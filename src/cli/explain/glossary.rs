@@ -1,11 +1,15 @@
 //! The words that the manual and the messages use in a special sense.
 
 /// Each word of the glossary with its meaning, in alphabetical order.
-pub const GLOSSARY: [(&str, &str); 11] = [
+pub const GLOSSARY: [(&str, &str); 12] = [
     (
         "abandon",
         "To give up a drop that cannot finish. Covenant skips the remaining steps, and leaves on the server what it has not \
          dropped yet. An administrator asks for it with the abandon annotation.",
+    ),
+    (
+        "guest",
+        "A Tenant that uses another Tenant's database with its own login, because that Tenant lists it in spec.grants.",
     ),
     (
         "hand back",

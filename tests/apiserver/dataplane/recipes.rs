@@ -1,5 +1,5 @@
-//! Runs the code blocks of `docs/postgresql-recipes.md` verbatim, and checks that the result survives password rotations and
-//! the deletion of either Tenant.
+//! Runs the code blocks of the manual's pages on sharing and copying, and checks that the result survives password rotations
+//! and the deletion of either Tenant. Privileges that were given by hand must survive them too.
 
 use std::process::{Command, Output};
 
@@ -10,15 +10,29 @@ use super::team::rotating_database;
 use super::world::{World, on_each, server};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message};
 use crate::support::statements::statements;
+use crate::support::{COVENANT, program};
 
-const PAGE: &str = include_str!("../../../docs/postgresql-recipes.md");
+const PAGES: [&str; 2] = [
+    include_str!("../../../docs/postgresql-sharing.md"),
+    include_str!("../../../docs/postgresql-recipes.md"),
+];
+/// What an owner runs to let `reports` read without `spec.grants`.
+const GRANT_BY_HAND: &str = "
+    GRANT CONNECT, TEMPORARY ON DATABASE orders TO reports;
+    GRANT USAGE ON SCHEMA public TO reports;
+    GRANT SELECT ON ALL TABLES IN SCHEMA public TO reports;
+    GRANT SELECT ON ALL SEQUENCES IN SCHEMA public TO reports;
+    ALTER DEFAULT PRIVILEGES GRANT USAGE ON SCHEMAS TO reports;
+    ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO reports;
+    ALTER DEFAULT PRIVILEGES GRANT SELECT ON SEQUENCES TO reports;";
 /// Part of the message of a Tenant that may not connect to its `spec.delivery.database`.
 const NOT_GRANTED: &str = "GRANT CONNECT ON DATABASE";
 
-/// Returns the code blocks of the page's section `heading`. Panics unless there are exactly `N`, so that no new block goes
+/// Returns the code blocks of the section `heading`. Panics unless there are exactly `N`, so that no new block goes
 /// untested.
 fn blocks<const N: usize>(heading: &str) -> [&'static str; N] {
-    let (_, rest) = PAGE.split_once(&format!("# {heading}\n")).expect("the heading");
+    let (_, rest) =
+        PAGES.iter().find_map(|page| page.split_once(&format!("# {heading}\n"))).expect("the heading");
     let section = rest.split("\n##").next().unwrap();
     let code = section.split("```").skip(1).step_by(2).map(|block| block.split_once('\n').unwrap().1);
     code.collect::<Vec<_>>().try_into().expect("as many blocks as the test runs")
@@ -86,76 +100,126 @@ fn assert_nothing_is_left(world: &World, roles: &str) {
     assert_eq!(world.sql("postgres", "SELECT count(*) FROM pg_database WHERE oid > 16383"), "0");
 }
 
+/// Runs `covenant status --wait` for a Tenant of the test's namespace, and returns its output.
+fn status(world: &World, tenant: &str) -> String {
+    let mut command = Command::new(COVENANT);
+    command.args(["status", "pgt", tenant, "-n", &world.lab.namespace, "--wait=2m"]);
+    let status = program::run(command.env("KUBECONFIG", world.lab.plane().kubeconfig()), "");
+    assert_eq!(status.code, 0, "{}{}", status.out, status.err);
+    status.out
+}
+
 #[test]
 #[ignore = "slow"]
-fn readers_and_a_second_namespace_keep_their_access_until_it_is_revoked() {
+fn the_owner_migrates_a_writer_serves_and_a_reader_dumps() {
     on_each("sharing", |world| {
-        let (lab, administrator) = (&world.lab, &world.server.administrator);
-        let query = |uri: &str, sql: &str| query(world, &world.server.authority, uri, sql);
-        let [create_analyst, may_signal] = blocks("With a role of the administrator's");
-        let [reports_manifest, grant_reports, revoke_reports] = blocks("With a second Tenant");
-        let [let_packer_write] = blocks("A second namespace");
-        let grant_analyst = grant_reports.replace("reports", "analyst");
-        let [packer_manifest, grant_packer, revoke_packer] =
-            [reports_manifest, grant_reports, revoke_reports].map(|block| block.replace("reports", "packer"));
-        let warehouse = format!("{}-warehouse", lab.namespace);
-        lab.another_namespace(&warehouse);
-        world.tenant("orders", &rotating_database());
-        let reports = create(world, reports_manifest, &lab.namespace, NOT_GRANTED);
-        let packer = create(world, &packer_manifest, &warehouse, NOT_GRANTED);
-        let password = &world.server.administrator_password;
-        assert!(world.server.psql_as(administrator, password, "postgres", create_analyst).is_success());
-        let analyst =
-            format!("postgresql://analyst:replace-this-password@localhost:{}/orders", world.server.port);
-        let uri = |tenant: &str| key(world, tenant, "uri");
+        let lab = &world.lab;
+        let query =
+            |tenant: &str, sql: &str| query(world, &world.server.authority, &key(world, tenant, "uri"), sql);
+        let [manifests, protect_schema] = blocks("Grant access");
+        let analytics = format!("{}-analytics", lab.namespace);
+        let reports = format!("{analytics}/reports");
+        lab.another_namespace(&analytics);
+        world.sql("template1", protect_schema);
+        lab.kubectl(
+            &["create", "-f-"],
+            Some(&manifests.replace("analytics", &analytics).replace("shop", &lab.namespace)),
+        );
+        let tenants = ["orders", "web", &reports];
+        for tenant in tenants {
+            lab.until_reason(TENANT, tenant, "Ready");
+        }
+        assert!(status(world, "orders").contains(&format!("Grant to {reports}: ReadOnly, Active\n")));
+        assert!(status(world, "web").contains("Guest in the database \"orders\": ReadWrite\n"));
 
-        // The grants must also cover tables that are created after a rotation. So run the grants with one of the two login
+        create_table(world, "earlier");
+        for tenant in tenants {
+            rotate(world, tenant, "1");
+        }
+        as_owner(world, "CREATE SCHEMA audit");
+        create_table(world, "audit.later");
+        for table in ["earlier", "audit.later"] {
+            let insert = format!("INSERT INTO {table} (item) VALUES ('milk')");
+            query("web", &insert).unwrap();
+            assert!(
+                query("web", &format!("ALTER TABLE {table} ADD price int"))
+                    .unwrap_err()
+                    .contains("must be owner")
+            );
+            assert!(query(&reports, &insert).unwrap_err().contains("permission denied"));
+        }
+        let uri = key(world, &reports, "uri");
+        let dump = shell(world, &world.server.authority, r#"pg_dump -B "$URI""#, &[("URI", &uri)]);
+        assert!(dump.status.success(), "{}", String::from_utf8_lossy(&dump.stderr));
+        assert_eq!(String::from_utf8_lossy(&dump.stdout).matches("2\tmilk").count(), 2);
+
+        let _session = world.session(&world.secret("web"), "orders", "TABLE earlier");
+        lab.patch(TENANT, "orders", &json!({"spec": {"grants": null}})).unwrap();
+        assert!(!status(world, "orders").contains("Grant to"));
+        assert_eq!(world.sessions(), "0");
+        assert!(query(&reports, "SELECT 1").unwrap_err().contains("permission denied"));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn privileges_given_by_hand_stay_until_a_grant_replaces_them() {
+    on_each("by-hand", |world| {
+        let (lab, administrator) = (&world.lab, &world.server.administrator);
+        let password = &world.server.administrator_password;
+        let [_, protect_schema] = blocks("Grant access");
+        let [revoke_by_hand] = blocks("Replace privileges given by hand");
+        let grant_by_hand = |role: &str| as_owner(world, &GRANT_BY_HAND.replace("reports", role));
+        let create_reader = |name: &str| {
+            let mut spec = rotating_database();
+            spec["delivery"] = json!({"database": "orders"});
+            lab.create(TENANT, name, &spec);
+            world.until_says(TENANT, name, NOT_GRANTED);
+            grant_by_hand(name);
+        };
+        let assert_reads =
+            |login: &Value| assert_eq!(world.sql_as(login, "TABLE earlier UNION TABLE later"), "1|tea");
+        world.tenant("orders", &rotating_database());
+        world.sql("postgres", "CREATE ROLE analyst LOGIN PASSWORD 'of-the-analyst'");
+        let analyst = json!({"username": "analyst", "password": "of-the-analyst", "database": "orders"});
+
+        // The privileges must also cover tables that are created after a rotation. So grant them with one of the two login
         // roles of `orders`, and create the table `later` with the other.
         create_table(world, "earlier");
         rotate(world, "orders", "1");
-        as_owner(world, &[&grant_analyst, grant_reports, &grant_packer, let_packer_write].concat());
-        for tenant in [&reports, &packer] {
+        grant_by_hand("analyst");
+        for tenant in ["reports", "packer"] {
+            create_reader(tenant);
             rotate(world, tenant, "1");
             lab.until_reason(TENANT, tenant, "Ready");
         }
         rotate(world, "orders", "2");
         create_table(world, "later");
-        for table in ["earlier", "later"] {
-            let insert = format!("INSERT INTO {table} (item) VALUES ('milk')");
-            query(&uri(&packer), &insert).unwrap();
-            for reader in [&analyst, &uri(&reports)] {
-                assert_eq!(query(reader, &format!("SELECT count(*) FROM {table}")).unwrap(), "2");
-                assert!(query(reader, &insert).unwrap_err().contains("permission denied"));
-            }
-        }
 
-        // The reader can dump the database, also with a schema that is newer than the grants.
-        as_owner(
-            world,
-            "CREATE SCHEMA audit; CREATE TABLE audit.log (id serial); INSERT INTO audit.log DEFAULT VALUES",
-        );
-        let dump = shell(world, &world.server.authority, r#"pg_dump "$URI""#, &[("URI", &uri(&reports))]);
-        assert!(dump.status.success(), "{}", String::from_utf8_lossy(&dump.stderr));
-        assert!(String::from_utf8_lossy(&dump.stdout).contains("setval('audit.log_id_seq', 1"));
-        query(&uri(&reports), "CREATE TEMPORARY TABLE scratch AS TABLE later").unwrap();
-        as_owner(world, "DROP SCHEMA audit CASCADE");
+        // Move `reports` to a grant. Nobody loses a session.
+        let logins = [world.secret("reports"), world.secret("packer"), analyst.clone()];
+        let sessions = logins.each_ref().map(|login| world.session(login, "orders", "TABLE later"));
+        world.sql("orders", protect_schema);
+        let grants = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
+        lab.patch(TENANT, "orders", &json!({"spec": {"grants": grants}})).unwrap();
+        lab.until(TENANT, "orders", "Active, with a note on the other privileges", |owner| {
+            let grant = &owner["status"]["grants"][0];
+            grant["state"] == "Active" && grant["message"].is_string()
+        });
+        as_owner(world, revoke_by_hand);
+        logins.iter().for_each(assert_reads);
+        assert_eq!(world.sessions(), "3");
 
-        for (tenant, revoke) in [(&reports, revoke_reports), (&packer, &revoke_packer)] {
-            as_owner(world, revoke);
-            assert!(query(&uri(tenant), "SELECT 1").unwrap_err().contains("permission denied"));
-            // Restart the controller instead of waiting for its next check.
-            world.restart_with(Vec::new());
-            world.until_says(TENANT, tenant, NOT_GRANTED);
-            lab.until_gone(DATABASE, &world.drop_tenant(tenant));
-        }
+        // Nothing is left to block the drop of `reports`, and the end of its grant does not touch the others.
+        lab.until_gone(DATABASE, &world.drop_tenant("reports"));
+        logins[1..].iter().for_each(assert_reads);
+        assert_eq!(world.sessions(), "2");
+        drop(sessions);
 
-        // Delete the Tenant `reports` while its role still has grants in the database `orders`. Dropping the role is blocked
-        // until an administrator runs the SQL from the status message.
-        create(world, reports_manifest, &lab.namespace, NOT_GRANTED);
-        as_owner(world, grant_reports);
-        let (former, database) = (uri(&reports), world.drop_tenant(&reports));
+        // The privileges of `packer` block the drop of its role, until an administrator runs the SQL from the status message.
+        let database = world.drop_tenant("packer");
         let blocked = message(&lab.until_reason(DATABASE, &database, "DropBlocked"));
-        assert!(query(&former, "SELECT 1").is_err());
+        assert!(!world.logs_in(&logins[1]));
         assert!(
             world
                 .server
@@ -164,18 +228,16 @@ fn readers_and_a_second_namespace_keep_their_access_until_it_is_revoked() {
         );
         lab.until_gone(DATABASE, &database);
 
-        // Delete the Tenant `orders` while the analyst's role and the Tenant `reports` are still connected to its database.
-        create(world, reports_manifest, &lab.namespace, NOT_GRANTED);
-        as_owner(world, grant_reports);
-        world.sql("postgres", &may_signal.replace("platform_admin", administrator));
-        let analyst = json!({"username": "analyst", "password": "replace-this-password"});
+        // Delete the Tenant `orders` while the analyst's role and the Tenant `packer` are still connected to its database.
+        create_reader("packer");
+        world.sql("postgres", &format!("GRANT pg_signal_backend TO {administrator}"));
         let _sessions =
-            [analyst, world.secret("reports")].map(|login| world.session(&login, "orders", "TABLE later"));
+            [analyst, world.secret("packer")].map(|login| world.session(&login, "orders", "TABLE later"));
         lab.until_gone(DATABASE, &world.drop_tenant("orders"));
-        let mut own = world.secret("reports");
-        own["database"] = json!("reports");
+        let mut own = world.secret("packer");
+        own["database"] = json!("packer");
         assert!(world.logs_in(&own));
-        lab.until_gone(DATABASE, &world.drop_tenant(&reports));
+        lab.until_gone(DATABASE, &world.drop_tenant("packer"));
         assert_nothing_is_left(world, "administrator analyst");
     });
 }
