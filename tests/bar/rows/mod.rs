@@ -21,6 +21,7 @@ mod retried;
 mod rights;
 mod rotation;
 mod security;
+mod sharing;
 mod size;
 mod supply;
 mod texts;
@@ -52,6 +53,7 @@ pub(crate) fn all() -> Vec<Row> {
         rights::rows(),
         rotation::rows(),
         security::rows(),
+        sharing::rows(),
         supply::rows(),
     ];
     let mut rows: Vec<Row> = parts.into_iter().flatten().collect();

@@ -185,7 +185,7 @@ fn measure(cluster: &Cluster, server: &PostgreSql, port: u16) -> Outcome {
 }
 
 /// Creates one Tenant in the namespace `neighbour`, and returns how long it takes to become Ready.
-fn neighbour_waits(cluster: &Cluster) -> Duration {
+pub(super) fn neighbour_waits(cluster: &Cluster) -> Duration {
     let begun = Instant::now();
     create(cluster, "neighbour", 1);
     let path = format!("{}/neighbour0", collection(Kind::PostgreSQLTenant, "neighbour"));
