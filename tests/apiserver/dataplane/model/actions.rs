@@ -216,6 +216,9 @@ impl Run<'_> {
     }
 
     fn delete_tenant(&mut self, name: Name, policy: Policy, is_held: bool) {
+        if name == Name::Shop {
+            self.expect_ending();
+        }
         self.set_policy(name, policy);
         if is_held {
             self.set_finalizer(name, true);

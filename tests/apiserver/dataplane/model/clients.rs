@@ -285,6 +285,15 @@ impl Clients {
         catalog
     }
 
+    /// Whether the role or its twin has the privilege to connect to `database`. Call [`Self::catalog`] first.
+    pub fn may_connect(&self, role: &str, database: &str) -> bool {
+        let query = format!(
+            "SELECT rolname FROM pg_roles, pg_database WHERE ltrim(rolname, '_') = '{role}' AND datname = '{database}' \
+             AND datallowconn AND has_database_privilege(pg_roles.oid, pg_database.oid, 'CONNECT')"
+        );
+        !self.query(self.superuser.as_ref().unwrap(), &query).unwrap().is_empty()
+    }
+
     /// Returns the roles that accept this password. It connects to the database `postgres`, so that a valid password is
     /// detected even if the team's database was dropped.
     pub fn roles_with(&mut self, password: &str, catalog: &Catalog) -> Vec<String> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::state::{Stage, State};
-use super::steps::{Access, Action, Step};
+use super::steps::{Access, Action, Sharing, Step};
 use super::{SEEDS, STEPS, draw, parse_seeds};
 
 /// Describes a step without its numbers and flags. A drop and a re-opening count as other kinds while the twin is in use.
@@ -53,6 +53,19 @@ fn kind_when_refused(step: Step, before: &State) -> Option<String> {
     is_refused.then(|| format!("{kind} of a refused reader"))
 }
 
+/// Describes how a step changes or ends the grant.
+fn kind_with_grant(step: Step, before: &State, after: &State) -> Option<String> {
+    let level = before.grant.filter(|_| before.grant != after.grant)?;
+    match step {
+        Step::Share(Sharing::Grant(..)) => Some(format!("a change from {level:?}")),
+        Step::Share(sharing) => Some(format!("{sharing:?} with an outage: {}", before.outage.is_some())),
+        Step::On(_, Action::DeleteTenant { policy, .. }) => {
+            Some(format!("DeleteTenant({policy:?}) with a grant"))
+        }
+        _ => None,
+    }
+}
+
 fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
     let mut kinds = BTreeSet::new();
     for seed in seeds {
@@ -62,6 +75,7 @@ fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
             state.apply(step);
             kinds.insert(kind(step, &before, &state));
             kinds.extend(kind_when_refused(step, &before));
+            kinds.extend(kind_with_grant(step, &before, &state));
             state.settle();
         }
     }

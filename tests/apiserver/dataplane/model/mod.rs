@@ -1,14 +1,14 @@
-//! A model-based test. It runs random sequences of user actions and outages, and checks the five promises under "What
+//! A model-based test. It runs random sequences of user actions and outages, and checks the six promises under "What
 //! Covenant promises" in `docs/postgresql.md`.
 //!
 //! It treats Covenant as a black box: it reads objects and Secrets, runs `covenant status`, and logs in to PostgreSQL.
 //!
 //! - `steps` defines the actions and outages, and `draw` generates a sequence of them from a seed.
 //! - `state` predicts their result according to the manual.
-//! - `run` executes them, with `actions`, `obstacles`, `reader`, `restores`, `older_backup` and `failover`.
+//! - `run` executes them, with `actions`, `obstacles`, `reader`, `partner`, `restores`, `older_backup` and `failover`.
 //!   `faults` makes the controller's requests fail, and `administrator` follows the advice in its messages.
 //! - `record` tracks *obligations*: effects that a step has requested and that Covenant has yet to produce.
-//! - `promises` and `teams` check what must always hold, and `waiting` checks what must eventually happen.
+//! - `promises`, `teams` and `grants` check what must always hold, and `waiting` checks what must eventually happen.
 //! - `clients` observes the Secrets and the server for those checks.
 
 mod actions;
@@ -18,8 +18,10 @@ mod coverage;
 mod draw;
 mod failover;
 mod faults;
+mod grants;
 mod obstacles;
 mod older_backup;
+mod partner;
 mod promises;
 mod reader;
 mod record;

@@ -109,9 +109,15 @@ impl Run<'_> {
         for name in Name::ALL.into_iter().filter(|name| self.state[*name].stage != Stage::Absent) {
             self.annotate_database(name, "confirmed-instance-uid", &instance);
         }
+        self.annotate_partner("confirmed-instance-uid", &instance);
     }
 
     pub fn suffer(&mut self, name: Name, damage: Damage) {
+        if let (Name::Shop, Some(grant)) = (name, &mut self.grant)
+            && damage.loses_data()
+        {
+            grant.allow_interruption();
+        }
         let (owner, secret) = (self[name].owner.clone(), self[name].tenant().to_owned());
         let (lab, roles) = (&self.world.lab, self.clients.catalog().roles_of(&owner));
         match damage {
@@ -141,7 +147,7 @@ impl Run<'_> {
                 self[name].fate = Fate::Lost;
                 self.sql(&format!("DROP DATABASE {owner} WITH (FORCE)"));
                 if damage == Damage::RolesDropped {
-                    self.sql(&format!("DROP ROLE IF EXISTS _{owner}, {owner}"));
+                    self.sql(&format!(r#"DROP OWNED BY {owner}; DROP ROLE IF EXISTS _{owner}, {owner}, "{owner}-readers", "{owner}-writers""#));
                 }
             }
             Damage::SecretRefused => self.faults.plan().refused_secrets.push(secret),
@@ -198,6 +204,8 @@ impl Run<'_> {
             Damage::OwnerChanged => self.sql(&format!("ALTER DATABASE {owner} OWNER TO {owner}")),
             Damage::DatabaseDropped => {
                 self.sql(&format!("CREATE DATABASE {owner} OWNER {owner}"));
+                // Otherwise no grant could end.
+                self.sql(&format!("REVOKE CONNECT ON DATABASE {owner} FROM PUBLIC"));
                 let data = self.records[name as usize].data.as_mut().unwrap();
                 let dump = format!(
                     "SET ROLE {owner}; CREATE TABLE marker AS SELECT '{}'; \

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::actions::REPORTS;
 use super::administrator::Trust;
+use super::partner::belongs_to_partner;
 use super::record::{Fate, Record, Task};
 use super::run::Run;
 use super::state::{Database, Stage};
@@ -44,13 +45,15 @@ impl Run<'_> {
             database: self[name].database.clone(),
             tenant: (self.state[name].stage == Stage::Bound).then(|| self[name].tenant().to_owned()),
         });
-        self.older_backup =
-            Some(OlderBackup { databases: databases.collect(), objects: back_up(self.world) });
+        let mut objects = back_up(self.world);
+        objects.retain(|object| !belongs_to_partner(object));
+        self.older_backup = Some(OlderBackup { databases: databases.collect(), objects });
     }
 
     pub fn restore_older(&mut self, with_status: bool) {
         let OlderBackup { objects, databases } = self.older_backup.take().expect("a backup");
         self.lose(Scope::Cluster);
+        self.forget_partner();
         for name in Name::ALL {
             while !self[name].consumers.is_empty() {
                 self.stop_application(name);

@@ -19,6 +19,7 @@ use crate::support::{COVENANT, program};
 /// The Tenants, Databases and PostgreSQL catalog that were read by one call to `Run::check`.
 pub struct Snapshot {
     objects: [Objects; 2],
+    all: Vec<Value>,
     /// The server's roles and databases, or `None` while PostgreSQL is stopped.
     pub catalog: Option<Catalog>,
 }
@@ -27,6 +28,15 @@ impl Snapshot {
     pub fn of(&self, name: Name) -> &Objects {
         &self.objects[name as usize]
     }
+
+    /// The Tenant or Database with this name, or JSON null.
+    pub fn named(&self, name: &str) -> &Value {
+        named(&self.all, name)
+    }
+}
+
+fn named<'a>(objects: &'a [Value], name: &str) -> &'a Value {
+    objects.iter().find(|object| object["metadata"]["name"] == name).unwrap_or(&Value::Null)
 }
 
 impl Run<'_> {
@@ -34,15 +44,14 @@ impl Run<'_> {
     pub fn check(&mut self) -> Snapshot {
         let events = std::mem::take(&mut self.faults.plan().events);
         let delivered = Name::ALL.map(|name| self.clients.delivered(&self[name].tenants));
-        let (tenants, databases) = (self.world.lab.all(TENANT), self.world.lab.all(DATABASE));
-        let named = |all: &[Value], name: &str| {
-            all.iter().find(|object| object["metadata"]["name"] == name).cloned().unwrap_or_default()
-        };
+        let all: Vec<Value> =
+            [TENANT, DATABASE].into_iter().flat_map(|kind| self.world.lab.all(kind)).collect();
         let objects = Name::ALL.map(|name| Objects {
-            tenant: named(&tenants, self[name].tenant()),
-            database: named(&databases, &self[name].database),
+            tenant: named(&all, self[name].tenant()).clone(),
+            database: named(&all, &self[name].database).clone(),
         });
-        let snapshot = Snapshot { objects, catalog: self.read_catalog() };
+        let snapshot = Snapshot { objects, all, catalog: self.read_catalog() };
+        self.check_grant(&snapshot);
         for (name, delivered) in Name::ALL.into_iter().zip(delivered) {
             self.check_events(name, &events);
             self.check_refusal(name, &snapshot.of(name).tenant);

@@ -42,6 +42,10 @@ impl Run<'_> {
     }
 
     fn restore_from(&mut self, backup: Backup) {
+        if let (Scope::Namespace, Some(grant)) = (backup.scope, &mut self.grant) {
+            // To the Databases, this is the deletion of their Tenants.
+            grant.allow_interruption();
+        }
         restore(self.world, &backup.objects);
         if backup.with_status {
             restore_status(self.world, &backup.objects);
@@ -63,6 +67,7 @@ impl Run<'_> {
         for name in bound {
             self.hand_back(name);
         }
+        self.hand_back_partner();
         self.backup = Some(backup);
     }
 }

@@ -11,6 +11,7 @@ use tokio_postgres::Client;
 
 use super::clients::{Catalog, Clients, Login};
 use super::faults::Faults;
+use super::grants::{Grant, Party};
 use super::older_backup::OlderBackup;
 use super::record::{Fate, Obligation, Record, Task};
 use super::restores::Backup;
@@ -27,6 +28,8 @@ pub struct Run<'a> {
     pub step: usize,
     pub state: State,
     pub records: [Record; 2],
+    pub partner: Option<Party>,
+    pub grant: Option<Grant>,
     /// Logins that must never work again, each with the number of the step that invalidated it.
     pub ended: Vec<(usize, Login)>,
     /// The databases that have no PostgreSQLDatabase any more.
@@ -76,6 +79,8 @@ impl<'a> Run<'a> {
             step: 0,
             state: State::default(),
             records: Default::default(),
+            partner: None,
+            grant: None,
             ended: Vec::new(),
             former: Vec::new(),
             tried_markers: HashSet::new(),
@@ -92,6 +97,11 @@ impl<'a> Run<'a> {
             wire: Wire::start(server.port),
             world,
         };
+        // On PostgreSQL 14, grants wait for this.
+        run.clients.as_superuser(
+            "template1",
+            "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
+        );
         run.create_instance();
         run
     }
@@ -103,6 +113,7 @@ impl<'a> Run<'a> {
         let stages = Name::ALL.map(|name| self.state[name].stage);
         match step {
             Step::On(name, action) => self.act(name, action),
+            Step::Share(sharing) => self.share(sharing),
             Step::Restore { scope, with_status } => self.restore(scope, with_status),
             Step::RestoreAgain => self.restore_again(),
             Step::BackUp => self.back_up(),

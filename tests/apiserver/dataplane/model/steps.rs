@@ -104,6 +104,31 @@ pub enum Access {
     Refused,
 }
 
+/// The part that [`Name::Shop`] has in a grant. The other part is that of the *partner*, a third Tenant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Side {
+    Owner,
+    Guest,
+}
+
+/// The `access` of a grant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Level {
+    ReadOnly,
+    ReadWrite,
+}
+
+/// A step that begins, changes or ends the grant. Deleting the shop's Tenant ends it too.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sharing {
+    /// Declares the grant and the guest's consent, or changes the level.
+    Grant(Side, Level),
+    RemoveGrant,
+    WithdrawConsent,
+    /// Deletes the partner with the policy Delete.
+    DeletePartner,
+}
+
 /// An obstacle that affects both databases. It lasts until [`Step::Recover`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outage {
@@ -249,6 +274,7 @@ pub enum Scope {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     On(Name, Action),
+    Share(Sharing),
     /// Backs up, deletes and restores objects, then rebinds the Tenants with the `hand-back` annotation.
     Restore {
         scope: Scope,

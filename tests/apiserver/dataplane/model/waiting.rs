@@ -132,7 +132,7 @@ impl Run<'_> {
     }
 
     /// Whether nothing keeps the database from reaching the state that the model predicts.
-    fn can_settle(&self, name: Name) -> bool {
+    pub fn can_settle(&self, name: Name) -> bool {
         let expected = &self.state[name];
         self.state.outage.is_none() && expected.damage.is_none() && expected.stage != Stage::Releasing
     }
@@ -148,7 +148,8 @@ impl Run<'_> {
             };
             let progress = progress.and_then(|()| self.shows_waiting_request(name, snapshot));
             progress.map_err(|what| format!("{name:?}: {what}"))
-        })
+        })?;
+        self.grant_progress(snapshot)
     }
 
     /// Whether the Database's message names its pending request, if it has one.

@@ -2,6 +2,7 @@
 //! steps that advance its lifecycle, and towards requests that meet an obstacle. Even a short run therefore reaches the late
 //! stages.
 
+mod grants;
 mod rollbacks;
 
 use super::state::{Database, Stage, State};
@@ -24,7 +25,7 @@ pub fn steps(seed: u64, count: usize) -> Vec<Step> {
             None if is_over && rollbacks::can_restore_older(&state) => {
                 Step::RestoreOlder { with_status: random.coin() }
             }
-            None if is_over => return steps,
+            None if is_over => return grants::insert(seed, &steps),
             None => next(&state, &mut random),
         };
         state.apply(step);

@@ -45,6 +45,7 @@ pub struct Database {
     /// Whether the Tenant was deleted while the controller is down. The reclaim policy can then still be changed.
     pub is_release_unseen: bool,
     pub is_abandoned: bool,
+    pub was_reopened: bool,
     pub rotation: Rotation,
     had_max_overlap: bool,
     /// Whether the controller knows a `maxOverlap` for the current overlap, if there is one.
@@ -175,6 +176,7 @@ impl Database {
             }
             Action::RemoveFinalizer => self.release(outage),
             Action::Reopen => {
+                self.was_reopened = true;
                 self.uses_twin = false;
                 self.enter(Stage::Available);
             }

@@ -6,7 +6,7 @@ mod database;
 use std::ops::{Index, IndexMut};
 
 pub use self::database::{Database, Stage};
-use super::steps::{Action, Annotation, Damage, Name, Outage, Scope, Step};
+use super::steps::{Action, Annotation, Damage, Level, Name, Outage, Scope, Sharing, Step};
 
 /// What became of [`Name::Shop`] since [`Step::BackUp`]. This guides the choice of steps, and no check relies on it.
 #[derive(Clone, Copy, Debug)]
@@ -32,6 +32,9 @@ pub struct State {
     pub has_backup: bool,
     pub older_backup: Option<SinceBackup>,
     pub standby: Option<Standby>,
+    /// The grant between [`Name::Shop`] and the partner, while both declare it.
+    pub grant: Option<Level>,
+    pub has_partner: bool,
 }
 
 impl State {
@@ -100,11 +103,18 @@ impl State {
                 {
                     backup.are_names_reused |= self.databases[name as usize].has_free_names;
                 }
+                if name == Name::Shop && matches!(action, Action::DeleteTenant { .. }) {
+                    self.grant = None;
+                }
                 self.databases[name as usize].apply(action, self.outage);
                 self.has_backup = false;
                 // The administrator does the damage in the transaction that holds the lock, and commits it.
                 self.outage
                     .take_if(|outage| *outage == Outage::RolesLocked && matches!(action, Action::Suffer(_)));
+            }
+            Step::Share(sharing) => {
+                self.grant = if let Sharing::Grant(_, level) = sharing { Some(level) } else { None };
+                self.has_partner = sharing != Sharing::DeletePartner;
             }
             Step::Restore { scope, .. } => {
                 self.has_backup = true;
