@@ -9,6 +9,7 @@ use crate::api::conditions::{
 };
 use crate::api::events::{ChangeKind, ContractEvent, EventReason, WebhookEvent};
 use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
+use crate::api::postgresql_database::FormerPassword;
 use crate::api::postgresql_tenant::grants::{Access, GrantReason, GrantState};
 use crate::api::words::closed_words;
 use crate::rules::finding::Fault;
@@ -100,6 +101,7 @@ pub fn all() -> Vec<Word> {
             Access => "level of access of a grant",
             GrantState => "state in status.grants of a PostgreSQLTenant",
             GrantReason => "reason in status.grants of a PostgreSQLTenant",
+            FormerPassword => "value of status.formerPassword of a PostgreSQLDatabase",
             EventReason => "reason of an Event of a PostgreSQL object",
             ChangeKind => "change to a server or Secret, in Events, logs and metrics",
         }

@@ -17,6 +17,7 @@ use super::cel::database as rules;
 use super::conditions::Condition;
 use super::postgresql_tenant::rotation::Requests;
 use super::refs::{InstanceRef, TenantIdentity, TenantRef};
+use super::words::closed_words;
 
 /// The server encodings that Covenant allows: those that PostgreSQL can convert for a UTF-8 client.
 pub const ENCODINGS: &[&str] = &[
@@ -279,6 +280,16 @@ pub struct PostgreSQLDatabaseStatus {
         extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"])
     )]
     pub conditions: Vec<Condition>,
+}
+
+closed_words! {
+    /// The values of a Database's `status.formerPassword`.
+    pub enum FormerPassword {
+        /// The Database has completed a revocation since its Tenant was deleted, so that team cannot log in.
+        Revoked,
+        /// The Database was re-opened without a revocation, so its former team may still know the password.
+        Inherited,
+    }
 }
 
 impl PostgreSQLDatabaseStatus {

@@ -13,7 +13,7 @@ pub(super) const SCENES: &[Scene] = &[
     shows("kubectl apply -f billing.yaml && kubectl wait --for=condition=Ready pgt/billing --timeout=60s", &["condition met"])
         .under("With spec.rotation, two logins take turns, and a rotation locks no Pod out"),
     shows("kubectl get secret main-billing-postgresql -o jsonpath='{.data.uri}' | base64 -d >old-uri", &[]),
-    shows("covenant rotate pgt/billing", &["main-billing-postgresql"]),
+    shows("covenant rotate pgt/billing 2>&1", &["main-billing-postgresql"]),
     shows(
         "kubectl wait --for=jsonpath='{.status.conditions[?(@.type==\"RotationComplete\")].reason}'=PodsOutdated pgt/billing --timeout=60s",
         &["condition met"],

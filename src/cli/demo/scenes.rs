@@ -95,7 +95,7 @@ const SCENES: &[Scene] = &[
         "kubectl patch sctr/checkout-database --type=merge --patch='{\"spec\":{\"rotation\":{\"restartOnChange\":true}}}'",
         &["patched"],
     ),
-    shows("covenant revoke pgt/checkout --yes", &["main-checkout-postgresql"])
+    shows("covenant revoke pgt/checkout --yes 2>&1", &["main-checkout-postgresql"])
         .under("The password has leaked, and the team revokes it"),
     shows("kubectl wait --for=jsonpath='{.status.replicas}'=2 deployment/checkout --timeout=60s", &["met"])
         .under("The Pod has the old password, so Covenant restarts the application. On a node, the new Pod would take over"),

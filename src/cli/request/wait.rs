@@ -16,6 +16,8 @@ use crate::process::signals;
 const PAUSE: Duration = Duration::from_millis(250);
 /// The least time between two writes of a request, so that the command does not race a GitOps tool that keeps undoing it.
 const REWRITE_PAUSE: Duration = Duration::from_secs(2);
+/// How long a state must last to be printed. The messages of passing states give advice that the user must not follow.
+const LASTING: Duration = Duration::from_secs(2);
 /// How often a write is tried without a pause if the object has changed since it was read.
 const CONFLICT_ATTEMPTS: usize = 5;
 
@@ -27,6 +29,8 @@ pub(super) struct Task<P> {
     /// `None` while the outcome of a write is unknown.
     progress: Option<Progress>,
     written_at: Option<Instant>,
+    /// What the request waits for, and since when.
+    awaited: Option<(String, Instant)>,
     announced: String,
     exit: Option<Code>,
 }
@@ -53,7 +57,8 @@ pub(super) async fn complete<P: Plan>(
         () = Box::pin(polling) => "timed out",
         () = interrupt.cancelled() => "interrupted",
     };
-    for task in tasks.iter().filter(|task| task.exit.is_none()) {
+    for task in tasks.iter_mut().filter(|task| task.exit.is_none()) {
+        task.print_awaited();
         tell(format!("{cause}: {}", task.unfinished()));
     }
     let codes = tasks.iter().map(|task| task.exit.unwrap_or(Code::Found));
@@ -75,7 +80,15 @@ async fn poll_all<P: Plan>(client: &Client, tasks: &mut [Task<P>]) -> Duration {
 impl<P: Plan> Task<P> {
     pub(super) const fn new(plan: P, objects: Objects) -> Self {
         let progress = Some(Progress::Missing);
-        Self { plan, objects, progress, written_at: None, announced: String::new(), exit: None }
+        Self {
+            plan,
+            objects,
+            progress,
+            written_at: None,
+            awaited: None,
+            announced: String::new(),
+            exit: None,
+        }
     }
 
     /// Reads the objects, and writes the request if it is missing. An error that may pass is left to the next poll.
@@ -143,10 +156,19 @@ impl<P: Plan> Task<P> {
         Ok(())
     }
 
+    /// Prints the first thing that the request waits for at once, and the others if they last.
     fn announce(&mut self, awaited: &str) {
-        if self.announced != awaited {
+        self.awaited.take_if(|(known, _)| known != awaited);
+        let (_, since) = self.awaited.get_or_insert_with(|| (awaited.to_owned(), Instant::now()));
+        if self.announced.is_empty() || since.elapsed() >= LASTING {
+            self.print_awaited();
+        }
+    }
+
+    fn print_awaited(&mut self) {
+        if let Some((awaited, _)) = self.awaited.as_ref().filter(|(awaited, _)| *awaited != self.announced) {
             tell(format!("{} waits for {awaited}", self.objects.target));
-            awaited.clone_into(&mut self.announced);
+            self.announced.clone_from(awaited);
         }
     }
 

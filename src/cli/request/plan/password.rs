@@ -10,7 +10,7 @@ use super::request::{Plan, Progress};
 use crate::api::conditions::DatabaseCondition::{
     PasswordChangePending, Ready, RotationComplete, ServerReachable,
 };
-use crate::api::conditions::TenantReason;
+use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
@@ -64,8 +64,9 @@ impl NewPassword {
     }
 
     fn awaited_password(&self, object: &Value) -> String {
-        // The Ready message includes the note about a pending change.
+        // The Ready message includes the note about a pending change. Being Released delays nothing.
         let cause = unmet(object, Ready)
+            .filter(|ready| ready.reason != DatabaseReason::Released.as_str())
             .or_else(|| condition(object, PasswordChangePending))
             .or_else(|| unmet(object, ServerReachable))
             .or_else(|| unmet(object, RotationComplete).filter(|_| self.has_overlap));

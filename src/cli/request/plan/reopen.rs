@@ -8,6 +8,7 @@ use super::objects::{
 use super::request::{Plan, Progress};
 use crate::api::conditions::{ConditionStatus, DatabaseCondition};
 use crate::api::names::HAND_BACK_ANNOTATION;
+use crate::api::postgresql_database::FormerPassword;
 use crate::cli::json::text_at;
 
 /// A request to offer a Released Database to any Tenant.
@@ -42,7 +43,7 @@ impl Plan for Reopen {
             "The former team can log in until you change the password on the server.".to_owned()
         } else if objects.object.pointer("/status/twinRole").is_some() {
             "Covenant revokes the former team's logins first.".to_owned()
-        } else if text_at(&objects.object, "/status/formerPassword") == "Revoked" {
+        } else if text_at(&objects.object, "/status/formerPassword") == FormerPassword::Revoked.as_str() {
             "The former team's password is revoked.".to_owned()
         } else {
             format!(

@@ -6,13 +6,14 @@ use serde::Deserialize as _;
 use serde_json::Value;
 
 use super::{Database, Tenant};
+use crate::api::postgresql_database::FormerPassword;
 use crate::api::postgresql_tenant::grants::{Access, Grant, GrantState, GrantStatus};
 use crate::api::raw;
 use crate::controller::ObjectName;
 
 /// The values of a Database's `status.formerPassword`.
-pub(crate) const REVOKED: &str = "Revoked";
-pub(crate) const INHERITED: &str = "Inherited";
+pub(crate) const REVOKED: &str = FormerPassword::Revoked.as_str();
+pub(crate) const INHERITED: &str = FormerPassword::Inherited.as_str();
 
 /// Reads `spec.grants`. A stored spec may be invalid: an unreadable entry then grants nothing, and of two entries for one
 /// guest the narrower counts.

@@ -126,6 +126,9 @@ fn an_import_is_refused_even_if_the_team_cannot_read_its_database() {
     let world = World::new("commands-import", *majors().last().unwrap());
     world.sql("postgres", "CREATE ROLE legacy LOGIN PASSWORD 'made-up'");
     world.sql("postgres", "CREATE DATABASE legacy OWNER legacy");
+    world.lab.plane().apply(
+        &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}}),
+    );
     world.lab.plane().create(&json!({"apiVersion": "v1", "kind": "Secret",
         "metadata": {"name": "legacy", "namespace": "covenant-credentials"},
         "stringData": {"username": "legacy", "password": "made-up"}}));
