@@ -595,11 +595,33 @@ crds/postgresqldatabases.yaml: |
                     cluster. The URL contains no password and no token.
                   maxLength: 2048
                   type: string
+                formerPassword:
+                  description: >-
+                    What became of the password that a deleted Tenant knew. Revoked: the Database
+                    has completed a revocation since the release. Inherited: it was re-opened without
+                    one, so its role gets no grant until its password is revoked.
+                  maxLength: 63
+                  type: string
+                guestRoles:
+                  description: >-
+                    The roles that grants may have let into the database. Each stays here until it
+                    has no session and cannot connect.
+                  items:
+                    maxLength: 63
+                    type: string
+                  maxItems: 1024
+                  type: array
+                  x-kubernetes-list-type: set
                 handBackPending:
                   description: >-
                     True while Covenant is giving the database of a deleted Tenant to a new Tenant
                     of the same name. An administrator requests this with the `hand-back` annotation.
                     Covenant clears this field after verifying the database for the new Tenant.
+                  type: boolean
+                hasGrants:
+                  description: >-
+                    True while the database may have guests, or its role is a guest in another
+                    database. The deletion of the Database waits until those grants have ended.
                   type: boolean
                 identity:
                   description: >-
@@ -1315,9 +1337,9 @@ crds/postgresqltenants.yaml: |
                     database:
                       description: >-
                         Another database on the same Instance, for the Secret's `database`, `uri` and
-                        `jdbc-url` to name. Covenant grants nothing there: the Tenant is Ready only while
-                        that database's owner lets its role connect. A lower-case letter, then lower-case
-                        letters, digits and `_`. Omitted: the Tenant's own database.
+                        `jdbc-url` to name. The Tenant is Ready only while that database's owner lets it
+                        in, with `spec.grants` or with SQL. A lower-case letter, then lower-case letters,
+                        digits and `_`. Omitted: the Tenant's own database.
                       maxLength: 63
                       minLength: 1
                       type: string
@@ -1360,6 +1382,51 @@ crds/postgresqltenants.yaml: |
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: set
+                grants:
+                  description: >-
+                    The other Tenants that may use this database; at most 32, each named once. To
+                    add or widen a grant, you need the permission get on this Tenant's Secret.
+                    Removing one ends the guest's sessions. Omitted: none.
+                  items:
+                    description: Lets another Tenant, the guest, use this Tenant's database with its own login.
+                    properties:
+                      access:
+                        description: >-
+                          ReadOnly: the guest can read all tables and sequences. ReadWrite: it can also
+                          insert, update and delete rows, but cannot create or alter tables. A change ends
+                          the guest's sessions. Required.
+                        enum:
+                        - ReadOnly
+                        - ReadWrite
+                        type: string
+                      tenantRef:
+                        description: >-
+                          The guest. It must be on the same Instance, and name this database in its
+                          `spec.delivery.database`. Whoever can create a Tenant of this name gets the access.
+                          Required.
+                        properties:
+                          name:
+                            description: Name of the guest. Required; a DNS subdomain of at most 253 characters.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          namespace:
+                            description: >-
+                              Namespace of the guest; a DNS label of at most 63 characters. Omitted: this
+                              Tenant's namespace.
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                    required:
+                    - access
+                    - tenantRef
+                    type: object
+                  maxItems: 32
+                  type: array
+                  x-kubernetes-list-type: atomic
                 provision:
                   description: >-
                     Requests a new database. Exactly one of provision and databaseRef must be set.
@@ -1651,6 +1718,58 @@ crds/postgresqltenants.yaml: |
                       maxLength: 128
                       type: string
                   type: object
+                grantedAccess:
+                  description: "The access that another Tenant's grant gives this Tenant: ReadOnly or ReadWrite."
+                  maxLength: 63
+                  type: string
+                grants:
+                  description: >-
+                    The state of each grant. A grant that was removed from the spec stays here
+                    until its guest has no session in the database and cannot connect.
+                  items:
+                    description: The state of one grant.
+                    properties:
+                      access:
+                        description: ReadOnly or ReadWrite. While the state is Ending, this is the access that ends.
+                        maxLength: 63
+                        type: string
+                      message:
+                        description: What the grant waits for, or what is unusual about the guest's privileges.
+                        maxLength: 1024
+                        type: string
+                      reason:
+                        description: The cause of the state, in one word.
+                        maxLength: 63
+                        type: string
+                      role:
+                        description: >-
+                          The guest's role on the server. Covenant records it before it gives access, and
+                          removes it once that has ended.
+                        maxLength: 63
+                        type: string
+                      state:
+                        description: Active, Waiting or Ending.
+                        maxLength: 63
+                        type: string
+                      tenantRef:
+                        description: The Tenant that the grant names.
+                        properties:
+                          name:
+                            description: Name of the guest.
+                            maxLength: 253
+                            type: string
+                          namespace:
+                            description: Namespace of the guest.
+                            maxLength: 63
+                            type: string
+                        type: object
+                    type: object
+                  maxItems: 1024
+                  type: array
+                  x-kubernetes-list-type: atomic
+                imported:
+                  description: True if the database was imported, so that Covenant never changes its password.
+                  type: boolean
                 installedExtensions:
                   description: >-
                     The extensions that were installed for the Tenant; at most 256, without
@@ -1733,8 +1852,8 @@ crds/postgresqltenants.yaml: |
                 phase:
                   description: >-
                     Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost.
-                    After Pending, only spec.extensions, spec.delivery and spec.rotation can be
-                    changed.
+                    After Pending, only spec.extensions, spec.delivery, spec.rotation and
+                    spec.grants can be changed.
                   maxLength: 63
                   type: string
                 revocation:
@@ -3700,6 +3819,8 @@ policies/kustomization.yaml: |
     - secrets-binding.yaml
     - tenant-delivery.yaml
     - tenant-delivery-binding.yaml
+    - tenant-grants.yaml
+    - tenant-grants-binding.yaml
     - uninstall.yaml
     - uninstall-binding.yaml
 policies/secrets-binding.yaml: |
@@ -3821,6 +3942,61 @@ policies/tenant-delivery.yaml: |
         message: >-
           spec.delivery with labels or annotations needs the permissions get and patch on the delivered Secret (with
           databaseRef and without secretName: on all Secrets of the namespace)
+        reason: Forbidden
+policies/tenant-grants-binding.yaml: |
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicyBinding
+  metadata:
+    name: covenant-tenant-grants
+    labels:
+      app.kubernetes.io/name: covenant
+  spec:
+    policyName: covenant-tenant-grants
+    validationActions: [Deny]
+policies/tenant-grants.yaml: |
+  # A grant lets another Tenant into the database. So a user may add or widen one only if they could read the owner's Secret and
+  # grant the same by hand. Removing or narrowing a grant needs no further permission.
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicy
+  metadata:
+    name: covenant-tenant-grants
+    labels:
+      app.kubernetes.io/name: covenant
+  spec:
+    failurePolicy: Fail
+    matchConstraints:
+      matchPolicy: Equivalent
+      resourceRules:
+        - apiGroups: [database.ayatori.ddupan.top]
+          apiVersions: [v1alpha1]
+          operations: [CREATE, UPDATE]
+          resources: [postgresqltenants]
+          scope: Namespaced
+    matchConditions:
+      - name: has-grants
+        expression: size(object.?spec.?grants.orValue([])) > 0
+      # With another database or Secret, the existing grants count as new.
+      - name: gives-more-access
+        expression: >-
+          request.operation == 'CREATE' || object.?spec.?secretName != oldObject.?spec.?secretName
+          || object.?spec.?provision != oldObject.?spec.?provision || object.?spec.?databaseRef != oldObject.?spec.?databaseRef
+          || !object.?spec.?grants.orValue([]).all(grant, oldObject.?spec.?grants.orValue([]).exists(old,
+          old.tenantRef.name == grant.tenantRef.name
+          && old.tenantRef.?namespace.orValue(request.namespace) == grant.tenantRef.?namespace.orValue(request.namespace)
+          && (old.access == grant.access || old.access == 'ReadWrite')))
+    variables:
+      # With databaseRef the default name is not known here. The empty name asks about every Secret of the namespace.
+      - name: secret
+        expression: >-
+          has(object.spec.secretName) ? string(object.spec.secretName)
+          : has(object.spec.provision) ? object.spec.provision.instanceRef.name + '-' + object.metadata.name + '-postgresql' : ''
+    validations:
+      - expression: authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.secret).check('get').allowed()
+        messageExpression: >-
+          'sharing a database with spec.grants needs the permission get on '
+          + (variables.secret == '' ? 'all Secrets of the namespace, because the Tenant has databaseRef and no secretName'
+          : 'the Secret "' + variables.secret + '"')
+        message: sharing a database with spec.grants needs the permission get on the delivered Secret
         reason: Forbidden
 policies/uninstall-binding.yaml: |
   apiVersion: admissionregistration.k8s.io/v1
