@@ -62,6 +62,9 @@ closed_words! {
         ValueChanges,
         /// A Secret has SOPS-encrypted values, but no `sops` field. These values are not checked.
         StillEncrypted,
+        /// An object has the name of one of Covenant's kinds, but another API group, so it is not checked. Either its
+        /// `apiVersion` is wrong, or it belongs to another project.
+        ForeignGroup,
     }
 }
 

@@ -14,8 +14,8 @@ use serde_json::Value;
 use zeroize::{Zeroize as _, Zeroizing};
 
 use super::retry::Policy;
+use crate::rules::commands;
 use crate::rules::facts::{Lookup, ReadFailure};
-use crate::rules::text;
 
 /// The timeout of a request outside a [`Policy`]. It must be under 5 s, so that an old leader's requests end before a new
 /// leader starts. A leader that cannot renew its Lease stops after 10 s, and another replica may take over after 15 s.
@@ -296,7 +296,7 @@ fn chain(error: &dyn std::error::Error) -> String {
 /// Puts `text` on one line, and truncates it to `limit` bytes at a character boundary.
 pub(super) fn bounded(text: &str, limit: usize) -> String {
     let clean: String = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
-    text::cut(clean, limit)
+    commands::cut(clean, limit)
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 
-use super::text;
+use super::commands;
 use crate::api::conditions::{Condition, ConditionStatus, MAX_CONDITIONS, MAX_MESSAGE_BYTES};
 
 /// Formats a status timestamp: RFC 3339 in UTC, whole seconds.
@@ -50,7 +50,7 @@ pub fn merged<'a>(
                 observed_generation: Some(generation),
                 last_transition_time: since.unwrap_or_else(|| time(now)),
                 reason: wanted.reason.to_owned(),
-                message: text::cut(wanted.message, MAX_MESSAGE_BYTES),
+                message: commands::cut(wanted.message, MAX_MESSAGE_BYTES),
             }
         })
         .collect();

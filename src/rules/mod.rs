@@ -4,6 +4,7 @@
 //! the stored object, whose existing errors become warnings. STATE rules evaluate an object against facts about other
 //! objects. The webhook, the controller and the CLI all run the same rules.
 
+pub(crate) mod commands;
 pub mod conditions;
 mod duration;
 pub mod facts;

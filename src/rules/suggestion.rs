@@ -20,6 +20,13 @@ pub fn nearest<'a>(word: &str, known: impl Iterator<Item = &'a str>) -> Option<&
         .map(|(_, candidate)| candidate)
 }
 
+/// The extension that `name` probably means, if it is not among those `available`.
+pub(crate) fn extension<'a>(name: &str, available: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+    // The project's name never works, so correct it even if the server lacks the extension too.
+    let known = matches!(name, "pgvector" | "pg_vector").then_some("vector");
+    known.or_else(|| nearest(name, available)).filter(|meant| *meant != name)
+}
+
 /// For a field that users expect on the wrong kind, says where it belongs.
 pub(crate) fn misplaced_field(name: &str) -> Option<&'static str> {
     (name == "reclaimPolicy").then_some(

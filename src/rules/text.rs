@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 /// The suffix of a truncated text.
-const ELLIPSIS: &str = "…";
+pub(super) const ELLIPSIS: &str = "…";
 
 /// Truncates `text` at a character boundary to at most `limit` bytes, including the `…` that marks the truncation.
 pub fn cut(mut text: String, limit: usize) -> String {

@@ -117,8 +117,8 @@ ready_reasons! {
         /// False: the database or its role has disappeared from the server, or the database has a different owner now.
         /// Covenant does not recreate it or change the owner back.
         DatabaseLost: Degraded => "do what the message says to get the database back, or to give it up",
-        /// False: the role's stored credential is missing. Covenant never replaces it automatically; the message prints the
-        /// command that requests a new password.
+        /// False: the role's stored credential is missing, or a backup had only an outdated one. Covenant never replaces it
+        /// automatically; the message prints the command that requests a new password.
         CredentialLost: Degraded
             => "restore the credential, or ask for a new password with the command in the message",
         /// False: logging in with the stored password fails: the password was changed on the server, or the role may not log
@@ -136,10 +136,10 @@ ready_reasons! {
         Releasing: Progressing => "wait until its Tenant is gone",
         /// False: the Tenant was deleted and the database was retained. No Tenant can get the database until an
         /// administrator allows it. The administrator can hand it back to a new Tenant of the same name, or re-open it for
-        /// any Tenant. The message prints the command.
+        /// any Tenant. The message says whether the former password was revoked.
         Released: Degraded
-            => "run the command in the message (needs the verb reopen), which hands it back once a Tenant of the same name \
-                waits, and otherwise re-opens it; or delete it: with reclaimPolicy Retain, its data and names stay on the server",
+            => "use covenant hand-back for a new Tenant of the same name, or covenant reopen for any other (both need the verb \
+                reopen); or delete it: with reclaimPolicy Retain, its data and names stay on the server",
         /// False: it is unclear who owns the database. Either the database or its role also belongs to another owner, or the
         /// Database's link to its Tenant was changed without admission checks. An administrator must resolve this; the
         /// message has the details.
@@ -216,8 +216,7 @@ ready_reasons! {
         /// False: the database no longer accepts the login in the Tenant's Secret: the password was changed or the login was
         /// disabled on the server.
         CredentialRefused: Degraded
-            => "do what the message says; if the password is wrong, a new value of the annotation \
-                database.ayatori.ddupan.top/revoke on the Tenant sets another",
+            => "do what the message says; if the password is wrong, covenant revoke on the Tenant sets another",
         /// False: the server's certificate cannot be verified with the host and CA in the Tenant's Secret, for example
         /// because the certificate or the CA has expired.
         ConnectionNotSecure: Degraded => "ask the platform team to correct the certificate or the CA of the Instance",

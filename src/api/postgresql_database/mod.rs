@@ -295,8 +295,12 @@ closed_words! {
 impl PostgreSQLDatabaseStatus {
     /// Whether Covenant saw the first Tenant being deleted before provisioning began.
     pub(crate) fn was_released_unprovisioned(&self) -> bool {
-        self.attempt.is_none()
-            && self.identity.is_none()
+        self.attempt.is_none() && self.was_released_unverified()
+    }
+
+    /// Whether Covenant saw the first Tenant being deleted before any login had worked.
+    pub(crate) fn was_released_unverified(&self) -> bool {
+        self.identity.is_none()
             && self.last_release.is_none()
             && self.release.as_ref().is_some_and(|release| release.completed.is_some())
     }

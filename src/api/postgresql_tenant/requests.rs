@@ -10,10 +10,6 @@ use super::rotation::Requests;
 use crate::api::names;
 use crate::format::shell::quote;
 
-/// The field manager in the `kubectl annotate` commands that Covenant suggests to users. The commands need their own field
-/// manager, because Flux removes annotations that were set with kubectl's default one.
-const FIELD_MANAGER: &str = "covenant-request";
-
 /// The kind of request for a new password: the `rotate` or the `revoke` annotation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Request {
@@ -31,28 +27,19 @@ impl Request {
 
     /// The shell command that makes this request on a Tenant and waits until it is complete.
     pub(crate) fn on_tenant(self, namespace: &str, name: &str) -> String {
-        let status_field = match self {
-            Self::Rotate => "login.request",
-            Self::Revoke => "login.revoked",
-        };
-        self.command(&format!("pgt {} --namespace {}", quote(name), quote(namespace)), status_field)
+        format!("covenant {} pgt/{} --namespace {}", self.command(), quote(name), quote(namespace))
     }
 
     /// The shell command that makes this request on a Database and waits until it is complete.
     pub(crate) fn on_database(self, name: &str) -> String {
-        let status_field = match self {
-            Self::Rotate => "rotation",
-            Self::Revoke => "revocation",
-        };
-        self.command(&format!("pgdb {}", quote(name)), status_field)
+        format!("covenant {} pgdb/{}", self.command(), quote(name))
     }
 
-    fn command(self, object: &str, status_field: &str) -> String {
-        format!(
-            "request=$(date +%s) && kubectl annotate --overwrite {object} {}=$request --field-manager={FIELD_MANAGER} && \
-             kubectl wait {object} --for=jsonpath='{{.status.{status_field}}}'=$request --timeout=2m",
-            self.annotation()
-        )
+    const fn command(self) -> &'static str {
+        match self {
+            Self::Rotate => "rotate",
+            Self::Revoke => "revoke",
+        }
     }
 }
 

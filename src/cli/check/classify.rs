@@ -1,13 +1,13 @@
 //! Classifies input objects by `apiVersion` and `kind`.
 
 use super::describe;
-use super::report::Finding;
+use super::report::{CheckReason, Finding};
 use crate::api::Kind;
 use crate::cli::input::object::Object;
 use crate::cli::input::yaml::lookalike_before;
 use crate::go::quote::quote_bounded;
 use crate::rules::field::FieldPath;
-use crate::rules::finding::{self, Shown};
+use crate::rules::finding::{self, Severity, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::suggestion::nearest;
 
@@ -31,6 +31,8 @@ pub enum Class {
     /// One of Covenant's kinds with a typo in `apiVersion` or `kind`. It is reported, because skipping it would hide the
     /// typo.
     Misspelled(Finding),
+    /// One of Covenant's kind names in a foreign API group. This is only a warning, because another project may have the kind.
+    ForeignGroup(Finding),
     /// An object that contracts can refer to, such as a Secret or a workload.
     Fact,
     /// A Secret, workload or similar object with a typo in `apiVersion` or `kind`.
@@ -46,6 +48,8 @@ pub fn classify(object: &Object) -> Class {
         Class::Ours(kind)
     } else if let Some(finding) = misspelled(object) {
         Class::Misspelled(finding)
+    } else if let Some(finding) = foreign_group(object) {
+        Class::ForeignGroup(finding)
     } else if is_fact(api_version, kind) {
         Class::Fact
     } else {
@@ -58,9 +62,9 @@ fn misspelled(object: &Object) -> Option<Finding> {
     let named = Kind::ALL.into_iter().find(|known| known.as_str() == kind);
     let group = api_version.split('/').next().unwrap_or_default();
     // Tell a wrong `apiVersion` from another project's kind that has the same name as one of ours. Assume a mistake only if
-    // the API group is missing or resembles Covenant's group.
-    let is_meant = |named: &Kind| !api_version.contains('/') || is_near(group, named.group());
-    let (meant, field, given, supported) = if let Some(meant) = named.filter(is_meant) {
+    // the API group is missing or resembles one of Covenant's.
+    let is_meant = !api_version.contains('/') || Kind::ALL.iter().any(|known| is_near(group, known.group()));
+    let (meant, field, given, supported) = if let Some(meant) = named.filter(|_| is_meant) {
         (meant, "apiVersion", api_version, vec![meant.api_version()])
     } else {
         let of_group: Vec<_> = Kind::ALL.into_iter().filter(|kind| kind.group() == group).collect();
@@ -73,6 +77,17 @@ fn misspelled(object: &Object) -> Option<Finding> {
         finding::Finding::not_supported(RuleId::FieldEnum, path, Shown::text(given), &supported)
     };
     Some(describe::finding(meant, &found, object))
+}
+
+fn foreign_group(object: &Object) -> Option<Finding> {
+    let meant = Kind::ALL.into_iter().find(|known| known.as_str() == object.kind())?;
+    let problem = format!(
+        "apiVersion {} is not Covenant's, so the object is not checked",
+        quote_bounded(object.api_version())
+    );
+    let remedy = format!("write {}, unless this is another project's {meant}", meant.api_version());
+    let finding = Finding::new(Severity::Warning, CheckReason::ForeignGroup.as_str(), &problem, &remedy);
+    Some(finding.at(object.place_of(["apiVersion"]).line))
 }
 
 /// Returns an error if the object looks like a Secret, SealedSecret, ExternalSecret or workload with a typo in `kind` or

@@ -62,7 +62,7 @@ impl Inventory {
                         self.report(self.entry(&object, vec![Finding::part_of_object(&note)]));
                     }
                     Class::Fact => self.report_if_referred(&object, vec![Finding::part_of_object(&note)]),
-                    Class::MisspelledFact(_) | Class::Other => {}
+                    Class::MisspelledFact(_) | Class::ForeignGroup(_) | Class::Other => {}
                 }
             }
             Item::Template(place, note) => {
@@ -103,6 +103,10 @@ impl Inventory {
             }
             Class::Fact => self.add_fact(object, is_sample),
             Class::MisspelledFact(finding) => self.report(self.entry(&object, vec![finding])),
+            Class::ForeignGroup(finding) => {
+                self.skipped += 1;
+                self.report(self.entry(&object, vec![finding]));
+            }
             Class::Other => self.skipped += 1,
         }
     }

@@ -1,10 +1,10 @@
 //! Colours and line wrapping for text output.
 
-mod commands;
-
 use std::io::{self, IsTerminal as _};
 
 use terminal_size::{Width, terminal_size};
+
+use crate::rules::commands;
 
 /// The line width, in characters, if the output is not a terminal.
 const WIDTH: usize = 100;

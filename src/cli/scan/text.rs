@@ -116,7 +116,7 @@ fn cells(secret: &Secret, most: usize) -> [String; 5] {
         Outcome::MakerPresumed => "maker presumed",
         Outcome::Optional => "optional",
         Outcome::Ignored => "ignored",
-        Outcome::Ok => "ok",
+        Outcome::Ok => "fine",
     };
     let namespace = if secret.namespace == SecretName::ANY_NAMESPACE {
         "(any)".to_owned()

@@ -1,15 +1,20 @@
 //! Adds notes to `covenant status` about what the conditions do not show: misspelled or misplaced annotations, and pending
 //! requests. A *request* is a `rotate` or `revoke` annotation, which asks for a new password.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 
 use super::subject::Subject;
 use crate::api::conditions::PasswordChangeReason;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::postgresql_tenant::requests::Request;
 use crate::api::{Kind, names};
 use crate::cli::json::{conditions, text_at};
 use crate::cli::server::Server;
+use crate::rules::facts::{Lookup, SecretFacts};
+use crate::rules::scan::SecretName;
 use crate::rules::suggestion::nearest;
 use crate::status::stored;
 
@@ -38,14 +43,19 @@ pub(super) fn mistakes(kind: Kind, object: &Value) -> Vec<Mistake> {
     found
 }
 
-fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -> Option<Mistake> {
-    let mut known = REQUESTS.into_iter().chain(DATABASE_ONLY);
+/// The word in `known` that the label or annotation `key` probably means.
+fn meant_word(key: &str, is_label: bool, known: &[&'static str]) -> Option<&'static str> {
+    let mut known = known.iter().copied();
     // Only keys with Covenant's own prefixes are checked for typos. Any other key may belong to another tool.
-    let word = match key.split_once('/') {
-        Some((names::DATABASE_GROUP | names::SECRETS_GROUP, word)) => nearest(word, known)?,
-        None if !is_label => known.find(|word| *word == key)?,
-        _ => return None,
-    };
+    match key.split_once('/') {
+        Some((names::DATABASE_GROUP | names::SECRETS_GROUP, word)) => nearest(word, known),
+        None if !is_label => known.find(|word| *word == key),
+        _ => None,
+    }
+}
+
+fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -> Option<Mistake> {
+    let word = meant_word(key, is_label, [REQUESTS, DATABASE_ONLY].as_flattened())?;
     let (meant, is_request) = (format!("{}/{word}", names::DATABASE_GROUP), REQUESTS.contains(&word));
     let annotated = object.pointer("/metadata/annotations").and_then(|all| all.get(&meant));
     let remedy = if !is_request && kind == Kind::PostgreSQLTenant {
@@ -80,6 +90,39 @@ pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
     for (subject, notes) in subjects.iter_mut().zip(notes) {
         subject.report.notes.extend(notes.iter().map(|note| format!("Note: {note}.")));
     }
+    add_for_secrets(server, subjects);
+}
+
+/// Notes the requests that were set on a Tenant's Secret. Skips Secrets that the user may not read.
+fn add_for_secrets(server: &Server, subjects: &mut [Subject]) {
+    let mut tenants = BTreeMap::new();
+    for tenant in subjects.iter_mut().filter(|subject| subject.kind == Kind::PostgreSQLTenant) {
+        let [namespace, secret] =
+            ["/metadata/namespace", "/status/binding/name"].map(|field| text_at(&tenant.object, field));
+        if !secret.is_empty() {
+            let name = SecretName::new(namespace, secret);
+            tenants.insert(name, tenant);
+        }
+    }
+    server.read_secrets(tenants.keys().cloned().collect(), |name, secret| {
+        if let (Some(tenant), Lookup::Found(secret)) = (tenants.get_mut(&name), secret) {
+            tenant.report.notes.extend(of_secret(&secret, &tenant.object));
+        }
+        true
+    });
+}
+
+fn of_secret(secret: &SecretFacts, tenant: &Value) -> Vec<String> {
+    let note = |key: &String| {
+        let request =
+            if meant_word(key, false, &REQUESTS)? == "revoke" { Request::Revoke } else { Request::Rotate };
+        Some(format!(
+            "Note: the annotation {key} on Secret {} has no effect. Remove it, and run: {}",
+            secret.name,
+            request.on_tenant(text_at(tenant, "/metadata/namespace"), text_at(tenant, "/metadata/name"))
+        ))
+    };
+    secret.annotations.keys().filter_map(note).collect()
 }
 
 fn of_database(database: &Value) -> Vec<String> {

@@ -7,8 +7,8 @@ use super::advice::{self, Problem, Remedy};
 use super::commands::command;
 use crate::api::Kind;
 use crate::api::conditions::{
-    Condition, ConditionStatus, ContractCondition, ContractReason, PodsCondition, READY, TenantReason,
-    WorkloadFindingReason,
+    Condition, ConditionStatus, ContractCondition, ContractReason, DatabaseReason, InstanceReason,
+    PodsCondition, READY, TenantReason, WorkloadFindingReason,
 };
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
 use crate::cli::json::conditions;
@@ -103,8 +103,10 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
         let step = if has_step { next_step(kind, &condition.reason) } else { "" };
         let listed = listed(condition, &status);
         let has_findings = listed.is_some() && condition.reason == ContractReason::ReferenceMissing.as_str();
-        let is_in_messages =
-            kind == Kind::SecretContract && (has_findings || message_has_remedy(&condition.reason));
+        let is_in_messages = match kind {
+            Kind::SecretContract => has_findings || message_has_remedy(&condition.reason),
+            _ => !step_adds_to_message(kind, &condition.reason),
+        };
         let step = common_step(&status.workload_findings).filter(|_| has_findings).unwrap_or(step);
         let has_external_secret = EffectiveContract::of_object(object).external_secret.is_some();
         let is_missing = condition.reason == ContractReason::SecretNotFound.as_str();
@@ -143,6 +145,31 @@ fn message_has_remedy(reason: &str) -> bool {
     use ContractReason as R;
     let lists_errors = [R::KeysInvalid, R::ReferenceMissing, R::InvalidSpec, R::NotSupported];
     R::from_word(reason).is_some_and(|reason| !lists_errors.contains(&reason))
+}
+
+/// Whether the remedy of a PostgreSQL object's `reason` tells more than its message. Most messages end with what to do.
+fn step_adds_to_message(kind: Kind, reason: &str) -> bool {
+    use {DatabaseReason as D, InstanceReason as I, TenantReason as T};
+    match kind {
+        Kind::PostgreSQLInstance => {
+            matches!(I::from_word(reason), None | Some(I::ServerNotObserved | I::InvalidSpec))
+        }
+        Kind::PostgreSQLDatabase => matches!(
+            D::from_word(reason),
+            None | Some(D::ServerNotObserved | D::ServerUnreachable | D::Released | D::InvalidSpec)
+        ),
+        _ => matches!(
+            T::from_word(reason),
+            None | Some(
+                T::Binding
+                    | T::BindingComplete
+                    | T::ExtensionPending
+                    | T::CredentialRefused
+                    | T::AdmissionDenied
+                    | T::InvalidSpec
+            )
+        ),
+    }
 }
 
 /// If all workload findings have the same reason, returns its remedy, which is more specific than the condition's.

@@ -206,7 +206,6 @@ mod tests {
     To give up the drop:
     kubectl annotate pgdb shop-orders database.ayatori.ddupan.top/abandon=true
     (needs the verb reopen).
-  → run the statement in the message; the drop then continues automatically
 "#
         );
     }

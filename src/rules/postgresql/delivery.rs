@@ -42,6 +42,10 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
         // Leave the value out of the message, because a team may have put a credential in it.
         if let Some(detail) = segments(value).into_iter().find_map(placeholder_error) {
             findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail));
+        } else if let Some(name) = placeholder_in_other_syntax(value) {
+            let detail =
+                format!("has {name} in a form that is delivered as plain text; did you mean ${{{name}}}?");
+            findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail).as_warning());
         }
     }
     for (field, key, value) in entries(delivery, "labels") {
@@ -88,6 +92,21 @@ fn placeholder_error(segment: Segment<'_>) -> Option<String> {
     };
     let shown: String = name.chars().take(40).flat_map(char::escape_debug).collect();
     Some(format!("has the unknown placeholder ${{{shown}}}; {fix}"))
+}
+
+/// Finds a placeholder that is written as for another tool: `{{ .name }}`, `$(name)`, `$name`, or a URL's bare name.
+fn placeholder_in_other_syntax(value: &str) -> Option<&'static str> {
+    let enclosed = |open: &'static str, close: &'static str| {
+        value.split(open).skip(1).filter_map(move |rest| Some(rest.split_once(close)?.0))
+    };
+    let templates = enclosed("{{", "}}")
+        .filter_map(|action| action.trim_start_matches(['-', ' ', '.']).split([' ', '|']).next());
+    let ends_variable = |letter: char| !letter.is_ascii_alphanumeric() && !matches!(letter, '_' | '-');
+    let variables = value.split('$').skip(1).filter_map(|rest| rest.split(ends_variable).next());
+    // Other names are plausible values, as in `SESSION_DRIVER: database`.
+    let bare = matches!(value, "uri" | "jdbc-url").then_some(value);
+    let mut words = templates.chain(enclosed("$(", ")")).chain(variables).chain(bare);
+    words.find_map(|word| placeholders().find(|name| *name == word))
 }
 
 fn metadata_key(field: &FieldPath, key: &str, findings: &mut Findings) {
@@ -156,6 +175,30 @@ mod tests {
         ] {
             let found = lines(delivery);
             assert!(found.len() == 1 && found[0].contains(expected), "{expected}: {found:?}");
+        }
+    }
+
+    #[test]
+    fn placeholder_in_another_syntax_is_a_warning() {
+        for (value, name) in [
+            ("canary {{ .password }}", "password"),
+            ("{{- .password | quote }}", "password"),
+            ("{{username}}", "username"),
+            ("$(host)", "host"),
+            ("${host}:$port/a", "port"),
+            ("uri", "uri"),
+        ] {
+            let mut findings = Findings::new();
+            validate(Some(&json!({"keys": {"a": value}})), &mut findings);
+            let line = findings.warnings().next().expect(value).line();
+            assert!(
+                line.ends_with(&format!("did you mean ${{{name}}}?")) && !line.contains("canary"),
+                "{line}"
+            );
+            assert_eq!(findings.errors().count(), 0);
+        }
+        for value in ["database", "$hostname", "$(PORT)", "{{ .other }}", "$"] {
+            assert_eq!(lines(json!({"keys": {"a": value}})), [""; 0]);
         }
     }
 }

@@ -213,7 +213,7 @@ fn old_password_warning(old: &Value) -> Option<Finding> {
     let remedy = if raw::field(stored::spec(old), "credentialRef").is_some() {
         "change it on the server and where spec.credentialRef points before another tenant binds"
     } else {
-        "set the annotation database.ayatori.ddupan.top/revoke before another tenant binds"
+        "use covenant revoke before another tenant binds, unless you have done so"
     };
     let text = Message::new(
         "re-opening does not replace the password, so the former tenant may still log in",

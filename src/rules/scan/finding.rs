@@ -68,8 +68,8 @@ closed_words! {
         /// overlay, for example) are then reported as warnings, unless --complete is given.
         NotFollowed,
         /// The scan skips a file that it cannot read and that is not part of any root, such as an overlay. This is also
-        /// reported when Flux or Argo CD names a path in another repository, and for a sparse checkout. With --base, it
-        /// names the changed files that the scan did not read, and the files that it read but Git does not track.
+        /// reported for a sparse checkout. With --base, it names the changed files that the scan did not read, and the files
+        /// that it read but Git does not track.
         FileSkipped,
         /// A pattern of --exclude or an entry of .covenant.yaml matches nothing.
         UnusedSetting,

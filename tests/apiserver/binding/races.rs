@@ -52,7 +52,7 @@ fn one_tenant_wins_and_the_other_reports_a_conflict() {
     let loser_now = lab.get(TENANT, &loser);
     assert_unbound(&loser_now);
     let text = message(&loser_now);
-    assert!(text.starts_with("PostgreSQLDatabase \"orders\" cannot be bound now: "), "{text}");
+    assert!(text.starts_with("Covenant cannot bind PostgreSQLDatabase \"orders\": "), "{text}");
     assert!(!text.contains(winner.rsplit('/').next().unwrap()), "it names nobody: {text}");
     lab.check();
 }

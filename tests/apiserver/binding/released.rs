@@ -42,7 +42,7 @@ fn a_reopened_database_is_verified_before_it_is_available() {
     let (lab, first) = released("reopen-verified");
     let printed = message(&lab.get(DATABASE, "orders"));
     assert!(
-        printed.contains("/spec/tenantRef/uid") && printed.contains(&first),
+        printed.ends_with("covenant reopen pgdb/orders") && printed.contains(&first),
         "the exact command: {printed}"
     );
     *lab.observer.verified_mut() = Vec::new();

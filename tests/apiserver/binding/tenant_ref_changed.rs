@@ -200,7 +200,7 @@ fn move_to_another_tenant(lab: &Lab) {
     }
     let reported = message(&lab.until_reason(DATABASE, "orders", "Conflict"));
     assert!(
-        reported.contains("remove it (needs the verb reopen), then put the right tenant's"),
+        reported.contains("remove it (needs the verb reopen). Then set it to the right tenant"),
         "{reported}"
     );
     lab.check();

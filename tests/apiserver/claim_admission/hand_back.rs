@@ -62,7 +62,7 @@ fn annotate_as(cluster: &Installation, role: &str, namespace: &str) -> covenant:
 fn hand_back(cluster: &Installation, namespace: &str) {
     let of_tenant = ["postgresqltenant", "shop", "-n", namespace];
     for object in [&of_tenant[..], &["pgdb", KEPT]] {
-        cluster.until(object, "names the command", |found| ready(found).1.contains(HAND_BACK_ANNOTATION));
+        cluster.until(object, "names the command", |found| ready(found).1.contains("covenant hand-back"));
     }
     let refusal = annotate_as(cluster, "covenant-database-repair", namespace).failure();
     assert!(refusal.contains("must be allowed to reopen"), "{refusal}");

@@ -78,7 +78,7 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
     let waiting = lab.until_reason(TENANT, "shop", "Conflict");
     assert!(message(&waiting).contains("former PostgreSQLTenant of this name"), "{}", message(&waiting));
 
-    lab.follow(&message(&waiting), HAND_BACK);
+    lab.follow(&message(&waiting), "hand-back");
     lab.until_reason(TENANT, "shop", "Ready");
     assert_eq!((world.database_of("shop"), world.secret("shop")), (database.clone(), secret));
     assert_eq!(as_tenant(&world, "shop", "SELECT name FROM rows"), "shop");
@@ -116,7 +116,7 @@ fn ten_tenants_survive_a_restore(with_status: bool) {
 
     for (name, database) in names.iter().zip(&databases) {
         let is_advised =
-            |object: &Value| message(object).contains(&format!("pgdb {database} {HAND_BACK}=now"));
+            |object: &Value| message(object).contains(&format!("covenant hand-back pgdb/{database}"));
         let kept = lab.until(DATABASE, database, "it is Released and names the command", is_advised);
         assert_eq!(kept["status"]["phase"], "Released");
         assert!(!message(&kept).contains("no database was made"), "{}", message(&kept));
@@ -171,7 +171,7 @@ fn tenants_are_restored_before_their_databases(with_status: bool) {
 
     for (name, database, _) in &before {
         let is_advised =
-            |object: &Value| message(object).contains(&format!("pgdb {database} {HAND_BACK}=now"));
+            |object: &Value| message(object).contains(&format!("covenant hand-back pgdb/{database}"));
         lab.until(DATABASE, database, "it names the command", is_advised);
         lab.until(TENANT, name, "it names the command", is_advised);
     }
@@ -249,7 +249,7 @@ fn a_hand_back_never_adopts_the_role_of_another_database() {
     lose(&world, &backup);
     restore(&world, &backup);
     world.start();
-    lab.follow(&world.until_says(DATABASE, &unused, HAND_BACK), HAND_BACK);
+    lab.follow_without_waiting(&world.until_says(DATABASE, &unused, "covenant hand-back"), "hand-back");
     lab.until_reason(TENANT, "other", "ProvisioningFailed");
     assert_eq!(marker(), before);
 }

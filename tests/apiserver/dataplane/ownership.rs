@@ -110,7 +110,8 @@ fn a_hand_back_warns_of_a_reopening_after_the_backup() {
     let former = on_twin(&world, "shop", &rotating_database());
     let (database, backup) = (world.database_of("shop"), back_up(&world));
     delete_with_secret(&world, "shop");
-    lab.follow(&world.until_says(DATABASE, &database, "To re-open it"), "kubectl patch");
+    lab.until_reason(DATABASE, &database, "Released");
+    lab.run_command(&format!("covenant reopen pgdb/{database}"));
     lab.until_reason(DATABASE, &database, "Available");
     let others = world.tenant("other", &json!({"databaseRef": {"name": database}}));
 
@@ -118,7 +119,7 @@ fn a_hand_back_warns_of_a_reopening_after_the_backup() {
     hand_back(&world, &["shop"]);
     for (kind, name) in [(DATABASE, database.as_str()), (TENANT, "shop")] {
         let warning = world.until_says(kind, name, "another team may have got it");
-        assert!(warning.contains("/revoke=") && !warning.contains('…'), "{warning}");
+        assert!(warning.contains("covenant revoke") && !warning.contains('…'), "{warning}");
     }
     assert!(world.logs_in(&others) && !world.logs_in(&former));
 }
@@ -234,7 +235,8 @@ fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
     world.ask(DATABASE, &taken, "former-uid", &former);
     lab.until(DATABASE, &taken, "taken over", |found| !found["status"]["identity"].is_null());
     for (database, reason) in [(&taken, "Available"), (&left, "Conflict")] {
-        lab.follow(&world.until_says(DATABASE, database, "To re-open it"), "kubectl patch");
+        lab.until_reason(DATABASE, database, "Released");
+        lab.run_command(&format!("covenant reopen pgdb/{database}"));
         lab.until_reason(DATABASE, database, reason);
         lab.patch(DATABASE, database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
         lab.delete(DATABASE, database);

@@ -83,7 +83,7 @@ fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
     world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace], None);
     let tenant = world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
     assert_eq!(ready(&tenant).unwrap().0, "False");
-    world.lab.follow(&message(&tenant), "annotate");
+    world.lab.follow(&message(&tenant), "covenant revoke");
     until_usable(&world);
 }
 
@@ -97,7 +97,7 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
     let message = world.until_says(TENANT, "shop", "COMMENT ON ROLE");
     assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "CredentialRefused");
     world.follow_sql("postgres", &message, "COMMENT ON ROLE");
-    world.lab.follow(&world.until_says(TENANT, "shop", "To set a new one"), "annotate");
+    world.lab.follow(&world.until_says(TENANT, "shop", "To set a new one"), "covenant revoke");
     until_usable(&world);
 }
 

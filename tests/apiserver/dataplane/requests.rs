@@ -180,7 +180,7 @@ fn reopening_without_a_twin_has_a_note_until_its_command_is_run() {
     assert!(message(&world.reopen("shop")).contains(note) && world.logs_in(&former));
     world.tenant("next", &json!({"databaseRef": {"name": database}}));
     let bound = message(&world.lab.until_reason(DATABASE, &database, "Bound"));
-    world.lab.follow(&bound, "/revoke=");
+    world.lab.follow(&bound, "covenant revoke");
     assert!(!world.logs_in(&former) && !message(&world.lab.get(DATABASE, &database)).contains(note));
 }
 

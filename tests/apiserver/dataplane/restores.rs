@@ -1,7 +1,7 @@
 //! Restores objects from a backup as Velero does, with new UIDs and without owner references, and then follows the manual.
 //! A restore must bring back the same data and passwords, and must never put an empty database in the place of a lost one.
 
-use covenant::api::names::{CREDENTIAL_UID_ANNOTATION, HAND_BACK_ANNOTATION};
+use covenant::api::names::CREDENTIAL_UID_ANNOTATION;
 use serde_json::{Value, json};
 
 use super::accidents::{as_tenant, tenant_with_row, world};
@@ -12,23 +12,23 @@ use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, uid};
 
 const MANUAL: &str = include_str!("../../../docs/postgresql-repair.md");
 
-/// Runs the one command of the manual's section "Restore a cluster" that starts with `start`.
-fn run_from_manual(world: &World, start: &str) {
+/// The one command of the manual's section "Restore a cluster" that starts with `start`.
+fn from_manual(start: &str) -> &'static str {
     let (_, section) = MANUAL.split_once("# Restore a cluster\n").expect("the section");
-    let command = section.lines().map(str::trim).find(|line| line.starts_with(start)).expect("the command");
-    world.lab.kubectl(&command.split(' ').skip(1).collect::<Vec<_>>(), None);
+    section.lines().map(str::trim).find(|line| line.starts_with(start)).expect("the command")
 }
 
 /// Waits until these Tenants and all Databases ask for a hand-back, and requests it as the manual does.
 pub(super) fn hand_back(world: &World, tenants: &[&str]) {
-    let asks = |object: &Value| message(object).contains(&format!("{HAND_BACK_ANNOTATION}=now"));
+    let asks = |object: &Value| message(object).contains("hand-back");
     for tenant in tenants {
         world.lab.until(TENANT, tenant, "it asks for a hand-back", asks);
     }
     for database in world.lab.all(DATABASE) {
         world.lab.until(DATABASE, name(&database), "it asks for a hand-back", asks);
     }
-    run_from_manual(world, "kubectl annotate");
+    // Some hand-backs are meant to fail, so each test waits for its own result.
+    world.lab.start_command(from_manual("covenant hand-back"));
 }
 
 fn name(object: &Value) -> &str {
@@ -85,7 +85,7 @@ fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
         world.start();
         restore(&world, &backup);
         hand_back(&world, &tenants);
-        run_from_manual(&world, "kubectl wait");
+        world.lab.run_command(from_manual("kubectl wait"));
         world.lab.quiet();
         assert!(verifiers(&world) == passwords, "a password was changed");
         for (tenant, secret) in tenants.iter().zip(&secrets) {
@@ -143,7 +143,7 @@ fn a_second_restore_takes_no_foreign_or_outdated_credential() {
     world.start();
     restore(&world, &backup);
     hand_back(&world, &tenants);
-    run_from_manual(&world, "kubectl wait");
+    world.lab.run_command(from_manual("kubectl wait"));
     world.rotate("changed", "1");
 
     let other_uid = uid(backup.iter().find(|object| name(object) == shop).unwrap());
@@ -158,7 +158,7 @@ fn a_second_restore_takes_no_foreign_or_outdated_credential() {
         [("changed", changed, "the backed-up login is refused"), ("edited", edited, "no stored OIDs")]
     {
         lab.follow(&world.until_says(DATABASE, &database, finding), "former-uid");
-        lab.follow(&message(&lab.until_reason(DATABASE, &database, "CredentialLost")), "annotate");
+        lab.follow(&message(&lab.until_reason(DATABASE, &database, "CredentialLost")), "covenant rotate");
         lab.until_reason(TENANT, tenant, "Ready");
         assert_eq!(as_tenant(&world, tenant, "TABLE rows"), tenant);
     }

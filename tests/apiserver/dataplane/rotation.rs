@@ -68,7 +68,7 @@ fn a_rotation_that_is_not_done_says_why() {
         world.database_of(tenant)
     });
     lab.delete(TENANT, "gone");
-    until_says(&released, "Its password still works");
+    until_says(&released, "the former password may still work");
     lab.database("free");
     let databases = [(bound.as_str(), "Bound"), (&released, "Released"), ("free", "Available")];
     for (name, reason) in databases {
@@ -88,8 +88,8 @@ fn a_rotation_that_is_not_done_says_why() {
             !message(&rotated).contains("not verified yet") && !message(&rotated).contains("still works")
         );
     }
-    until_says(&released, "may still be able to log in, unless the password was replaced after the release");
-    until_says(&released, &format!("pgdb {released} database.ayatori.ddupan.top/revoke=$request"));
+    until_says(&released, "No revocation is recorded");
+    until_says(&released, &format!("covenant revoke pgdb/{released}"));
     assert_eq!(status("free").code, 0);
 }
 
@@ -107,14 +107,14 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
     let mut status = Command::new(COVENANT);
     status.args(["status", "pgt", "shop", "-n", &lab.namespace]).env("KUBECONFIG", lab.plane().kubeconfig());
     let output = run(&mut status, "");
-    let command = format!("kubectl annotate --overwrite pgdb {}", world.database_of("shop"));
+    let command = format!("covenant rotate pgdb/{}", world.database_of("shop"));
     assert!(output.code == 0 && output.out.contains(&command), "{}", output.out);
     let output = world.wait_for_shop("2m");
     assert!(output.code == 1 && output.err.contains("has no spec.rotation"), "{}", output.err);
     ask(Value::Null);
     lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));
     assert!(world.logs_in(&secret));
-    lab.follow(&note, "/rotate=");
+    lab.follow(&note, "covenant rotate");
     assert!(!world.logs_in(&secret));
 }
 

@@ -249,7 +249,7 @@ fn a_rotation_delivers_a_verified_password() {
         let database = world.database_of("shop");
         world.lab.delete(TENANT, "shop");
         let released = world.lab.until_reason(DATABASE, &database, "Released");
-        assert!(message(&released).contains("/revoke") && world.logs_in(&after));
+        assert!(message(&released).contains("covenant revoke") && world.logs_in(&after));
         world.lab.patch(DATABASE, &database, &annotate("rotate", "tuesday")).unwrap();
         world.lab.until(DATABASE, &database, "rotated", |found| found["status"]["rotation"] == "tuesday");
         assert!(!world.logs_in(&after));
@@ -341,7 +341,7 @@ fn password_changed_by_the_team_is_reported_and_not_reset() {
         world.kill();
         world.start();
         let refused = world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialRefused");
-        assert!(message(&refused).contains("/revoke="), "{}", message(&refused));
+        assert!(message(&refused).contains("covenant revoke"), "{}", message(&refused));
         world.lab.until_reason(TENANT, "shop", "CredentialRefused");
         assert!(world.server.psql_as(user, "their own", "shop", "SELECT 1").is_success());
         world.rotate("shop", "again");

@@ -1,12 +1,15 @@
 //! Ordinary slips of an application team. Each must get a message that leads to the fix, and none may be a dead end.
 
+use std::process::Command;
+
+use covenant::api::names::REVOKE_ANNOTATION;
 use serde_json::json;
 
 use super::accidents::world;
 use super::team::rotating_database;
 use super::world::new_database;
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message};
-use crate::support::eventually;
+use crate::support::{eventually, program};
 
 #[test]
 #[ignore = "slow"]
@@ -59,7 +62,7 @@ fn messages_name_the_instance_the_similar_extension_and_the_blocked_drop() {
     world.restart_with(Vec::new());
     lab.until_reason(INSTANCE, "main", "CredentialRefused");
     let mut spec = new_database();
-    spec["extensions"] = json!(["pg_tgrm"]);
+    spec["extensions"] = json!(["pg_tgrm", "pgvector"]);
     lab.create(TENANT, "shop", &spec);
     let waiting = message(&lab.until_reason(TENANT, "shop", "InstanceNotReady"));
     assert!(waiting.contains("is not Ready (CredentialRefused)"), "{waiting}");
@@ -74,6 +77,8 @@ fn messages_name_the_instance_the_similar_extension_and_the_blocked_drop() {
         missing.contains(r#"Did you mean "pg_trgm"?"#) && !missing.contains("administrator"),
         "{missing}"
     );
+
+    assert!(missing.contains(r#"Did you mean "vector"?"#), "{missing}");
 
     world.sql("postgres", "CREATE DATABASE leftover OWNER shop");
     lab.until_reason(DATABASE, &world.drop_tenant("shop"), "DropBlocked");
@@ -118,4 +123,45 @@ fn a_refusal_in_the_shared_database_holds_nothing_up() {
     lab.until_reason(TENANT, "reports", "DatabaseNotAccessible");
     lab.until_gone(DATABASE, &world.drop_tenant("reports"));
     assert_eq!((world.count("reports"), world.count("orders")), ((0, 0), (1, 1)));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
+    let world = world("locale");
+    let lab = &world.lab;
+    let create = |locale: &str| {
+        let mut spec = new_database();
+        spec["provision"]["locale"] = json!(locale);
+        lab.create(TENANT, "shop", &spec);
+    };
+    let recreate = |locale| {
+        lab.delete(TENANT, "shop");
+        lab.until_gone(TENANT, "shop");
+        create(locale);
+    };
+    create("en_UK.UTF-8");
+    lab.until_reason(TENANT, "shop", "ProvisioningFailed");
+    recreate("C");
+    lab.follow(&world.until_says(TENANT, "shop", "never became ready"), "delete pgdb");
+    lab.until_reason(TENANT, "shop", "Ready");
+
+    let status = || {
+        let mut covenant = Command::new(env!("CARGO_BIN_EXE_covenant"));
+        covenant
+            .args(["status", "pgt/shop", "-n", &lab.namespace])
+            .env("KUBECONFIG", lab.plane().kubeconfig());
+        program::run(&mut covenant, "").out
+    };
+    assert!(!status().contains("no effect"));
+    let (leaked, request) = (world.secret("shop"), format!("{REVOKE_ANNOTATION}=1"));
+    lab.kubectl(&["annotate", "secret", "main-shop-postgresql", "-n", &lab.namespace, &request], None);
+    let report = status();
+    lab.follow(report.lines().find(|line| line.contains("no effect")).expect(&report), "covenant revoke");
+    assert!(!world.logs_in(&leaked));
+
+    // This Database may have data, so nobody is told to delete it.
+    recreate("POSIX");
+    let advice = world.until_says(TENANT, "shop", "To get the data handed back");
+    assert!(!advice.contains("delete"), "{advice}");
 }

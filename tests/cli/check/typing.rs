@@ -85,3 +85,15 @@ fn kustomize_generated_name_is_recognised() {
     let (code, text) = output(&[&web, &SECRET.replace("{name: web}", "{name: web-production}")]);
     assert!(code == 0 && text.contains("not part of the input"), "{text}");
 }
+
+#[test]
+fn wrong_api_group_is_reported_with_the_right_one() {
+    let foreign = GOOD.replace("codepop.tech", "codepop.io");
+    let (code, text) = output(&[&foreign, SECRET]);
+    assert!(code == 0 && text.contains("SecretContract default/web"), "{text}");
+    assert!(text.contains("[ForeignGroup] → write secrets.codepop.tech/v1alpha1"), "{text}");
+    assert_eq!(check_input(&["--strict", "-"], &foreign).code, 1);
+
+    let (code, text) = output(&[&GOOD.replace("SecretContract", "PostgreSQLTenant")]);
+    assert!(code == 1 && text.contains("database.ayatori.ddupan.top/v1alpha1"), "{text}");
+}

@@ -52,8 +52,9 @@ impl PostgresBackend {
             Err(error) if is_verified => return unavailable(error.to_string()),
             Ok(None) if tenant.status.binding.is_some() && self.lacks_secret(tenant).await => {
                 let command = Request::Revoke.on_tenant(&tenant.metadata.namespace, &tenant.metadata.name);
-                let message =
-                    format!("The Secret is gone, and so is the stored password. To set a new one: {command}");
+                let message = format!(
+                    "The Secret is gone, and no current password is stored. To set a new one: {command}"
+                );
                 return failed(TenantReason::DeliveryFailed, message);
             }
             Ok(None) | Err(_) => return Ok(None),

@@ -26,9 +26,9 @@ impl Worker<'_> {
             PgErrorKind::Other | PgErrorKind::Missing => Stop::Failed(
                 DatabaseReason::Provisioning,
                 format!(
-                    "{}. Nothing was created. Have an administrator set spec.reclaimPolicy of the PostgreSQLDatabase to Delete, \
-                     which frees its names. Then delete the PostgreSQLTenant and create it with a locale that the server has \
-                     (SELECT collcollate FROM pg_collation) and an encoding that matches it",
+                    "{}. Nothing was created. Delete the PostgreSQLTenant, and create it again with a locale that the server \
+                     has (see collcollate in pg_collation) and an encoding that matches it. If its names are still reserved, \
+                     its message then says how to free them",
                     error.message
                 ),
             ),

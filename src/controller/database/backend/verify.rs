@@ -193,13 +193,12 @@ impl Worker<'_> {
             self.instance.status.available_extensions.iter().map(|extension| extension.name.as_str());
         let remedy = match error.kind {
             PgErrorKind::NotAvailable | PgErrorKind::Missing => {
-                if let Some(similar) = suggestion::nearest(name, available).filter(|similar| *similar != name)
-                {
+                if let Some(similar) = suggestion::extension(name, available) {
                     return format!(
                         "The server has no extension {name:?}. Did you mean {similar:?}? Correct spec.extensions"
                     );
                 }
-                "the server does not have it: an administrator of the server installs it, or it is taken out of spec.extensions".to_owned()
+                "the server does not have it. Ask an administrator of the server to install it, or remove it from spec.extensions".to_owned()
             }
             _ => format!(
                 "an administrator of the server runs CREATE EXTENSION {} CASCADE in the database {}",

@@ -8,8 +8,8 @@ use jiff::Timestamp;
 use crate::api::conditions::{
     Condition, ConditionStatus, DatabaseCondition, MAX_MESSAGE_BYTES, PasswordChangeReason, READY,
 };
+use crate::rules::commands;
 use crate::rules::conditions::{Wanted, merged};
-use crate::rules::text;
 
 const TYPE: &str = DatabaseCondition::PasswordChangePending.as_str();
 const NOTE: &str = " Note: ";
@@ -24,12 +24,12 @@ pub(super) struct PendingChange {
 
 impl PendingChange {
     pub(super) fn new(reason: PasswordChangeReason, note: String) -> Self {
-        Self { reason, note: text::cut(note, NOTE_BYTES) }
+        Self { reason, note: commands::cut(note, NOTE_BYTES) }
     }
 
     /// Adds the note of a less urgent change, if both fit after `message`.
     pub(super) fn and(self, other: &Self, message: &str) -> Self {
-        let note = format!("{}{NOTE}{}", self.note, other.note);
+        let note = format!("{}{NOTE}{}", self.note, commands::yield_to(other.note.clone(), &self.note));
         if message.len() + NOTE.len() + note.len() <= MAX_MESSAGE_BYTES {
             Self { note, ..self }
         } else {
@@ -37,13 +37,10 @@ impl PendingChange {
         }
     }
 
-    /// Appends the note. If necessary, `message` loses its last sentences, which keeps a command from being cut in half.
+    /// Appends the note. It is more urgent than `message`, which gives up its command and its end if necessary.
     pub(super) fn append_to(&self, message: &mut String) {
         let room = MAX_MESSAGE_BYTES.saturating_sub(NOTE.len() + self.note.len());
-        if message.len() > room {
-            message.truncate(message.floor_char_boundary(room));
-            message.truncate(message.rfind(". ").map_or(message.len(), |end| end + 1));
-        }
+        *message = commands::cut(commands::yield_to(std::mem::take(message), &self.note), room);
         message.extend([NOTE, &self.note]);
     }
 

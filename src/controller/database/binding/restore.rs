@@ -16,6 +16,15 @@ impl Database {
     pub(super) fn was_never_provisioned(&self) -> bool {
         self.is_dynamic() && self.status.was_released_unprovisioned()
     }
+
+    /// Whether the Tenant that this Database was created for was deleted before it could get a Secret. Provisioning may have
+    /// begun and failed, for example because of a misspelled locale.
+    pub(super) fn was_never_ready(&self) -> bool {
+        self.is_dynamic()
+            && self.status.was_released_unverified()
+            // A take-over may have reached existing data.
+            && (self.former_uid.is_none() || self.status.attempt.is_none())
+    }
 }
 
 impl Graph {

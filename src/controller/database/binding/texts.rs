@@ -3,19 +3,22 @@
 //! A Tenant's message never names another Tenant, and does not reveal whether a Database is missing, unverified or taken.
 //! Only administrators read a Database's messages, so those may name Tenants. No message contains a secret. None contains a
 //! time or a counter either, which would cause endless status writes.
+//!
+//! A message says what is wrong, and then gives at most one shell command, in a sentence of its own.
 
 mod database;
 mod duties;
 pub(super) mod instance;
+mod released;
 
 pub(super) use self::database::*;
 pub(super) use self::duties::*;
+pub(super) use self::released::*;
 use super::claims::{Claim, ClaimKind};
 use super::observation::WantedSecret;
-use crate::api::names::HAND_BACK_ANNOTATION;
 use crate::api::refs::TenantRef;
 use crate::controller::database::objects::{Database, Target};
-use crate::rules::text;
+use crate::rules::{commands, text};
 
 /// The maximum number of bytes to quote from a server's message.
 const FOREIGN_BYTES: usize = 512;
@@ -26,20 +29,20 @@ const NAMES: usize = 5;
 pub(super) struct Conflict<'a> {
     /// The object or name in conflict.
     pub(super) target: &'a str,
-    /// The step that is blocked.
+    /// The step that is blocked, as a verb whose object is `target`.
     pub(super) step: &'a str,
     /// The known facts.
     pub(super) sure: &'a str,
     /// What Covenant cannot determine.
     pub(super) unsure: &'a str,
-    /// What the reader should check.
+    /// What the reader should check, in whole sentences.
     pub(super) check: &'a str,
 }
 
 impl Conflict<'_> {
     pub(super) fn text(&self) -> String {
         let Self { target, step, sure, unsure, check } = self;
-        format!("Target: {target}. Step: {step}. Sure: {sure}. Not sure: {unsure}. To check: {check}.")
+        format!("Covenant cannot {step} {target}: {sure}. It is unclear {unsure}. {check}.")
     }
 }
 
@@ -52,7 +55,7 @@ pub(super) fn foreign(message: &str) -> String {
 pub(super) fn foreign_within(message: &str, limit: usize) -> String {
     let plain: String =
         message.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
-    text::cut(plain, limit)
+    commands::cut(plain, limit)
 }
 
 fn database(name: &str) -> String {
@@ -68,34 +71,13 @@ fn tenant(tenant: &TenantRef) -> String {
     format!("PostgreSQLTenant \"{}/{}\" (UID {})", tenant.namespace, tenant.name, tenant.uid)
 }
 
-fn hand_back_command(name: &str) -> String {
-    format!("kubectl annotate pgdb {name} {HAND_BACK_ANNOTATION}=now")
-}
-
 pub(super) const CRDS_UNREADABLE: &str = "The database is dropped only if Covenant's CustomResourceDefinitions are not being \
     deleted, and they cannot be read. This is retried. If it persists, check that the controller may get customresourcedefinitions.";
 
 // Messages for Tenants.
 
-pub(super) fn kept_from_former_tenant(name: &str) -> String {
-    format!(
-        "{} was kept from a former PostgreSQLTenant of this name. To give it to this one with its data and password, an \
-         administrator with the verb reopen runs: {}",
-        database(name),
-        hand_back_command(name)
-    )
-}
-
-pub(super) fn left_by_former_tenant(name: &str) -> String {
-    format!(
-        "{} was left by a former PostgreSQLTenant of this name before provisioning began, and still claims the names. To free \
-         them, an administrator runs: kubectl delete pgdb {name}",
-        database(name)
-    )
-}
-
 pub(super) const STATUS_WAS_RESTORED: &str = "The status came from a former PostgreSQLTenant of this name, and was discarded. \
-    This message then shows the next step.";
+    The next step appears here in a moment.";
 
 pub(super) fn secret_name_is_taken(wanted: &WantedSecret) -> String {
     let WantedSecret { namespace, name, .. } = wanted;
@@ -116,22 +98,23 @@ pub(super) fn former_is_being_deleted(name: &str, progress: &str) -> String {
 
 pub(super) fn superseded(unused: &str) -> String {
     format!(
-        "The PostgreSQLDatabase of a former PostgreSQLTenant of this name exists, so the unprovisioned {} is being deleted. This \
-         message then shows the next step.",
+        "The PostgreSQLDatabase of a former PostgreSQLTenant of this name exists, so the unprovisioned {} is being deleted. The \
+         next step appears here in a moment.",
         database(unused)
     )
 }
 
 /// The message for a Tenant that cannot be bound to the Database that it asks for. It is the same for every cause.
 pub(super) fn not_bindable(name: &str) -> String {
-    format!(
-        "{0} cannot be bound now: it does not exist, is not verified, or is not free. Target: {0}. Step: checking whether it \
-         can be bound. Sure: this tenant has no right to it and nothing was written to it. Not sure: which of these it is, \
-         beyond what the reason says. To check: spec.databaseRef, which can still be changed, takes the object's name and not \
-         the name in PostgreSQL; else ask the platform's administrators, who can see the PostgreSQLDatabase. The tenant is \
-         bound automatically once possible.",
-        database(name)
-    )
+    Conflict {
+        target: &database(name),
+        step: "bind",
+        sure: "it does not exist, is not verified, or is not free",
+        unsure: "from this namespace which of these applies",
+        check: "Check that spec.databaseRef has the object's name and not the name in PostgreSQL, or ask the platform's \
+                administrators. The tenant is bound automatically once possible",
+    }
+    .text()
 }
 
 pub(super) fn instance_not_found(name: &str) -> String {
@@ -156,20 +139,23 @@ pub(super) fn instance_deleting(name: &str) -> String {
 /// The team must not learn which Database that is. The message therefore names only the Lease that reserves the name, which
 /// an administrator can look up. If the Tenant has `spec.provision`, the message also suggests choosing another name.
 pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
-    let what = claim.kind.as_str();
     let choose = match (target, claim.kind) {
         (Target::Existing { .. } | Target::Invalid, _) => "",
-        (_, ClaimKind::Database) => "choose another name in spec.provision (spec.provision.database), or ",
-        (_, ClaimKind::Role) => "choose another name in spec.provision (spec.provision.loginRole), or ",
+        (_, ClaimKind::Database) => {
+            ". If you do not need its data, choose another name in spec.provision.database"
+        }
+        (_, ClaimKind::Role) => {
+            ". If you do not need its data, choose another name in spec.provision.loginRole"
+        }
     };
     Conflict {
         target: &claimed(claim),
-        step: &format!("claiming the name of the {what} before anything is made on the server"),
-        sure: "this name is claimed already, and this tenant has no right to it",
-        unsure: "whether the claim is still needed; a database kept after its tenant's deletion holds its name too",
+        step: "reserve",
+        sure: "this name is claimed already",
+        unsure: "whether it is in use, or was kept after its tenant's deletion",
         check: &format!(
-            "{choose}ask the platform's administrators which PostgreSQLDatabase has it; the claim is Lease \"{}\" in the \
-             controller's namespace",
+            "To check that, ask the platform's administrators which PostgreSQLDatabase holds Lease \"{}\" in the controller's \
+             namespace{choose}",
             claim.lease
         ),
     }
@@ -179,14 +165,13 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
 /// The message for a Tenant that already has a Database, but whose database or role name is now reserved by another
 /// Database. The Tenant can no longer change these names, so the message refers the team to an administrator.
 pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> String {
-    let what = claim.kind.as_str();
     Conflict {
         target: &claimed(claim),
-        step: &format!("checking that the claim on the name of the {what} is still held"),
-        sure: "another PostgreSQLDatabase holds the claim now; the tenant stays bound and keeps what was delivered",
-        unsure: "which of the two represents what is on the server",
+        step: "reserve",
+        sure: "another PostgreSQLDatabase holds the name now. The tenant stays bound and keeps its Secret",
+        unsure: "which of the two the data belongs to",
         check: &format!(
-            "ask the platform's administrators: the message of {} says who holds the claim and what can be done",
+            "Ask the platform's administrators to check the message of {}",
             database(&lost.metadata.name)
         ),
     }
@@ -202,15 +187,15 @@ pub(super) fn records_of_tenant(recorded: Option<&str>, carrying: Vec<&str>) -> 
         _ => format!("PostgreSQLDatabase {}", text::listed(carrying.into_iter(), NAMES)),
     };
     Conflict {
-        target: "the database of this tenant",
-        step: "comparing the records of the binding",
+        target: "the right database",
+        step: "identify",
         sure: &format!(
-            "status.databaseRef of this tenant names {recorded}, and spec.tenantRef of {carrying} names this tenant; nothing is \
-             delivered, and no database is made or taken instead"
+            "status.databaseRef of this tenant names {recorded}, and spec.tenantRef of {carrying} names this tenant. Nothing \
+             is delivered or created"
         ),
         unsure: "which record is right",
-        check: "ask the platform's administrators which database is this tenant's: they can put the tenant back into its \
-                spec.tenantRef. If there is none, delete this tenant and make a new one; that releases what is recorded for it",
+        check: "Ask the platform's administrators to check which database is yours, and to put the tenant back into its \
+                spec.tenantRef. If there is none, delete this tenant and make a new one, which releases any database that names it",
     }
     .text()
 }
@@ -219,10 +204,10 @@ pub(super) fn records_of_tenant(recorded: Option<&str>, carrying: Vec<&str>) -> 
 pub(super) fn differs(name: &str, fields: &[&str]) -> String {
     Conflict {
         target: &database(name),
-        step: "comparing it with what this tenant asks for",
-        sure: &format!("it is meant for this tenant, but differs in {}; it was left as it is", fields.join(", ")),
-        unsure: "whether the spec of the tenant was changed after binding had begun, or the PostgreSQLDatabase was created by hand",
-        check: "put spec back to what the tenant was made with, or make a new tenant. If it never had this database, ask the \
+        step: "use",
+        sure: &format!("it is meant for this tenant, but differs in {}", fields.join(", ")),
+        unsure: "whether the tenant's spec was changed, or the PostgreSQLDatabase was created by hand",
+        check: "Undo any change of the tenant's spec, or make a new tenant. If it never had this database, ask the \
                 platform's administrators to check the PostgreSQLDatabase",
     }
     .text()
@@ -230,7 +215,7 @@ pub(super) fn differs(name: &str, fields: &[&str]) -> String {
 
 pub(super) fn lost(name: &str) -> String {
     format!(
-        "{} that this tenant was bound to is gone. It is not created again, and the Secret was left as it is. If the \
+        "This tenant was bound to {}, which is gone. It is not created again, and the Secret was left as it is. If the \
          PostgreSQLDatabase is restored from a backup, this message shows how to get it back. Otherwise, delete this tenant and \
          make a new one.",
         database(name)
@@ -239,7 +224,7 @@ pub(super) fn lost(name: &str) -> String {
 
 pub(super) fn database_deleting(name: &str) -> String {
     format!(
-        "{} is being deleted, and this tenant will not get another. Delete it and make a new one, or ask the platform's \
+        "{} is being deleted, and this tenant will not get another. Create the tenant again, or ask the platform's \
          administrators.",
         database(name)
     )
@@ -261,7 +246,10 @@ pub(super) const UNAVAILABLE: &str = "Admission is unavailable: could not determ
     retried automatically.";
 
 pub(super) fn binding(name: &str) -> String {
-    format!("The binding to {} has begun; the target is fixed from now on.", database(name))
+    format!(
+        "The binding to {} has begun. The database and role names can no longer be changed.",
+        database(name)
+    )
 }
 
 pub(super) fn binding_complete(name: &str) -> String {
@@ -273,7 +261,7 @@ pub(super) fn binding_complete(name: &str) -> String {
 pub(super) fn waits_for_server(message: &str) -> String {
     format!(
         "The binding is complete, and the Secret follows as soon as the server can be used. {}",
-        foreign(message)
+        from_server(message)
     )
 }
 
@@ -282,7 +270,7 @@ pub(super) fn instance_not_ready(name: &str, reason: &str, message: &str) -> Str
     format!(
         "PostgreSQLInstance \"{name}\" is not Ready ({reason}), and the Secret follows as soon as it is. Tell the platform's \
          administrators: {}",
-        foreign(message)
+        from_server(message)
     )
 }
 
@@ -313,5 +301,5 @@ pub(super) const REVOCATION_UNCONFIRMED: &str =
 
 pub(super) const SERVER_REACHED: &str = "The server of the database answers.";
 
-pub(super) const RELEASING: &str = "The tenant is being deleted: what was delivered is removed, then its database is released. If \
+pub(super) const RELEASING: &str = "The tenant is being deleted: its Secret is removed, then its database is released. If \
      that takes long, see whether the ExternalSecrets of its namespace can be listed and deleted.";

@@ -69,7 +69,7 @@ impl ExternalSecret<'_> {
         let data = self.delivery.data()?;
         if found.as_ref().is_some_and(|found| !self.is_ours(found)) {
             return Err(DeliveryError::NameTaken(format!(
-                "{self} was not made for this PostgreSQLTenant, so it stays as it is; if it is not needed: {}",
+                "{self} was not made for this PostgreSQLTenant, so it stays as it is. If it is not needed: {}",
                 self.kubectl("delete")
             )));
         }
@@ -99,7 +99,7 @@ impl ExternalSecret<'_> {
         let ready = current.and_then(|current| ExternalSecretFacts::of_object(current).ready?.status);
         Err(if ready.as_deref() == Some("False") {
             DeliveryError::Refused(format!(
-                "The External Secrets Operator cannot sync {self}; its events say why: {}",
+                "The External Secrets Operator cannot sync {self}. Its events say why: {}",
                 self.kubectl("describe")
             ))
         } else {

@@ -205,12 +205,12 @@ impl Delivery<'_> {
         let Self { namespace, secret, .. } = self;
         if is_for_another {
             return format!(
-                "Secret {namespace}/{secret} was delivered to another PostgreSQLTenant and is deleted with it; if that one is \
+                "Secret {namespace}/{secret} was delivered to another PostgreSQLTenant and is deleted with it. If that one is \
                  gone, delete the Secret: kubectl delete secret {secret} --namespace {namespace}"
             );
         }
         format!(
-            "Secret {namespace}/{secret} exists and was not made by Covenant, so it stays as it is; save what you need of it \
+            "Secret {namespace}/{secret} exists and was not made by Covenant, so it stays as it is. Save what you need of it \
              and delete it: kubectl delete secret {secret} --namespace {namespace}"
         )
     }

@@ -38,7 +38,8 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
             .any(|entry| entry.verdict == Verdict::Undecided(UndecidedReason::Recreated));
     if !is_requested || is_replaced {
         return conflict(
-            "No deletion with reclaimPolicy Delete asks for this drop, so nothing is dropped.".to_owned(),
+            "The PostgreSQLDatabase was not deleted with reclaimPolicy Delete, so nothing is dropped."
+                .to_owned(),
         );
     }
     let next = if database.is_import() { imported(server) } else { provisioned(cluster, server) };

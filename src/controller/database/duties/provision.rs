@@ -125,7 +125,8 @@ fn blocked(blocker: Blocker, database: &Database) -> Cause {
             });
             let warning = login_advice::hand_back_warning(database).map(|warning| format!(" {warning}"));
             let text = format!(
-                "The stored password of the role is gone.{}{} To set a new one: {}",
+                "Covenant has no current password for the role: the stored one was deleted, or a backup had only an older one.{}{} \
+                 To set a new one: {}",
                 last_seen.unwrap_or_default(),
                 warning.unwrap_or_default(),
                 Request::Rotate.on_database(&database.metadata.name)

@@ -20,13 +20,14 @@ impl Ownership {
             | Verdict::Undecided(UndecidedReason::NeedsLookup(_)) => return None,
             Verdict::Foreign(None) => {
                 return Some(format!(
-                    "a role {name} exists on the server and was not made for this PostgreSQLDatabase: {OTHER_NAMES}, or import \
-                     the database"
+                    "a role {name} exists on the server and was not made for this PostgreSQLDatabase, so it cannot be created. \
+                     Covenant does not know who uses it. Check that, then {OTHER_NAMES}, or import the database"
                 ));
             }
             Verdict::Foreign(Some(other)) => {
                 return Some(format!(
-                    "the role {name} belongs to the PostgreSQLDatabase {other}, which still exists, so it is not taken over"
+                    "the role {name} belongs to the PostgreSQLDatabase {other}, which still exists, so it is not taken over. \
+                     Covenant does not know which of the two should have the data. Check which one its team uses"
                 ));
             }
             Verdict::Undecided(reason @ (UndecidedReason::MarkerLost | UndecidedReason::Recreated)) => {
@@ -35,8 +36,8 @@ impl Ownership {
                     _ => "was created again, without the comment that says whose it is",
                 };
                 return Some(format!(
-                    "the role {name} {finding}. Check who uses it. If it is meant for this PostgreSQLDatabase, an administrator \
-                     of the server runs: {}",
+                    "the role {name} {finding}, so Covenant does not change it. Check who uses it. If it is meant for this \
+                     PostgreSQLDatabase, an administrator of the server runs: {}",
                     self.marking(claimant)
                 ));
             }
@@ -52,13 +53,19 @@ impl Ownership {
                 (uid, format!("which the backup does not know; {}{refusal}", oids.text()))
             }
         };
-        // The command comes before the alternative, which is cut off if the message has to fit into another.
-        let otherwise =
-            if claimant.has_existed() { String::new() } else { format!(" Otherwise {OTHER_NAMES}") };
+        // The command comes before the alternatives, which are cut off if the message has to fit into another.
+        let otherwise = if claimant.has_existed() {
+            String::new()
+        } else {
+            format!(
+                ". After a restore, you can instead restore the former PostgreSQLDatabase and hand it back. If the data \
+                 is not yours, {OTHER_NAMES}"
+            )
+        };
         Some(format!(
             "the comment on the role {name} names the PostgreSQLDatabase with the UID {uid}, {finding}. Another team or cluster \
-             may use these names: check whose data the database has.{} If the data is for this one, take over its roles: \
-             kubectl annotate --overwrite pgdb {} {FORMER_UID_ANNOTATION}={} (needs the verb reopen).{otherwise}",
+             may use these names: check whose data the database has.{} If the data is for this one, take over its roles \
+             (needs the verb reopen): kubectl annotate --overwrite pgdb {} {FORMER_UID_ANNOTATION}={}{otherwise}",
             self.reopening_warning(claimant),
             claimant.name,
             shell::quote(uid),
@@ -87,8 +94,8 @@ impl Ownership {
     /// The message for a database that has the wanted name and another owner.
     pub(crate) fn foreign_database(&self, found: &CatalogDatabase) -> String {
         format!(
-            "a database {} exists on the server, belongs to the role {}, and was not made for this PostgreSQLDatabase: \
-             {OTHER_NAMES}, or import it",
+            "a database {} exists on the server, belongs to the role {}, and was not made for this PostgreSQLDatabase, so it \
+             cannot be created. Covenant does not know who uses it. Check that, then {OTHER_NAMES}, or import it",
             identifier(&self.database.name),
             identifier(&found.owner)
         )

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use crate::controller::database::ownership::{belongs_to_any, orphaned_roles};
 use crate::controller::database::server::{NEWEST, ServerInfo};
 use crate::format::sql::identifier;
+use crate::rules::text;
 
 /// The maximum number of role names to list in a warning.
 const NAMES: usize = 5;
@@ -25,27 +26,23 @@ pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTre
         .filter(|role| belongs_to_any(role, known) && !role.is_manageable && !server.is_superuser)
         .map(|role| role.name.as_str())
         .collect();
+    unmanaged.sort_unstable();
     if !unmanaged.is_empty() {
         notes.push(format!(
             "the role {:?} may not manage {}: a superuser or the former administrator runs GRANT {} TO {} WITH ADMIN OPTION",
             server.user,
-            listed(&mut unmanaged),
+            text::first_of(unmanaged.iter().copied().map(identifier), NAMES),
             unmanaged.iter().take(NAMES).map(|name| identifier(name)).collect::<Vec<_>>().join(", "),
             identifier(&server.user)
         ));
     }
     let mut left = orphaned_roles(server, known, before);
+    left.sort_unstable();
     if !left.is_empty() {
-        notes.push(format!("left on the server without a PostgreSQLDatabase: {}", listed(&mut left)));
+        notes.push(format!(
+            "roles left on the server without a PostgreSQLDatabase: {}",
+            text::first_of(left.into_iter().map(identifier), NAMES)
+        ));
     }
     notes
-}
-
-fn listed(names: &mut [&str]) -> String {
-    names.sort_unstable();
-    let shown: Vec<String> = names.iter().take(NAMES).map(|name| identifier(name)).collect();
-    match names.len().saturating_sub(NAMES) {
-        0 => shown.join(", "),
-        more => format!("{} and {more} more", shown.join(", ")),
-    }
 }

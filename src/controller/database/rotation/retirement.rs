@@ -48,14 +48,14 @@ impl Retirement<'_> {
         // while `minOverlap` is still running.
         let (reason, message, until) = if !outdated.is_empty() {
             let message = format!(
-                "The old login {previous:?} stays open for Pods from before the delivery: {}. Restart them, unless a \
-                 SecretContract with restartOnChange is about to. {limit}",
+                "The old login {previous:?} stays open for Pods older than the new Secret: {}. Restart them, unless a \
+                 SecretContract with restartOnChange does that. {limit}",
                 listed(outdated.into_iter(), MAX_LISTED)
             );
             (RotationReason::PodsOutdated, message, polled)
         } else if now < earliest {
             let message = format!(
-                "No Pod is from before the delivery. The old login {previous:?} stays open for minOverlap, until {}.",
+                "No Pod is older than the new Secret. The old login {previous:?} stays open for minOverlap, until {}.",
                 time(earliest)
             );
             (RotationReason::OverlapRunning, message, earliest)

@@ -34,7 +34,8 @@ pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
         .collect();
     if !missing.is_empty() {
         let (user, missing) = (identifier(&server.user), missing.join(" "));
-        let text = format!("the role {user} lacks permissions: ALTER ROLE {user} {missing}");
+        let text =
+            format!("the role {user} lacks permissions. A superuser runs: ALTER ROLE {user} {missing}");
         errors.push((InstanceReason::RightsMissing, text));
     }
     errors

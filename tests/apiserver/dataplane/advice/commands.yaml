@@ -8,13 +8,13 @@ withCommands:
   Instance/RightsMissing: &rights
     ALTER ROLE \S+ \{missing\}: a_server_that_cannot_be_used_says_why
   Instance/InstanceIdentityChanged:
-    annotate --overwrite postgresqlinstances: replaced_server_blocks_all_writes
+    annotate --overwrite pgi: replaced_server_blocks_all_writes
 
   Database/Available: &notes
     REVOKE CONNECT, TEMPORARY: an_import_that_is_open_to_all_roles_has_a_note
     ALTER TABLE %s OWNER: tables_of_other_roles_are_reported_with_sql_to_transfer_them
     REASSIGN OWNED BY \{twin\}: tables_of_other_roles_are_reported_with_sql_to_transfer_them
-    ^request=: reopening_without_a_twin_has_a_note_until_its_command_is_run
+    covenant \{\} pgdb: reopening_without_a_twin_has_a_note_until_its_command_is_run
   Database/Bound: *notes
   Database/Provisioning:
     GRANT USAGE, CREATE ON SCHEMA: a_new_database_is_ready_only_when_its_role_can_create_a_table
@@ -26,19 +26,19 @@ withCommands:
     ALTER DATABASE .* OWNER TO: a_database_that_passes_to_another_owner_ends_readiness
     annotate --overwrite pgdb \{object\}: an_import_that_was_restored_from_a_dump_is_confirmed_with_one_command
   Database/CredentialLost:
-    ^request=: a_database_is_repaired_released_and_abandoned_by_its_messages
+    covenant \{\} pgdb: a_database_is_repaired_released_and_abandoned_by_its_messages
   Database/CredentialRefused: &refused
     ALTER ROLE \S+ LOGIN: after_a_lost_switch_an_administrators_lock_out_stays
     ALTER ROLE \S+ \{options\}: attributes_that_defeat_a_new_password_are_reported_with_their_statement
-    ^request=: a_role_and_database_that_were_created_again_are_ready_only_with_a_password
+    covenant \{\} pgdb: a_role_and_database_that_were_created_again_are_ready_only_with_a_password
     ALLOW_CONNECTIONS true: a_database_is_repaired_released_and_abandoned_by_its_messages
   Database/CredentialStoreFailed:
     create rolebinding: missing_permissions_name_the_role_to_bind
     describe clustersecretstore: a_rotation_waits_while_the_operator_could_not_deliver_it
   Database/Released:
-    annotate pgdb .*=now: a_restore_needs_no_list_for_each_database
-    patch postgresqldatabases: a_database_is_repaired_released_and_abandoned_by_its_messages
-    ^request=: a_database_is_repaired_released_and_abandoned_by_its_messages
+    covenant hand-back: a_restore_needs_no_list_for_each_database
+    covenant reopen: a_database_is_repaired_released_and_abandoned_by_its_messages
+    covenant \{\} pgdb: a_database_is_repaired_released_and_abandoned_by_its_messages
     delete pgdb: a_database_that_was_never_provisioned_is_not_handed_back
   Database/Conflict: &conflict
     FORMER_UID: the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed
@@ -54,14 +54,14 @@ withCommands:
   Database/DropBlockedBySessions:
     pg_terminate_backend|pg_signal_backend: sessions_of_other_roles_have_a_reason_of_their_own
   Database/InstanceIdentityChanged:
-    annotate --overwrite postgresqldatabases: another_instance_of_that_name_is_not_trusted
+    annotate --overwrite pgdb \{name\}: another_instance_of_that_name_is_not_trusted
 
   Tenant/Ready:
-    ^request=: a_tenant_says_that_the_annotation_belongs_on_its_database
+    covenant \{\} pgdb: a_tenant_says_that_the_annotation_belongs_on_its_database
     NOREPLICATION: a_revocation_that_the_server_forbids_names_the_statement_that_helps
   Tenant/InstanceNotReady: *rights
   Tenant/Conflict: &kept
-    annotate pgdb .*=now: a_tenant_that_is_created_again_gets_its_database_back_with_one_command
+    covenant hand-back: a_tenant_that_is_created_again_gets_its_database_back_with_one_command
     delete pgdb: a_database_that_was_never_provisioned_is_not_handed_back
   Tenant/NotAvailable: *kept
   Tenant/DatabaseLost: *lost
@@ -77,7 +77,7 @@ withCommands:
     delete secret: foreign_secret_with_the_same_name_is_left_alone
     externalsecret: foreign_objects_are_kept_and_deleted_ones_are_recreated
   Tenant/DeliveryFailed:
-    ^request=: a_lost_password_ends_readiness_once_the_secret_is_gone_too
+    covenant \{\} pgt: a_lost_password_ends_readiness_once_the_secret_is_gone_too
     create rolebinding: missing_permissions_name_the_role_to_bind
 
   Rotation/RotationBlocked:

@@ -36,11 +36,11 @@ fn sources(path: &Path) -> Vec<(PathBuf, String)> {
     }
 }
 
-/// The commands in the string literals from which the controller builds its messages.
-fn commands_in_messages() -> BTreeSet<String> {
+/// The string literals from which the controller builds its messages.
+fn messages() -> BTreeSet<String> {
     let token = Regex::new(r#"(?s)//[^\n]*|'"'|"((?:\\.|[^"\\])*)""#).unwrap();
     let line_break = Regex::new(r"\\\n\s*").unwrap();
-    let mut commands = BTreeSet::new();
+    let mut messages = BTreeSet::new();
     for folder in ["src/controller", "src/api/postgresql_tenant"].map(|folder| Path::new(ROOT).join(folder)) {
         for (path, text) in sources(&folder) {
             // The statements in `postgres` are those that Covenant runs itself.
@@ -52,12 +52,17 @@ fn commands_in_messages() -> BTreeSet<String> {
             for literal in token.captures_iter(code).filter_map(|token| token.get(1)) {
                 let message = format!(": {}", line_break.replace_all(literal.as_str(), ""));
                 // A placeholder may stand for the words that introduce a statement, or for another statement.
-                let message = message.replace(". {} ", ": ").replace(": {}", ": ");
-                commands.extend(extract::all(&message).into_iter().map(str::to_owned));
+                messages.insert(message.replace(". {} ", ": ").replace(": {}", ": "));
             }
         }
     }
-    commands
+    messages
+}
+
+#[test]
+fn no_message_has_more_than_one_plain_shell_command() {
+    let complex: Vec<_> = messages().into_iter().filter(|message| !extract::is_simple(message)).collect();
+    assert!(complex.is_empty(), "{complex:#?}");
 }
 
 #[test]
@@ -80,7 +85,8 @@ fn every_reason_is_listed() {
 fn every_command_in_a_message_is_listed() {
     let patterns = table().with_commands.into_values().flat_map(BTreeMap::into_keys);
     let patterns: Vec<Regex> = patterns.map(|pattern| Regex::new(&pattern).unwrap()).collect();
-    let commands = commands_in_messages();
+    let messages = messages();
+    let commands: BTreeSet<&str> = messages.iter().flat_map(|message| extract::all(message)).collect();
     let untested: Vec<_> =
         commands.iter().filter(|command| !patterns.iter().any(|pattern| pattern.is_match(command))).collect();
     let unused: Vec<_> =

@@ -1,6 +1,6 @@
 //! Finds the shell commands and SQL statements in a message, as a person would who copies them.
 
-const SHELL: [&str; 2] = ["kubectl ", "request=$("];
+const SHELL: [&str; 2] = ["kubectl ", "covenant "];
 const SQL: [&str; 10] = [
     "ALTER ",
     "COMMENT ON ",
@@ -18,10 +18,20 @@ const INTRODUCTIONS: [&str; 3] = [": ", "runs ", "with "];
 /// The ways in which the prose resumes after a command.
 const ENDINGS: [&str; 7] = [". ", "; ", " (needs ", " Note: ", " in the database ", ", or ", ", and "];
 
-/// The first shell command in `message` that contains `part`.
+/// The only shell command in `message`, which must contain `part`.
 #[track_caller]
 pub fn shell<'a>(message: &'a str, part: &str) -> &'a str {
+    assert!(is_simple(message), "more than one plain command in: {message}");
     find(message, &SHELL, part)
+}
+
+/// Whether `message` has at most one shell command, and that is neither a script nor a JSON patch.
+pub(super) fn is_simple(message: &str) -> bool {
+    match commands(message, &SHELL)[..] {
+        [] => !message.contains("&& kubectl"),
+        [command] => !["&&", "|", "$(", "--type=json", "…"].iter().any(|part| command.contains(part)),
+        _ => false,
+    }
 }
 
 /// The first sequence of SQL statements in `message` that contains `part`.
@@ -81,15 +91,25 @@ fn split_off_command<'a>(text: &'a str, keywords: &[&str]) -> (&'a str, &'a str)
 
 #[test]
 fn a_command_ends_where_the_prose_resumes() {
-    let message = "To re-open it: kubectl patch a -p '[\"b. c\"]' (needs the verb reopen). Or: request=$(date) && kubectl x.";
-    assert_eq!(
-        commands(message, &SHELL),
-        ["kubectl patch a -p '[\"b. c\"]'", "request=$(date) && kubectl x"]
-    );
+    let message = "To re-open it: kubectl patch a -p '[\"b. c\"]' (needs the verb reopen). Or: covenant x.";
+    assert_eq!(commands(message, &SHELL), ["kubectl patch a -p '[\"b. c\"]'", "covenant x"]);
     let message = "A DROP DATABASE failed. Run: ALTER ROLE \"a\"\"; b\" LOGIN; DO $$BEGIN; END$$; Then its owner runs \
                    CREATE EXTENSION c in the database d. Note: e";
     assert_eq!(
         commands(message, &SQL),
         ["ALTER ROLE \"a\"\"; b\" LOGIN; DO $$BEGIN; END$$", "CREATE EXTENSION c"]
     );
+}
+
+#[test]
+fn scripts_patches_and_two_commands_are_not_simple() {
+    assert!(is_simple("Run: DROP ROLE a; DROP ROLE b; Or: covenant revoke pgt/a"));
+    for advice in [
+        "kubectl a && kubectl b",
+        "kubectl a=$(date)",
+        "kubectl patch --type=json",
+        "kubectl a. Or: covenant b",
+    ] {
+        assert!(!is_simple(&format!("Run: {advice}")), "{advice}");
+    }
 }

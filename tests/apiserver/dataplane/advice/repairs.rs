@@ -24,15 +24,16 @@ fn a_database_is_repaired_released_and_abandoned_by_its_messages() {
     lab.until_reason(DATABASE, &database, "Bound");
 
     world.on_credential("shop", "delete", &[]);
-    lab.follow(&after_restart("CredentialLost"), "annotate");
+    lab.follow(&after_restart("CredentialLost"), "covenant rotate");
     let secret =
         eventually("a working Secret", || Some(world.secret("shop")).filter(|secret| world.logs_in(secret)));
 
     lab.delete(TENANT, "shop");
     let released = world.until_says(DATABASE, &database, "To lock the former team out");
-    lab.follow(&released, "/revoke=");
+    lab.follow(&released, "covenant revoke");
     assert!(!world.logs_in(&secret));
-    lab.follow(&released, "kubectl patch");
+    let revoked = world.until_says(DATABASE, &database, "was revoked after the release");
+    lab.follow(&revoked, "covenant reopen");
     lab.until_reason(DATABASE, &database, "Available");
 
     world.server.stop().unwrap();

@@ -34,11 +34,13 @@ impl Run<'_> {
                     run.override_ownership(name, &message);
                 }
                 // The test does the waiting itself, because it has to check the promises meanwhile.
-                if let Some((request, _)) = message.split_once(" && kubectl wait ")
+                if let Some(request) = ["covenant revoke", "covenant rotate"]
+                    .into_iter()
+                    .find(|command| message.contains(command))
                     && snapshot.of(name).phase() == "Bound"
                     && std::mem::take(&mut trust.requests_password)
                 {
-                    run.world.lab.follow(request, "annotate");
+                    run.world.lab.follow_without_waiting(&message, request);
                 }
                 followed = message;
             }

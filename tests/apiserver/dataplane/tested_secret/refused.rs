@@ -96,7 +96,7 @@ fn the_advice_after_a_lost_revocation_ends_the_leaked_password_and_its_session()
     standby.promote(&world.server);
     let _intruder = world.session(&leaked, "shop", "SELECT 1");
     world.until_says(DATABASE, &world.database_of("shop"), "an earlier password may work");
-    world.lab.follow(&world.until_says(TENANT, "shop", "an earlier password may work"), "kubectl");
+    world.lab.follow(&world.until_says(TENANT, "shop", "an earlier password may work"), "covenant revoke");
     until_usable(&world);
     assert!(!world.logs_in(&leaked) && world.sessions() == "0");
 }
@@ -121,7 +121,7 @@ fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
         let advice = world.until_says(TENANT, "shop", part);
         world.lab.until_reason(TENANT, "shop", reason);
         world.until_says(DATABASE, &database, part);
-        assert!(!advice.contains("kubectl"), "{advice}");
+        assert!(!advice.contains("covenant "), "{advice}");
         world.follow_sql("postgres", &advice, part);
         check_now(&world);
         // Only the Database keeps a note until the new process has checked the server.

@@ -177,27 +177,36 @@ impl<'a> Planner<'a> {
         )
     }
 
-    /// Returns advice for a recreated Tenant whose predecessor left the Released Database `name`. The advice explains how to
+    /// Returns advice for a recreated Tenant whose predecessor left the Database `name`. The advice explains how to
     /// give that Database to this Tenant, or how to delete it. Returns `None` for any other Database.
     fn hand_back_advice(&self, name: &str) -> Option<String> {
-        let database = self.graph.database(name)?;
-        let is_kept = database.phase() == Some(DatabasePhase::Released) && database.is_kept_for(self.tenant);
-        let text = if database.was_never_provisioned() {
+        let database = self.left_by_predecessor(name).filter(|database| !database.metadata.is_deleting)?;
+        let text = if database.phase() != Some(DatabasePhase::Released) {
+            texts::not_released_yet
+        } else if database.was_never_ready() {
             texts::left_by_former_tenant
-        } else {
+        } else if database.is_kept_for(self.tenant) {
             texts::kept_from_former_tenant
+        } else {
+            texts::kept_with_other_settings
         };
-        is_kept.then(|| text(name))
+        Some(text(name))
     }
 
     /// If the Database `name` belonged to this Tenant's predecessor and is being deleted, says how far that is and what blocks
     /// it.
     fn awaited_deletion(&self, name: &str) -> Option<String> {
-        let database = self.graph.database(name).filter(|database| database.metadata.is_deleting)?;
+        let database = self.left_by_predecessor(name).filter(|database| database.metadata.is_deleting)?;
+        Some(texts::former_is_being_deleted(name, database.message().unwrap_or_default()))
+    }
+
+    /// The Database `name`, if it names a former Tenant with this Tenant's namespace and name.
+    fn left_by_predecessor(&self, name: &str) -> Option<&'a Database> {
+        let database = self.graph.database(name)?;
         let Metadata { namespace, name: own_name, uid, .. } = &self.tenant.metadata;
         let former = database.tenant_ref.as_ref()?;
         let is_predecessor = former.namespace == *namespace && former.name == *own_name && former.uid != *uid;
-        is_predecessor.then(|| texts::former_is_being_deleted(name, database.message().unwrap_or_default()))
+        is_predecessor.then_some(database)
     }
 
     /// Adds the finalizer if it is missing.

@@ -29,7 +29,7 @@ const NOT_ROTATED: &str = "the requested rotation is not done.";
 const NOT_DELIVERED: &str = "the revocation is complete once the new password is delivered.";
 
 const NOT_CONFIRMED: &str = "the requested revocation is confirmed only once the Secret is delivered. To end access \
-    before that, an administrator sets revoke on the PostgreSQLDatabase.";
+    before that, an administrator revokes the password of the PostgreSQLDatabase.";
 
 /// The Database of a Tenant that has had a Secret, if the two name each other.
 fn delivered_from<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
@@ -101,7 +101,7 @@ fn pending_change(
     }
     Some(match &planner.context.observation {
         Observation::Unreachable { message } | Observation::Failed { message, .. } => {
-            texts::blocked_duty(RevocationPending, &texts::foreign(message), &ready.message)
+            texts::blocked_duty(RevocationPending, message, &ready.message)
         }
         Observation::Verified { verification, .. } if verification.tenant_revocation == pending.revoke => {
             PendingChange::new(NewPasswordPending, NOT_DELIVERED.to_owned())
@@ -162,12 +162,12 @@ pub(super) fn conditions(
         Observation::Unreachable { message } | Observation::Failed { message, .. } if is_unfinished => {
             let is_revocation = tenant.requests.wants_revocation(&status.answered());
             let request = if is_revocation { "revocation" } else { "rotation" };
-            (RotationReason::RotationBlocked, format!("The {request} waits: {}", texts::foreign(message)))
+            (RotationReason::RotationBlocked, format!("The {request} waits: {}", texts::from_server(message)))
         }
         // Covenant closes no login while the stored one does not work, so it cannot promise that only one is open.
         Observation::Failed { reason: DatabaseReason::CredentialRefused, message } => (
             RotationReason::RotationBlocked,
-            format!("The logins are not verified: {}", texts::foreign(message)),
+            format!("The logins are not verified: {}", texts::from_server(message)),
         ),
         _ if is_unfinished && !was_unfinished => begun(),
         _ => return status.conditions.clone(),
@@ -194,7 +194,7 @@ pub(super) fn note(
     (tenant.rotation.is_none() && tenant.requests.wants_rotation(&answered)).then(|| {
         format!(
             "the annotation {ROTATE_ANNOTATION} has no effect on a tenant without spec.rotation. Add spec.rotation: {{}} for a \
-             rotation without failed logins, or an administrator replaces the password at once: {}",
+             rotation without failed logins. Or an administrator replaces the password at once: {}",
             Request::Rotate.on_database(&database.metadata.name)
         )
     })

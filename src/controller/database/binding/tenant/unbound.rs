@@ -134,12 +134,11 @@ fn new<'a>(
 fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable<'a>> {
     let no = |reason| Break(planner.pending(reason, texts::not_bindable(name)));
     let Some(database) = planner.graph.database(name) else { return no(TenantReason::NotAvailable) };
-    if let Some(advice) = planner.hand_back_advice(name) {
-        return Break(planner.pending(TenantReason::NotAvailable, advice));
-    }
     if database.tenant_ref.is_some() {
         let is_held = matches!(database.phase(), Some(DatabasePhase::Releasing | DatabasePhase::Released));
-        return no(if is_held { TenantReason::NotAvailable } else { TenantReason::Conflict });
+        let reason = if is_held { TenantReason::NotAvailable } else { TenantReason::Conflict };
+        let message = planner.hand_back_advice(name).unwrap_or_else(|| texts::not_bindable(name));
+        return Break(planner.pending(reason, message));
     }
     let instance = planner.graph.instance(&database.instance);
     let Some(instance) = instance.filter(|instance| reports_available(planner, database, instance)) else {

@@ -88,7 +88,13 @@ fn conflict_message(holder: Holder) -> String {
     let world = DatabaseWorld { claims, ..databases::with(made(), complete()) };
     let text = message(&plan_database(&world, now()));
     let lease = lease_name(ClaimKind::Database, "i1", "orders");
-    for part in ["Target: ", "Step: ", "Sure: ", "Not sure: ", "To check: ", &lease] {
+    for part in [
+        "Covenant cannot reserve database \"orders\"",
+        "its holder is",
+        ". It is unclear ",
+        ". Check ",
+        &lease,
+    ] {
         assert!(text.contains(part), "{text}");
     }
     assert!(text.len() < 1024, "an Event holds all of it: {text}");

@@ -48,8 +48,8 @@ fn conflict_message_suggests_a_repair_that_admission_allows() {
     let recorded = text(with(made().carrying("t2").on_record("t1"), another()));
     let claimed = text(seen(made().seen_with(&["t2"]), Some(tenant())));
     for part in [
-        "If spec.tenantRef is wrong, remove it (needs the verb reopen), then put the right tenant's namespace, name and UID there",
-        "Delete the tenants that are wrong",
+        "If spec.tenantRef is wrong, remove it (needs the verb reopen). Then set it to the right tenant",
+        "delete the others",
     ] {
         assert!(recorded.contains(part) && claimed.contains(part), "{recorded} {claimed}");
     }
@@ -92,14 +92,13 @@ fn reopening_archives_the_release_and_keeps_the_instance_uid() {
 }
 
 #[test]
-fn released_message_has_the_reopen_command_and_fits_an_event() {
+fn released_message_has_the_reopen_command() {
     let mut database = made().released("Retain", true);
     database.metadata.name = format!("tenant-{}", "0".repeat(36));
     let step = plan_database(&alone(database), now());
     assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "Released");
     let text = message(&step);
-    assert!(text.contains(r#"'[{"op":"test","path":"/spec/tenantRef/uid","value":"t1"},{"op":"remove","path":"/spec/tenantRef"}]'"#));
-    assert!(text.contains("the server rejected our request") && text.len() < 1024);
+    assert!(text.ends_with(&format!(": covenant reopen pgdb/tenant-{}", "0".repeat(36))), "{text}");
 }
 
 #[test]

@@ -120,7 +120,9 @@ fn conflict_is_reported_once_and_names_no_other_tenant() {
     let world = role_taken(with(tenant().binding(), made().deleting()), ClaimState::Free);
     let step = plan_tenant(&world, now());
     let text = message(&step);
-    for part in ["Target: ", "Step: ", "Sure: ", "Not sure: ", "To check: "] {
+    for part in
+        ["Covenant cannot reserve role \"orders\"", "claimed already", ". It is unclear ", ". To check "]
+    {
         assert!(text.contains(part), "{text}");
     }
     assert!(!text.contains("d5") && text.contains("spec.provision.loginRole"), "{text}");
@@ -232,7 +234,7 @@ fn unbindable_database_has_one_message_for_every_cause() {
     let text = |world: &TenantWorld| message(&plan_tenant(world, now()));
     let missing = text(&alone(tenant_for_legacy()));
     assert!(missing.starts_with(
-        "PostgreSQLDatabase \"legacy\" cannot be bound now: it does not exist, is not verified, or is not free"
+        "Covenant cannot bind PostgreSQLDatabase \"legacy\": it does not exist, is not verified, or is not free"
     ));
     let mut released = other().phase("Released", "Released");
     assert!(text(&wanting_legacy(tenant_for_legacy(), released.clone())).ends_with("/hand-back=now"));
@@ -255,7 +257,7 @@ fn bound_tenant_gets_advice_that_it_can_follow() {
     assert!(emptied.contains("delete this tenant and make a new one"), "{emptied}");
     assert!(emptied.contains("put the tenant back into its spec.tenantRef"), "{emptied}");
     for text in [lost, emptied] {
-        for part in ["Target: ", "Step: ", "Sure: ", "Not sure: ", "To check: "] {
+        for part in ["Covenant cannot ", ": ", ". It is unclear ", " to check "] {
             assert!(text.contains(part), "{text}");
         }
     }

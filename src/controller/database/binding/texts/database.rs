@@ -1,17 +1,15 @@
 //! Messages for Databases. Only administrators read them, so they may name Tenants.
 
-use super::{Conflict, NAMES, claimed, database, foreign, foreign_within, hand_back_command, tenant};
+use super::{Conflict, NAMES, claimed, database, foreign, foreign_within, tenant};
 use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::api::names;
-use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::controller::database::binding::claims::{Claim, Holder};
 use crate::controller::database::binding::graph::Graph;
 use crate::controller::database::objects::{Database, Tenant};
 use crate::controller::database::server::drop_name;
-use crate::format::shell;
-use crate::rules::text;
+use crate::rules::{commands, text};
 
 pub(crate) fn instance_missing(name: &str) -> String {
     format!(
@@ -30,8 +28,8 @@ pub(crate) fn another_server(instance: &str) -> String {
 pub(crate) fn instance_recreated(name: &str, instance: &str, uid: &str) -> String {
     format!(
         "PostgreSQLInstance \"{instance}\" is not the one that the database was on: it was deleted and created again. Nothing on it \
-         is trusted or changed. If it points to the same server: kubectl annotate --overwrite \
-         postgresqldatabases.database.ayatori.ddupan.top {name} {}={uid}",
+         is trusted or changed. Check its endpoint. If it points to the same server: kubectl annotate --overwrite pgdb {name} \
+         {}={uid}",
         names::CONFIRMED_INSTANCE_ANNOTATION
     )
 }
@@ -40,20 +38,19 @@ pub(crate) fn instance_recreated(name: &str, instance: &str, uid: &str) -> Strin
 /// Instance. The extra Leases may mean that the Instance was deleted and created again.
 pub(crate) fn unexpected_claims(name: &str, instance: &str, uid: &str, leases: Vec<&str>) -> String {
     format!(
-        "Claims that name this database as their holder do not match its names on PostgreSQLInstance \"{instance}\": Lease {} \
-         in the controller's namespace. Either they are left from names that were corrected in its spec, or the Instance was \
-         deleted and created again, or they were written by hand. Nothing is trusted or changed. If the names were corrected, \
-         or the claims were written by hand, delete these Leases; if the Instance points to the same server: kubectl annotate \
-         --overwrite postgresqldatabases.database.ayatori.ddupan.top {name} {}={uid}",
+        "This database holds claims that do not match its names on PostgreSQLInstance \"{instance}\": Lease {} in the \
+         controller's namespace. Nothing is trusted or changed. If its names were corrected, or the claims were written by \
+         hand, delete these Leases. If the Instance was deleted and created again, and points to the same server: kubectl \
+         annotate --overwrite pgdb {name} {}={uid}",
         text::listed(leases.into_iter(), NAMES),
         names::CONFIRMED_INSTANCE_ANNOTATION
     )
 }
 
 pub(crate) const UNVERIFIED: &str =
-    "The database has not been verified and cannot be bound: no server has been asked about it.";
+    "The database has not been verified and cannot be bound: its server has not been contacted yet.";
 pub(crate) const BOUND_UNVERIFIED: &str =
-    "The binding is recorded. The database has not been verified: no server has been asked about it.";
+    "The binding is recorded. The database has not been verified: its server has not been contacted yet.";
 pub(crate) const AVAILABLE: &str = "The database was verified and is free to be bound.";
 pub(crate) const BOUND: &str = "The database is bound and was verified.";
 
@@ -76,32 +73,33 @@ pub(crate) fn from_server(message: &str) -> String {
     foreign_within(message, MAX_MESSAGE_BYTES)
 }
 
-pub(super) fn abandon_command(database: &Database) -> String {
-    format!(
-        "kubectl annotate pgdb {} {}=true (needs the verb reopen).",
+/// Completes the last sentence of `message` with the advice to abandon the Database. If `message` has a command that removes
+/// the cause, that stays the only one.
+pub(super) fn with_abandon(message: &str, database: &Database) -> String {
+    let advice = format!(
+        "set the annotation abandon. That needs the verb reopen: kubectl annotate pgdb {} {}=true",
         database.metadata.name,
         names::ABANDON_ANNOTATION
-    )
+    );
+    format!("{message}, {}", commands::yield_to(advice, message))
 }
 
 /// The message for a drop that waits for an unavailable server. An earlier attempt may or may not have disabled the login.
 pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
-    format!(
-        "The drop of the database \"{}\" waits, and its password may still work: {}. If its PostgreSQL server will not come back, \
-         leave it there: {}",
+    let message = format!(
+        "The drop of the database \"{}\" waits, and its password may still work: {}. If its PostgreSQL server will not come back",
         database.database,
-        foreign(cause).trim_end_matches('.'),
-        abandon_command(database)
-    )
+        from_server(cause).trim_end_matches('.'),
+    );
+    with_abandon(&message, database)
 }
 
 /// The message for a failed drop. `message` may end in an SQL statement, so no full stop is added after a semicolon.
 pub(crate) fn drop_failed(message: &str, database: &Database) -> String {
     let stop = if message.ends_with(['.', ';']) { "" } else { "." };
-    format!(
-        "The drop is not complete. {}{stop} To leave the rest where it is: {}",
-        from_server(message),
-        abandon_command(database)
+    with_abandon(
+        &format!("The drop is not complete. {}{stop} To leave the rest", from_server(message)),
+        database,
     )
 }
 
@@ -148,24 +146,24 @@ pub(crate) fn claim_lost(claim: &Claim<'_>, holder: &Holder) -> String {
     let (what, lease) = (claim.kind.as_str(), &claim.lease);
     let (holder, check) = match holder {
         Holder::Rival(holder) => {
-            let check = "which of the two represents what is on the server; delete the PostgreSQLDatabase that is wrong, but its \
+            let check = "which of the two the data belongs to. Then delete the PostgreSQLDatabase that is wrong, but its \
                          tenant first";
             (database(holder), check)
         }
         Holder::Stranger(holder) => {
-            (format!("{}, which has another {what}", database(holder)), "who wrote it; delete that Lease")
+            (format!("{}, which has another {what}", database(holder)), "who wrote it, and delete that Lease")
         }
-        Holder::Nameless => ("not named there".to_owned(), "who wrote it; delete that Lease"),
+        Holder::Nameless => ("not named there".to_owned(), "who wrote it, and delete that Lease"),
     };
     Conflict {
         target: &claimed(claim),
-        step: &format!("claiming the name of the {what}"),
+        step: "reserve",
         sure: &format!(
-            "the claim is Lease \"{lease}\" in the controller's namespace, and its holder is {holder}; this one may neither \
-             create nor drop anything on the server"
+            "the claim is Lease \"{lease}\" in the controller's namespace, and its holder is {holder}. Nothing is created or \
+             dropped meanwhile"
         ),
         unsure: "whether the Lease is right",
-        check: &format!("{check}. The claim is taken automatically once free"),
+        check: &format!("Check {check}. Covenant then continues by itself"),
     }
     .text()
 }
@@ -206,12 +204,12 @@ pub(crate) fn records_of_database(contested: &Database, graph: &Graph) -> String
     }
     Conflict {
         target: &database(&contested.metadata.name),
-        step: "comparing the records of its tenant",
-        sure: &format!("{}; it is given to nobody, and nothing is dropped", records.join("; ")),
+        step: "identify the tenant of",
+        sure: &format!("{}. It is given to nobody, and nothing is dropped", records.join("; ")),
         unsure: "which record is right",
-        check: "which tenant uses the database. Delete the tenants that are wrong. If spec.tenantRef is wrong, remove it (needs the \
-                verb reopen), then put the right tenant's namespace, name and UID there, even if it is gone (needs the verb \
-                bind): its deletion releases the database",
+        check: "Check which tenant uses the database, and delete the others. If spec.tenantRef is wrong, remove it (needs the \
+                verb reopen). Then set it to the right tenant, even if it is gone (needs the verb bind): its deletion \
+                releases the database",
     }
     .text()
 }
@@ -219,17 +217,17 @@ pub(crate) fn records_of_database(contested: &Database, graph: &Graph) -> String
 pub(crate) fn claim_refused(name: &str, message: &str) -> String {
     Conflict {
         target: &database(name),
-        step: "claiming its names on the server, each by a Lease in the controller's namespace",
+        step: "reserve the names of",
         sure: &format!("the API server refuses the Lease: {}", foreign(message)),
-        unsure: "whether that is temporary; it is tried again",
-        check: "the quotas and admission policies of that namespace",
+        unsure: "whether that is temporary, so it is tried again",
+        check: "Check the quotas and admission policies of the controller's namespace",
     }
     .text()
 }
 
 pub(crate) fn deletion_refused(bound: &TenantRef, message: &str) -> String {
     format!(
-        "{} is gone, and this PostgreSQLDatabase is to be deleted by its policy, which was refused: {}. It is tried again; \
+        "{} is gone and the policy is Delete, but deleting this PostgreSQLDatabase was refused: {}. It is tried again; \
          an administrator can also delete it.",
         tenant(bound),
         foreign(message)
@@ -237,73 +235,7 @@ pub(crate) fn deletion_refused(bound: &TenantRef, message: &str) -> String {
 }
 
 pub(crate) fn releasing(bound: &TenantRef) -> String {
-    format!("{} is being deleted; the release is recorded and ends once it is gone.", tenant(bound))
-}
-
-/// The message for a Released Database, which was kept after its Tenant was deleted. `is_awaited` is true if a new Tenant of
-/// the same name is waiting for this Database. `finding` is what the last check has found wrong on the server.
-///
-/// The message warns that the former team may still have access, even after a password change. The change may have happened
-/// before the Tenant was deleted, and `status` does not show when it did.
-pub(crate) fn released(
-    database: &Database,
-    bound: &TenantRef,
-    status: &PostgreSQLDatabaseStatus,
-    is_awaited: bool,
-    finding: Option<&str>,
-) -> String {
-    let revoke =
-        || format!(" To lock the former team out: {}", Request::Revoke.on_database(&database.metadata.name));
-    let mut lock_out = String::new();
-    let kept = if database.is_import() {
-        "the database was kept. Its password still works until it is changed on the server".to_owned()
-    } else if !status.pending_requests.unanswered(&status.answered()).is_empty() || status.login_was_open {
-        "the database was kept. A new password was requested".to_owned()
-    } else if let Some(finding) = finding {
-        lock_out = revoke();
-        finding.to_owned()
-    } else if !status.answered().is_empty() {
-        lock_out = revoke();
-        "the database was kept. The former team may still be able to log in, unless the password was replaced after the release"
-            .to_owned()
-    } else if database.status.attempt.is_some() {
-        format!(
-            "the database was kept. Its password still works until the annotation {} asks for a new one",
-            names::REVOKE_ANNOTATION
-        )
-    } else {
-        // Do not claim that nothing was provisioned: `status.attempt` may have been lost in a restore from backup.
-        "nothing was dropped".to_owned()
-    };
-    if is_awaited && database.was_never_provisioned() {
-        return format!(
-            "{} was deleted before provisioning began, so there is nothing to hand back. A new tenant of this name is waiting. \
-             To free the names for it: kubectl delete pgdb {}",
-            tenant(bound),
-            database.metadata.name
-        );
-    }
-    if is_awaited {
-        return format!(
-            "{} is gone, and {kept}. A new tenant of this name is waiting. To hand the database back to it (needs the verb \
-             reopen): {}",
-            tenant(bound),
-            hand_back_command(&database.metadata.name)
-        );
-    }
-    let uid = serde_json::Value::from(bound.uid.as_str());
-    let patch = format!(
-        r#"[{{"op":"test","path":"/spec/tenantRef/uid","value":{uid}}},{{"op":"remove","path":"/spec/tenantRef"}}]"#
-    );
-    let message = format!(
-        "{} is gone, and {kept}. To re-open it: kubectl patch postgresqldatabases.database.ayatori.ddupan.top {} --type=json -p \
-         {} (needs the verb reopen; \"the server rejected our request\" means that the UID has changed).",
-        tenant(bound),
-        database.metadata.name,
-        shell::quote(&patch)
-    );
-    // Omit the revoke command if very long names leave no room for it. A truncated command would be wrong.
-    if message.len() + lock_out.len() <= MAX_MESSAGE_BYTES { message + &lock_out } else { message }
+    format!("{} is being deleted. The database is released once that tenant is gone.", tenant(bound))
 }
 
 pub(crate) fn handed_back(new: &TenantRef) -> String {
@@ -323,7 +255,7 @@ pub(crate) fn hand_back_ignored(database: &Database) -> String {
 pub(crate) fn deletion_blocked(tenants: &[TenantRef]) -> String {
     let tenants: Vec<String> = tenants.iter().take(NAMES).map(tenant).collect();
     format!(
-        "The database is to be deleted, but {} has it or may have it. Delete the tenant first; access remains until then.",
+        "The database cannot be deleted while {} may be using it. Delete the tenant first; access remains until then.",
         tenants.join(" and ")
     )
 }
@@ -331,11 +263,10 @@ pub(crate) fn deletion_blocked(tenants: &[TenantRef]) -> String {
 pub(crate) fn cannot_drop(name: &str) -> String {
     Conflict {
         target: &database(name),
-        step: "dropping what was made on the server",
-        sure: "work outside Kubernetes was begun, and the policy is Delete; nothing was dropped",
-        unsure: "what exists on the server and in the credential store: neither was checked",
-        check: "the server; with reclaim policy Retain from the start the object is deleted without a drop. To keep the data and \
-                let the object go, remove its finalizer by hand once you have noted what is kept",
+        step: "drop the data of",
+        sure: "provisioning had begun, but the server has not been contacted. Nothing was dropped",
+        unsure: "what exists on the server and in the credential store",
+        check: "Check both. To keep what is there and let the object go, set the annotation abandon",
     }
     .text()
 }

@@ -1,6 +1,6 @@
 //! The notes about a Database's blocked duties.
 
-use super::database::abandon_command;
+use super::database::with_abandon;
 use super::foreign_within;
 use crate::api::conditions::PasswordChangeReason;
 use crate::controller::database::binding::pending::PendingChange;
@@ -34,18 +34,15 @@ pub(in super::super) fn blocked_duty(
 }
 
 pub(crate) fn deletion_waits_for_revocation(database: &Database) -> String {
-    format!(
-        "The deletion waits for the revocation. To give that up and leave the password valid: {}",
-        abandon_command(database)
+    with_abandon(
+        "The deletion waits for the revocation. To give that up and leave the password valid",
+        database,
     )
 }
 
 pub(crate) fn deletion_waits_for_grants(database: &Database) -> String {
-    format!(
-        "The deletion waits until the grants have ended; the condition GrantsEnding says why they have not. To give that \
-         up and leave the access: {}",
-        abandon_command(database)
-    )
+    with_abandon("The deletion waits until the grants have ended; the condition GrantsEnding says why they have not. To give that \
+         up and leave the access", database)
 }
 
 /// The Event for a Database that is gone with an unfinished revocation. `kept` says what became of its data.

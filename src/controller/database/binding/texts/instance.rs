@@ -25,7 +25,7 @@ pub(crate) fn instance_in_use(databases: &[String], tenants: &[String]) -> Strin
             .flatten()
             .collect();
     format!(
-        "The Instance is to be deleted, but is still referred to by {}. Delete these first; a released database counts too.",
+        "The Instance cannot be deleted while it is used by {}. Delete these first; a released database counts too.",
         parts.join(" and ")
     )
 }
@@ -35,8 +35,8 @@ pub(crate) fn instance_in_use(databases: &[String], tenants: &[String]) -> Strin
 pub(crate) fn another_server(name: &str, known: &str, found: &str) -> String {
     format!(
         "The server at the endpoint has the system identifier \"{found}\", not \"{known}\" as recorded: it is another server, \
-         or its data went through pg_upgrade or was restored. Nothing on it is trusted or changed. If it is the right one: kubectl annotate \
-         --overwrite postgresqlinstances.database.ayatori.ddupan.top {name} {}={found}",
+         or its data went through pg_upgrade or was restored. Nothing on it is trusted or changed. Check which server it \
+         is. If it is the right one: kubectl annotate --overwrite pgi {name} {}={found}",
         names::CONFIRMED_SERVER_ANNOTATION
     )
 }

@@ -1,8 +1,12 @@
-//! Finds the shell commands and SQL statements in a message, so that they can be printed unbroken.
+//! Finds the shell commands and SQL statements in a message, so that they are never wrapped or cut.
 //!
-//! The messages of `covenant status` are plain strings from the cluster, so a command is recognised by its wording.
+//! A condition's message is a plain string, so a command is recognised by its wording.
 
-/// The beginnings of shell commands. A message introduces them with a colon.
+use std::ops::Range;
+
+use super::text;
+
+/// The beginnings of shell commands. A message introduces them with a colon. Only earlier releases wrote the last one.
 const PROGRAMS: [&str; 4] = ["kubectl ", "helm ", "covenant ", "request=$("];
 
 /// The beginnings of SQL statements.
@@ -27,15 +31,15 @@ const AFTER_COMMAND: [&str; 4] = [" (", " [", " Note:", " in the database "];
 
 /// A message, divided at its first command.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Split<'a> {
-    pub(super) before: &'a str,
+pub(crate) struct Split<'a> {
+    pub(crate) before: &'a str,
     /// The command, without the punctuation of the sentence around it.
-    pub(super) command: &'a str,
-    pub(super) after: &'a str,
+    pub(crate) command: &'a str,
+    pub(crate) after: &'a str,
 }
 
 /// Divides `text` at its first command. Returns `None` if there is no command.
-pub(super) fn split(text: &str) -> Option<Split<'_>> {
+pub(crate) fn split(text: &str) -> Option<Split<'_>> {
     // Skip double quotes, so that a name from a manifest is never presented as a command.
     let (before, rest) = unquoted(text, &["\""]).find(|(before, rest)| is_start(before, rest))?;
     let is_sql = starts_with_any(rest, &STATEMENTS);
@@ -43,6 +47,58 @@ pub(super) fn split(text: &str) -> Option<Split<'_>> {
     let end = positions.find_map(|(command, after)| Some((command, prose_after(command, after, is_sql)?)));
     let (command, after) = end.unwrap_or((rest, ""));
     Some(Split { before: before.trim_end(), command, after: after.trim_start() })
+}
+
+/// Like [`text::cut`], but leaves out the whole sentence of a command that does not fit. Half a command may still run, and do
+/// something else.
+pub(crate) fn cut(mut message: String, limit: usize) -> String {
+    if message.len() <= limit {
+        return message;
+    }
+    let end = message.floor_char_boundary(limit.saturating_sub(text::ELLIPSIS.len()));
+    let broken = sentences(&message)
+        .map(|(sentence, _)| sentence)
+        .find(|sentence| (sentence.start..=sentence.end).contains(&end));
+    message.truncate(broken.map_or(end, |sentence| sentence.start));
+    message + text::ELLIPSIS
+}
+
+/// Whether `message` suggests a shell command.
+pub(crate) fn has_shell_command(message: &str) -> bool {
+    shell_sentence(message).is_some()
+}
+
+/// Prepares `message` to be shown together with `other`. A reader should have one thing to run, so if `other` has a shell
+/// command, `message` loses the sentence with its own.
+pub(crate) fn yield_to(mut message: String, other: &str) -> String {
+    while has_shell_command(other)
+        && let Some(sentence) = shell_sentence(&message)
+    {
+        message.replace_range(sentence, "");
+        message.truncate(message.trim_end().len());
+    }
+    message
+}
+
+fn shell_sentence(message: &str) -> Option<Range<usize>> {
+    sentences(message).find(|(_, command)| starts_with_any(command, &PROGRAMS)).map(|(sentence, _)| sentence)
+}
+
+/// Each command, with the position of the sentence that leads up to it. The first sentence of a message says what is wrong,
+/// so there the position covers only the command.
+fn sentences(message: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
+    let mut rest = message;
+    std::iter::from_fn(move || {
+        let Split { before, command, after } = split(rest)?;
+        let offset = message.len() - rest.len();
+        let start = match before.rfind(". ") {
+            Some(stop) => offset + stop + ". ".len(),
+            None if offset == 0 => before.len() + " ".len(),
+            None => offset,
+        };
+        rest = after;
+        Some((start..message.len() - after.len(), command))
+    })
 }
 
 fn is_start(before: &str, rest: &str) -> bool {
@@ -142,5 +198,28 @@ mod tests {
         ] {
             assert_eq!(split(text), None);
         }
+    }
+
+    #[test]
+    fn no_limit_cuts_a_command() {
+        let commands = ["DROP OWNED BY a, b; DROP ROLE a;", "covenant revoke pgdb/orders-2"];
+        let message = format!(
+            "Für sie, run: {} It stays. To end it: {}. Then wait a moment.",
+            commands[0], commands[1]
+        );
+        for limit in 3..=message.len() {
+            let short = cut(message.clone(), limit);
+            assert!(short.len() <= limit);
+            assert!(sentences(&short).all(|(_, command)| commands.contains(&command)), "{short}");
+        }
+        assert!(cut(message.clone(), message.len() - 1).contains(commands[1]));
+        assert!(cut(message.clone(), message.len() - 25).ends_with("It stays. …"));
+    }
+
+    #[test]
+    fn only_a_shell_command_displaces_another() {
+        let message = "It is kept. To end it: covenant revoke pgdb/a. Then wait.";
+        assert_eq!(yield_to(message.to_owned(), "First: kubectl get a"), "It is kept. Then wait.");
+        assert_eq!(yield_to(message.to_owned(), "First: DROP ROLE a;"), message);
     }
 }

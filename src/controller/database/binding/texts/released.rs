@@ -1,0 +1,87 @@
+//! Messages about a Released Database, which was kept after its Tenant was deleted: its own, and those of a new Tenant of the
+//! same name.
+
+use super::{database, tenant};
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_tenant::requests::Request;
+use crate::api::refs::TenantRef;
+use crate::controller::database::objects::{Database, REVOKED};
+
+/// The message of a Released Database that is about to get `status`. `is_awaited` is true if a new Tenant of the same name is
+/// waiting for it. `finding` is what the last check has found wrong on the server.
+pub(crate) fn released(
+    database: &Database,
+    former: &TenantRef,
+    status: &PostgreSQLDatabaseStatus,
+    is_awaited: bool,
+    finding: Option<&str>,
+) -> String {
+    let (name, former) = (&database.metadata.name, tenant(former));
+    if database.was_never_ready() && (is_awaited || database.has_provisioning_record()) {
+        return format!(
+            "{former} was deleted before its database was ready, so there is nothing to hand back. To free the names: kubectl \
+             delete pgdb {name}"
+        );
+    }
+    let revoke = format!(" To lock the former team out: {}", Request::Revoke.on_database(name));
+    let reopen = format!(" To re-open it for other tenants: covenant reopen pgdb/{name}");
+    let kept = |access: &str| format!("the database was kept. {access}");
+    let is_requested =
+        !status.pending_requests.unanswered(&status.answered()).is_empty() || status.login_was_open;
+    let (state, next_step) = match finding {
+        _ if database.is_import() => {
+            (kept("Its password still works until it is changed on the server."), reopen)
+        }
+        _ if is_requested => (kept("A new password was requested."), String::new()),
+        Some(finding) => (format!("{finding}."), revoke),
+        None if status.former_password.as_deref() == Some(REVOKED) => {
+            (kept("Its password was revoked after the release."), reopen)
+        }
+        None if database.has_provisioning_record() => {
+            (kept("No revocation is recorded since then, so the former password may still work."), revoke)
+        }
+        // Do not claim that nothing was provisioned: the record may have been lost in a restore from backup.
+        None => ("nothing was dropped. No revocation is recorded since then.".to_owned(), reopen),
+    };
+    if is_awaited {
+        return format!(
+            "{former} is gone, and {state} A new tenant of this name waits for a hand-back. If it belongs to the same team: \
+             covenant hand-back pgdb/{name}"
+        );
+    }
+    format!("{former} is gone, and {state}{next_step}")
+}
+
+pub(crate) fn kept_from_former_tenant(name: &str) -> String {
+    format!(
+        "{} To give it to this one with its data and password, an administrator checks that both belong to the same team, and \
+         runs: covenant hand-back pgdb/{name}",
+        kept(name)
+    )
+}
+
+pub(crate) fn not_released_yet(name: &str) -> String {
+    format!(
+        "{} An administrator can hand it back once it is Released. If that takes long, its status says why.",
+        kept(name)
+    )
+}
+
+pub(crate) fn kept_with_other_settings(name: &str) -> String {
+    format!(
+        "{} That tenant had another spec.provision or spec.databaseRef. To get the data handed back, ask for the same \
+         database, role, locale and encoding. For an empty database, choose other names.",
+        kept(name)
+    )
+}
+
+pub(crate) fn left_by_former_tenant(name: &str) -> String {
+    format!(
+        "{} It never became ready, but still reserves the names. To free them, an administrator runs: kubectl delete pgdb {name}",
+        kept(name)
+    )
+}
+
+fn kept(name: &str) -> String {
+    format!("{} was kept from a former PostgreSQLTenant of this name.", database(name))
+}
