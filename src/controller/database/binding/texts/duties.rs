@@ -41,8 +41,11 @@ pub(crate) fn deletion_waits_for_revocation(database: &Database) -> String {
 }
 
 pub(crate) fn deletion_waits_for_grants(database: &Database) -> String {
-    with_abandon("The deletion waits until the grants have ended; the condition GrantsEnding says why they have not. To give that \
-         up and leave the access", database)
+    with_abandon(
+        "The deletion waits until the grants have ended; the condition GrantsEnding says why they have not. To give that \
+         up and leave the access",
+        database,
+    )
 }
 
 /// The Event for a Database that is gone with an unfinished revocation. `kept` says what became of its data.
