@@ -270,5 +270,5 @@ fn names_and_comments_stay_text_in_the_advice() {
         r#"COMMENT ON ROLE "a""\b" IS 'covenant:own'; COMMENT ON ROLE "_a""\b" IS 'covenant:own';"#
     );
     let odd = settle(orders(), &catalog("$(id) x"), &[], false);
-    assert!(odd.conflict(&odd.owner, &orders()).unwrap().contains("/former-uid='$(id) x' "));
+    assert!(odd.conflict(&odd.owner, &orders()).unwrap().contains("/former-uid='$(id) x'. "));
 }

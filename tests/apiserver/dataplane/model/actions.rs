@@ -271,8 +271,8 @@ impl Run<'_> {
 
     pub fn hand_back(&mut self, name: Name) {
         self.until(|_, snapshot| {
-            let is_offered = message(&snapshot.of(name).database).contains("hand-back=now");
-            require(is_offered, "the Database names the command for the hand-back")
+            let is_offered = message(&snapshot.of(name).database).contains("waits for a hand-back");
+            require(is_offered, "the Database asks for the hand-back")
         });
         self.annotate_database(name, "hand-back", "now");
         if self.state.outage != Some(Outage::Webhook) {

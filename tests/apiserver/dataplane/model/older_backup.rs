@@ -167,7 +167,7 @@ impl Run<'_> {
             self.until(|_, snapshot| {
                 let database = &snapshot.of(name).database;
                 require(
-                    database.is_null() || message(database).contains("/abandon=true"),
+                    database.is_null() || message(database).contains("set the annotation abandon"),
                     "the deletion has a way out",
                 )
             });

@@ -237,9 +237,18 @@ fn unbindable_database_has_one_message_for_every_cause() {
         "Covenant cannot bind PostgreSQLDatabase \"legacy\": it does not exist, is not verified, or is not free"
     ));
     let mut released = other().phase("Released", "Released");
-    assert!(text(&wanting_legacy(tenant_for_legacy(), released.clone())).ends_with("/hand-back=now"));
+    assert!(
+        text(&wanting_legacy(tenant_for_legacy(), released.clone()))
+            .ends_with("covenant hand-back pgdb/legacy")
+    );
+    let mut taken = other();
+    assert!(
+        text(&wanting_legacy(tenant_for_legacy(), taken.clone()))
+            .contains("hand it back once it is Released")
+    );
+    taken.tenant_ref.as_mut().unwrap().namespace = "other".to_owned();
     released.tenant_ref.as_mut().unwrap().namespace = "other".to_owned();
-    for database in [legacy(), other(), released, legacy().deleting()] {
+    for database in [legacy(), taken, released, legacy().deleting()] {
         assert_eq!(text(&wanting_legacy(tenant_for_legacy(), database)), missing);
     }
     assert_eq!(text(&world(tenant_for_legacy(), vec![available().seen_with(&["t2"])])), missing);
