@@ -153,11 +153,11 @@ fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
             .env("KUBECONFIG", lab.plane().kubeconfig());
         program::run(&mut covenant, "").out
     };
-    assert!(!status().contains("no effect"));
+    assert!(!status().contains("Note: the annotation"));
     let (leaked, request) = (world.secret("shop"), format!("{REVOKE_ANNOTATION}=1"));
     lab.kubectl(&["annotate", "secret", "main-shop-postgresql", "-n", &lab.namespace, &request], None);
     let report = status();
-    lab.follow(report.lines().find(|line| line.contains("no effect")).expect(&report), "covenant revoke");
+    lab.run_command(report.lines().find(|line| line.contains("covenant revoke")).expect(&report));
     assert!(!world.logs_in(&leaked));
 
     // This Database may have data, so nobody is told to delete it.
