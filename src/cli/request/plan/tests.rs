@@ -36,7 +36,8 @@ fn objects(kind: Kind, edits: &str) -> Objects {
         match (field, serde_json::from_str(text).unwrap_or_else(|_| json!(text))) {
             (_, Value::Null) => drop(parent.as_object_mut().unwrap().remove(field)),
             ("ready", _) => {
-                parent["status"]["conditions"] = json!([{"type": "Ready", "status": "False", "reason": text}])
+                parent["status"]["conditions"] =
+                    json!([{"type": "Ready", "status": "False", "reason": text}]);
             }
             (_, value) if field.starts_with('@') => {
                 parent["metadata"]["annotations"][field.replace('@', "database.ayatori.ddupan.top/")] = value;
