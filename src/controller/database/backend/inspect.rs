@@ -132,7 +132,7 @@ fn refused(error: PgError) -> Unusable {
         ),
         _ => (
             InstanceReason::ServerUnreachable,
-            "correct spec.endpoint, and see that the server runs and the network lets the controller reach it",
+            "check that the server runs and that the controller can reach it, or correct spec.endpoint",
         ),
     };
     Unusable::new(reason, format!("{}: {remedy}.", error.message))

@@ -11,7 +11,8 @@ use crate::rules::text::first_of;
 pub(super) const fn standard(reason: GrantReason) -> &'static str {
     match reason {
         GrantReason::NoConsent => {
-            "The guest does not exist, or its spec.delivery.database does not name this database."
+            "The guest does not exist, or its spec.delivery.database does not name this database. A guest in another \
+             namespace needs tenantRef.namespace."
         }
         GrantReason::GuestNotReady => {
             "The guest has no role of its own on the server yet. Its Ready condition says why."
