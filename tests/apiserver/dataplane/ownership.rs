@@ -236,7 +236,7 @@ fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
     lab.until(DATABASE, &taken, "taken over", |found| !found["status"]["identity"].is_null());
     for (database, reason) in [(&taken, "Available"), (&left, "Conflict")] {
         lab.until_reason(DATABASE, database, "Released");
-        lab.run_command(&format!("covenant reopen pgdb/{database}"));
+        lab.start_command(&format!("covenant reopen pgdb/{database}"));
         lab.until_reason(DATABASE, database, reason);
         lab.patch(DATABASE, database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
         lab.delete(DATABASE, database);
