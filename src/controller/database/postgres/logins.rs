@@ -6,7 +6,7 @@
 use postgres_protocol::password::scram_sha_256;
 use tokio_postgres::types::{ToSql, Type};
 
-use super::session::{LONG, SHORT, Session};
+use super::session::{LONG, SHORT, Session, commit_if};
 use super::{PgError, PgErrorKind, statements};
 use crate::controller::database::rotation::{Parameter, RoleSettings};
 use crate::controller::database::server::twin_name;
@@ -66,13 +66,7 @@ impl Session {
         let work = async {
             let transaction = client.transaction().await?;
             transaction.batch_execute(&sql.join("; ")).await?;
-            let is_wanted = is_still_wanted.await;
-            if is_wanted {
-                transaction.commit().await?;
-            } else {
-                transaction.rollback().await?;
-            }
-            Ok(is_wanted)
+            commit_if(transaction, is_still_wanted.await).await
         };
         self.within(LONG, "cannot change the login", work).await
     }

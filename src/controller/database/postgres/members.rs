@@ -8,7 +8,7 @@ use tokio_postgres::{GenericClient, Row};
 use super::drop::taken;
 use super::inspect::find;
 use super::logins::until_no_sessions;
-use super::session::{LONG, SHORT, Session};
+use super::session::{LONG, SHORT, Session, commit_if};
 use super::statements::{self, grants};
 use super::{PgError, PgErrorKind};
 use crate::api::postgresql_tenant::grants::Access;
@@ -94,13 +94,7 @@ impl Session {
             transaction.batch_execute(&grants::admit(role, groups, host, !is_old)).await?;
             // The role can no longer be dropped, so this is the one that gets the access.
             logins(&transaction, guest).await?;
-            let is_wanted = is_still_wanted.await;
-            if is_wanted {
-                transaction.commit().await?;
-            } else {
-                transaction.rollback().await?;
-            }
-            Ok(is_wanted)
+            commit_if(transaction, is_still_wanted.await).await
         };
         self.within(LONG, &format!("cannot admit role \"{role}\""), work).await
     }

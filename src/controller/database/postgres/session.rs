@@ -9,7 +9,7 @@ use tokio::sync::{Mutex, OnceCell};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_postgres::config::SslNegotiation;
-use tokio_postgres::{CancelToken, Client, Config};
+use tokio_postgres::{CancelToken, Client, Config, Transaction};
 
 use super::stream::{Connected, Stream};
 use super::{Login, PgError, PgErrorKind, statements};
@@ -147,4 +147,14 @@ impl Drop for InFlight<'_> {
             }));
         }
     }
+}
+
+/// Commits `transaction` if `is_wanted`, and rolls it back otherwise. Returns whether it committed.
+pub(super) async fn commit_if(transaction: Transaction<'_>, is_wanted: bool) -> Result<bool, PgError> {
+    if is_wanted {
+        transaction.commit().await?;
+    } else {
+        transaction.rollback().await?;
+    }
+    Ok(is_wanted)
 }
