@@ -175,7 +175,7 @@ spec:
                     tenantRef:
                       description: >-
                         The guest. It must be on the same Instance, and name this database in its
-                        `spec.delivery.database`. Whoever can create a Tenant of this name gets the access.
+                        `spec.delivery.database`. Anyone who can create a Tenant of this name gets the access.
                         Required.
                       properties:
                         name:

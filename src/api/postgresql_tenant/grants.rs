@@ -15,7 +15,7 @@ pub const MAX_GRANTS: usize = 32;
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Grant {
-    /// The guest. It must be on the same Instance, and name this database in its `spec.delivery.database`. Whoever can create
+    /// The guest. It must be on the same Instance, and name this database in its `spec.delivery.database`. Anyone who can create
     /// a Tenant of this name gets the access. Required.
     pub tenant_ref: GuestRef,
     /// ReadOnly: the guest can read all tables and sequences. ReadWrite: it can also insert, update and delete rows, but

@@ -39,7 +39,7 @@ fn describe(grant: &GrantStatus) -> String {
 }
 
 /// Describes the first grant that `--wait` waits for: one that must end, or that Covenant is putting into effect. A grant that
-/// waits for somebody else does not hold up the owner's deployment.
+/// waits for another team or an administrator does not hold up the owner's deployment.
 pub(super) fn awaited(subject: &Subject) -> Option<String> {
     let status: PostgreSQLTenantStatus = stored(&subject.object);
     let is_unfinished = |grant: &&GrantStatus| {
