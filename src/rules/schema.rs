@@ -155,7 +155,9 @@ fn fields_of(
                 value_of(schema_of_field, value, below(name), findings);
             }
             None if schema_of_field.default.is_none() && is_required() => {
-                findings.push(Finding::required(RuleId::FieldRequired, below(name).path(), ""));
+                // The API server gives no detail here, which leaves the reader to guess the values.
+                let detail = Finding::supported_values(&enum_values(schema_of_field));
+                findings.push(Finding::required(RuleId::FieldRequired, below(name).path(), detail));
             }
             None => {}
         }
@@ -222,9 +224,13 @@ fn array_of(schema: &JSONSchemaProps, mut items: &[Value], place: &Place<'_>, fi
     }
 }
 
+fn enum_values(schema: &JSONSchemaProps) -> Vec<&str> {
+    schema.enum_.iter().flatten().filter_map(|value| value.0.as_str()).collect()
+}
+
 fn text_of(schema: &JSONSchemaProps, text: &str, place: &Place<'_>, findings: &mut Findings) {
-    if let Some(supported) = &schema.enum_ {
-        let supported: Vec<&str> = supported.iter().filter_map(|value| value.0.as_str()).collect();
+    if schema.enum_.is_some() {
+        let supported = enum_values(schema);
         if !supported.contains(&text) {
             let shown = Shown::text(text);
             findings.push(Finding::not_supported(RuleId::FieldEnum, place.path(), shown, &supported));
@@ -282,6 +288,20 @@ mod tests {
         if let Some(JSONSchemaPropsOrArray::Schema(items)) = &schema.items {
             assert_supported(items);
         }
+    }
+
+    #[test]
+    fn a_missing_enum_lists_its_values() {
+        let tenant = serde_json::json!({"spec": {"grants": [{"tenantRef": {}}]}});
+        let mut findings = Findings::default();
+        fields_of(Kind::PostgreSQLTenant.schema(), tenant.as_object().unwrap(), None, &mut findings);
+        assert_eq!(
+            findings.errors().map(Finding::line).collect::<Vec<_>>(),
+            [
+                r#"spec.grants[0].access: Required value: supported values: "ReadOnly", "ReadWrite""#,
+                "spec.grants[0].tenantRef.name: Required value"
+            ]
+        );
     }
 
     #[test]

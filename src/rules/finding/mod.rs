@@ -182,13 +182,13 @@ impl Finding {
         shown: Shown,
         supported: &[S],
     ) -> Self {
+        Self::new(rule, Fault::NotSupported, field, shown, Self::supported_values(supported))
+    }
+
+    /// The detail `supported values: "a", "b"`. Empty if there are none.
+    pub(super) fn supported_values<S: AsRef<str>>(supported: &[S]) -> String {
         let listed: Vec<String> = supported.iter().map(|value| quote::quote(value.as_ref())).collect();
-        let detail = if listed.is_empty() {
-            String::new()
-        } else {
-            format!("supported values: {}", listed.join(", "))
-        };
-        Self::new(rule, Fault::NotSupported, field, shown, detail)
+        if listed.is_empty() { String::new() } else { format!("supported values: {}", listed.join(", ")) }
     }
 
     /// Creates the error `Not found: <value>`.

@@ -9,7 +9,11 @@ object:
     workloadRefs: [{}]
 expect:
   faults:
-  - {rule: contract/required, field: "spec.workloadRefs[0].apiVersion", message: Required value}
-  - {rule: contract/required, field: "spec.workloadRefs[0].kind", message: Required value}
+  - rule: contract/required
+    field: "spec.workloadRefs[0].apiVersion"
+    message: 'Required value: supported values: "apps/v1", "batch/v1"'
+  - rule: contract/required
+    field: "spec.workloadRefs[0].kind"
+    message: 'Required value: supported values: "Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job"'
   - {rule: contract/required, field: "spec.workloadRefs[0].name", message: Required value}
   conditions: InvalidSpec
