@@ -42,7 +42,9 @@ pub(super) struct Conflict<'a> {
 impl Conflict<'_> {
     pub(super) fn text(&self) -> String {
         let Self { target, step, sure, unsure, check } = self;
-        format!("Covenant cannot {step} {target}: {sure}. It is unclear {unsure}. {check}.")
+        // A full stop would be copied with the command.
+        let stop = if commands::split(check).is_some_and(|parts| parts.after.is_empty()) { "" } else { "." };
+        format!("Covenant cannot {step} {target}: {sure}. It is unclear {unsure}. {check}{stop}")
     }
 }
 

@@ -1,7 +1,7 @@
 //! Messages about a Released Database, which was kept after its Tenant was deleted: its own, and those of a new Tenant of the
 //! same name.
 
-use super::{database, tenant};
+use super::{Conflict, database, tenant};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::refs::TenantRef;
@@ -52,36 +52,40 @@ pub(crate) fn released(
     format!("{former} is gone, and {state}{next_step}")
 }
 
+const SAME_TEAM: &str = "whether both belong to the same team";
+
 pub(crate) fn kept_from_former_tenant(name: &str) -> String {
-    format!(
-        "{} To give it to this one with its data and password, an administrator checks that both belong to the same team, and \
-         runs: covenant hand-back pgdb/{name}",
-        kept(name)
-    )
+    let check = format!(
+        "An administrator checks that, and gives it to this tenant with its data and password: covenant hand-back pgdb/{name}"
+    );
+    kept(name, "", SAME_TEAM, &check)
 }
 
 pub(crate) fn not_released_yet(name: &str) -> String {
-    format!(
-        "{} An administrator can hand it back once it is Released. If that takes long, its status says why.",
-        kept(name)
-    )
+    let check = "An administrator checks that, and can hand it back once it is Released. If that takes long, its status says why";
+    kept(name, "", SAME_TEAM, check)
 }
 
 pub(crate) fn kept_with_other_settings(name: &str) -> String {
-    format!(
-        "{} That tenant had another spec.provision or spec.databaseRef. To get the data handed back, ask for the same \
-         database, role, locale and encoding. For an empty database, choose other names.",
-        kept(name)
+    kept(
+        name,
+        ", which had another spec.provision or spec.databaseRef",
+        "whether this tenant needs that data",
+        "If it does, ask for the same database, role, locale and encoding. For an empty database, choose other names",
     )
 }
 
 pub(crate) fn left_by_former_tenant(name: &str) -> String {
-    format!(
-        "{} It never became ready, but still reserves the names. To free them, an administrator runs: kubectl delete pgdb {name}",
-        kept(name)
+    kept(
+        name,
+        ". It never became ready, but still reserves the names",
+        "whether anyone still needs them",
+        &format!("An administrator checks that, and frees them: kubectl delete pgdb {name}"),
     )
 }
 
-fn kept(name: &str) -> String {
-    format!("{} was kept from a former PostgreSQLTenant of this name.", database(name))
+/// The Conflict of a Tenant whose predecessor left the Database `name`. `details` continues the sentence that says so.
+fn kept(name: &str, details: &str, unsure: &str, check: &str) -> String {
+    let sure = format!("it was kept from a former PostgreSQLTenant of this name{details}");
+    Conflict { target: &database(name), step: "bind", sure: &sure, unsure, check }.text()
 }
