@@ -150,12 +150,10 @@ impl Worker<'_> {
         let has_defaults = results.catalog.as_ref().is_some_and(|catalog| catalog.has_default_privileges);
         results.catalog.take_if(|_| !has_defaults);
         let open = self.share_future_objects(session, has_defaults).await?;
-        if !open.is_empty() {
-            results.delay = Some(waits_for(&open));
-            return Ok(());
-        }
         match session.grant_on_existing_objects(owner).await? {
             Batch::Partial => {}
+            // The batch could not see the tables that these transactions have created.
+            _ if !open.is_empty() => results.delay = Some(waits_for(&open)),
             Batch::Stalled(error) => {
                 results.delay = Some(format!("Covenant waits for a table or sequence ({error})."));
             }

@@ -29,11 +29,11 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
         world.sql_as(&owner, &objects);
         world.sql("orders", "CREATE TABLE strangers ()");
         let _migration = world.session(&owner, "orders", "BEGIN; CREATE TABLE uncommitted ()");
+        let _vacuum = world.session(&owner, "orders", "BEGIN; LOCK items IN SHARE UPDATE EXCLUSIVE MODE");
         guest(world, "reports");
         guest(world, "worker");
         grant(world, &[READER, ("worker", "ReadWrite")]);
         assert!(until_state(world, "reports", "Waiting", "Preparing").contains("(PID "));
-        let _vacuum = world.session(&owner, "orders", "BEGIN; LOCK items IN SHARE UPDATE EXCLUSIVE MODE");
         world.sql("postgres", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'orders' AND backend_xid IS NOT NULL");
         until_entry(world, "reports", "it names the busy table", |entry| {
             entry["message"].to_string().contains("items")
