@@ -9,8 +9,8 @@ use super::{
 use crate::binding::lab::{DATABASE, TENANT, message, uid};
 use crate::dataplane::backup::{back_up, restore};
 use crate::dataplane::restores::{delete_with_secret, lose_cluster};
-use crate::dataplane::world::{World, on_each};
-use crate::support::eventually;
+use crate::dataplane::world::{World, majors, on_each, server};
+use crate::support::{Finished as _, eventually, postgresql, program};
 
 /// Deletes a Tenant and re-opens its Database, whose name it returns.
 fn reopen(world: &World, tenant: &str) -> String {
@@ -168,4 +168,53 @@ fn restores_keep_the_declared_guests_and_end_the_others() {
         world.lab.until_gone(DATABASE, &world.drop_tenant("orders"));
         assert_eq!((world.count("orders"), groups(world)), ((0, 0), format!("covenant-drop-{uid}-readers")));
     });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_guests_prepared_transaction_blocks_the_owners_drop() {
+    for major in majors() {
+        let server = postgresql::start(major, "max_prepared_transactions = 1");
+        let world = &World::without_instance(&format!("grant-prepared-{major}"), server);
+        world.instance("main", &world.server);
+        let (_, reader) = owner_and_reader(world);
+        world.sql_as(&reader, &format!("BEGIN; {READ}; PREPARE TRANSACTION 'report'"));
+
+        let database = world.drop_tenant("orders");
+        let advice = world.until_says(DATABASE, &database, "ROLLBACK PREPARED 'report'");
+        assert_out(world, &reader);
+        world.follow_sql("orders", &advice, "ROLLBACK");
+        world.lab.until_gone(DATABASE, &database);
+        assert_eq!((world.count("orders"), &*groups(world)), ((0, 0), ""));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_readers_dump_is_restored_on_another_server_without_its_privileges() {
+    for major in majors() {
+        let world = &World::new(&format!("grant-dump-{major}"), major);
+        let ((owner, reader), other) = (owner_and_reader(world), server(major));
+        world.sql_as(&owner, WRITE);
+        let restore = |options: &[&str]| {
+            let mut pg_dump = std::process::Command::new(world.server.programs().join("pg_dump"));
+            pg_dump.args([
+                "-h127.0.0.1",
+                &format!("-p{}", world.server.port),
+                "-Ureports",
+                "-dorders",
+                "--no-owner",
+            ]);
+            let dump = program::run(
+                pg_dump.args(options).env("PGPASSWORD", reader["password"].as_str().unwrap()),
+                "",
+            );
+            assert_eq!(dump.code, 0, "{}", dump.err);
+            other.psql("postgres", &format!("BEGIN;\n{}COMMIT", dump.out))
+        };
+
+        assert!(restore(&[]).stderr.contains(r#"role "orders-readers" does not exist"#));
+        restore(&["--no-privileges"]).success();
+        assert_eq!(other.psql("postgres", READ).success().trim(), "1");
+    }
 }
