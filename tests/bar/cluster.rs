@@ -11,6 +11,7 @@ use covenant::controlplane::Signal;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
+use crate::figures::pids;
 use crate::row::Outcome;
 use crate::support::installation::Installation;
 use crate::support::rest::{Answer, Rest};
@@ -31,11 +32,11 @@ pub(crate) fn on_cluster(check: impl FnOnce(&'static Cluster) -> Outcome) -> Out
 
 /// Runs `check` on a new cluster whose API server gets `flags`. Use this for checks that create thousands of objects:
 /// starting a cluster is much faster than deleting them.
-pub(crate) fn on_own_cluster(flags: &[&str], check: impl FnOnce(&Cluster) -> Outcome) -> Outcome {
+pub(crate) fn on_own_cluster<T>(flags: &[&str], check: impl FnOnce(&Cluster) -> T) -> T {
     run(&Cluster::start(flags), check)
 }
 
-fn run<'a>(cluster: &'a Cluster, check: impl FnOnce(&'a Cluster) -> Outcome) -> Outcome {
+fn run<'a, T>(cluster: &'a Cluster, check: impl FnOnce(&'a Cluster) -> T) -> T {
     cluster.restore_defaults();
     check(cluster)
 }
@@ -53,6 +54,15 @@ impl Cluster {
     /// Runs a future to completion on the Tokio runtime that the REST client is tied to.
     pub(crate) fn wait<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
+    }
+
+    /// Finds the process of this cluster that runs `program`.
+    pub(crate) fn pid(&self, program: &str) -> u32 {
+        let is_it = |pid: &u32| {
+            let link = |name: &str| std::fs::read_link(format!("/proc/{pid}/{name}")).unwrap_or_default();
+            link("exe").ends_with(program) && link("cwd") == self.covenant.plane.folder()
+        };
+        pids().find(is_it).expect(program)
     }
 
     /// Undoes the changes of earlier checks: restores the webhook configuration, restarts the webhook if needed, and deletes

@@ -17,6 +17,11 @@ pub(crate) fn percentile(sorted: &[Duration], share: f64) -> Duration {
     sorted[rank - 1]
 }
 
+pub(crate) fn median(mut times: Vec<Duration>) -> Duration {
+    times.sort_unstable();
+    percentile(&times, 0.5)
+}
+
 pub(crate) fn millis(time: Duration) -> f64 {
     time.as_secs_f64() * 1000.0
 }
@@ -24,6 +29,11 @@ pub(crate) fn millis(time: Duration) -> f64 {
 #[expect(clippy::cast_precision_loss, reason = "memory of a process")]
 pub(crate) fn mib(bytes: u64) -> f64 {
     bytes as f64 / f64::from(1 << 20)
+}
+
+/// Lists all processes.
+pub(crate) fn pids() -> impl Iterator<Item = u32> {
+    std::fs::read_dir("/proc").unwrap().filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok())
 }
 
 /// Reads a memory field of `/proc/PID/status`, such as `VmRSS`, and converts it to bytes.

@@ -1,4 +1,4 @@
-//! `cargo bar quick|medium|nightly [NAME…]` tests Covenant's real processes against fixed performance and robustness limits.
+//! `cargo bar quick|medium|nightly [NAME…]` tests Covenant's real processes against performance and robustness limits.
 //! Each check is called a "row", because it prints one row of the result table.
 //!
 //! A row has four tab-separated columns: the name, `PASS`, `FAIL` or `SKIP`, the measurement, and the pass criterion. The
@@ -25,6 +25,7 @@ mod field_errors;
 #[path = "../support/mod.rs"]
 mod support;
 
+mod baseline;
 mod caller;
 mod cluster;
 mod faulty;

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use covenant::pki::{Authority, LeafRequest};
+use covenant::pki::{Authority, LeafRequest, Pair};
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::{Bytes, Incoming};
 use hyper::service::service_fn;
@@ -91,23 +91,12 @@ impl Probe {
             request = request.dns_name(name);
         }
         let pair = authority.issue(request).unwrap();
-        let chain = vec![CertificateDer::from_pem_slice(pair.cert_pem.as_bytes()).unwrap()];
-        let key = PrivateKeyDer::from_pem_slice(pair.key_pem.pem().as_bytes()).unwrap();
-        let mut tls = rustls::ServerConfig::builder_with_provider(Arc::new(
-            rustls::crypto::aws_lc_rs::default_provider(),
-        ))
-        .with_safe_default_protocol_versions()
-        .unwrap()
-        .with_no_client_auth()
-        .with_single_cert(chain, key)
-        .unwrap();
-        tls.alpn_protocols = vec![b"http/1.1".to_vec()];
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
         let calls = Arc::new(Mutex::new(Vec::new()));
         let listener = runtime.block_on(tokio::net::TcpListener::bind(("127.0.0.1", 0))).unwrap();
         let address = listener.local_addr().unwrap();
-        let accept = accept(listener, TlsAcceptor::from(Arc::new(tls)), Arc::new(script), calls.clone());
+        let accept = accept(listener, acceptor(&pair), Arc::new(script), calls.clone());
         runtime.spawn(accept);
         Self { address, ca_pem: authority.cert_pem(), calls, _runtime: runtime }
     }
@@ -116,6 +105,15 @@ impl Probe {
     pub fn calls(&self) -> Vec<Call> {
         self.calls.lock().unwrap().clone()
     }
+}
+
+/// The server's side of TLS for HTTP/1.1, with this certificate.
+pub fn acceptor(pair: &Pair) -> TlsAcceptor {
+    let chain = vec![CertificateDer::from_pem_slice(pair.cert_pem.as_bytes()).unwrap()];
+    let key = PrivateKeyDer::from_pem_slice(pair.key_pem.pem().as_bytes()).unwrap();
+    let mut tls = rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key).unwrap();
+    tls.alpn_protocols = vec![b"http/1.1".to_vec()];
+    TlsAcceptor::from(Arc::new(tls))
 }
 
 async fn accept(

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::security::{until_leading, with_controller_at};
 use crate::cluster::{Cluster, collection, object, on_own_cluster};
-use crate::figures::cpu;
+use crate::figures::{cpu, pids};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::support::audit::{self, audit};
@@ -21,8 +21,8 @@ pub(super) fn rows() -> Vec<Row> {
         name: "binding",
         id: "H1",
         class: Class::Medium,
-        pass_line: "1,000 Tenants made at once by 16 users: all bound <= 60 s after the first was made, <= 6 writes to Tenant and \
-                    Database each",
+        pass_line: "1,000 Tenants made at once by 16 users: all bound in <= 15 times what making them takes without a controller, \
+                    <= 6 writes to Tenant and Database each",
         check: many,
     }]
 }
@@ -30,7 +30,8 @@ pub(super) fn rows() -> Vec<Row> {
 const TENANTS: usize = 1_000;
 /// How many clients create Tenants concurrently.
 const USERS: usize = 16;
-const TIME_LIMIT: Duration = Duration::from_mins(1);
+/// Binding a Tenant takes about eight writes, and the reads before them.
+const MAX_RATIO: f64 = 15.0;
 /// A generous timeout, so that a slow machine still produces a measurement.
 const TIMEOUT: Duration = Duration::from_mins(10);
 const NAMESPACE: &str = "many";
@@ -94,9 +95,7 @@ fn processor_time(cluster: &Cluster) -> Duration {
         let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
         String::from_utf8_lossy(&line).contains(&folder)
     };
-    let processes = std::fs::read_dir("/proc").unwrap();
-    let pids = processes.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<u32>().ok());
-    pids.filter(is_part).chain([std::process::id()]).map(cpu).sum()
+    pids().filter(is_part).chain([std::process::id()]).map(cpu).sum()
 }
 
 fn create_tenants(cluster: &Cluster) {
@@ -114,7 +113,18 @@ fn create_tenants(cluster: &Cluster) {
     cluster.wait(join_all((0..USERS).map(user)));
 }
 
+/// How long the API server and the webhook alone need to store the Tenants.
+fn time_without_controller() -> Duration {
+    on_own_cluster(&audit::FLAGS, |cluster| {
+        cluster.namespace(NAMESPACE);
+        let begun = Instant::now();
+        create_tenants(cluster);
+        begun.elapsed()
+    })
+}
+
 fn many(_: &Rig) -> Outcome {
+    let baseline = time_without_controller();
     on_own_cluster(&audit::FLAGS, |cluster| {
         cluster.namespace(NAMESPACE);
         let spec = json!({
@@ -133,20 +143,20 @@ fn many(_: &Rig) -> Outcome {
                 (counts.writes(), counts.reconciles(), requests(cluster));
             let (begun, worked) = (Instant::now(), processor_time(cluster));
             create_tenants(cluster);
-            let made = begun.elapsed();
             let all = within(TIMEOUT, || counts.bound() == TENANTS);
             let (took, worked) = (begun.elapsed(), processor_time(cluster).saturating_sub(worked));
             let writes = counts.writes() - writes;
+            let ratio = took.div_duration_f64(baseline);
             let figure = format!(
-                "{} bound in {:.1} s, made in {:.1} s; {:.1} s of processor time, {writes} writes, {} requests, {} passes",
+                "{} bound in {:.1} s, {ratio:.1} times the {baseline:.1?} to make them; {:.1} s of processor time, \
+                 {writes} writes, {} requests, {} passes",
                 counts.bound(),
                 took.as_secs_f64(),
-                made.as_secs_f64(),
                 worked.as_secs_f64(),
                 requests(cluster) - requests_before,
                 counts.reconciles() - reconciles,
             );
-            Outcome::of(all.is_ok() && took <= TIME_LIMIT && writes <= 6 * TENANTS, figure)
+            Outcome::of(all.is_ok() && ratio <= MAX_RATIO && writes <= 6 * TENANTS, figure)
         });
         outcome
     })

@@ -1,8 +1,5 @@
 //! Measures the controller with many SecretContracts and many unrelated Secrets: its memory, its CPU use, and how long a
-//! reconcile waits in the queue after a Secret changes.
-//!
-//! The end-to-end latency is printed, but cannot fail the check. It mostly depends on the API server, which runs on the same
-//! cores.
+//! changed Secret takes to show in the status. Times are compared with the API server's own.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -29,7 +26,7 @@ pub(super) fn rows() -> Vec<Row> {
         id: "H3",
         class: Class::Medium,
         pass_line: "10,000 contracts beside 50,000 Secrets of others: controller <= 80 MiB; 50 changes of Secrets a second: \
-                    <= 10 ms of its CPU time each, p99 in its queue <= 100 ms",
+                    <= half of the API server's CPU time, p99 until the status <= 5 times that of the write to the Secret",
         check: many,
     }]
 }
@@ -135,28 +132,6 @@ async fn latencies(cluster: &Cluster) -> (Vec<Duration>, Vec<Duration>) {
     stored.into_iter().filter_map(latency).collect()
 }
 
-/// Finds the PID of the process that serves metrics on `port`.
-fn listening(port: u16) -> u32 {
-    let flag = format!("--metrics-listen=127.0.0.1:{port}");
-    let processes = std::fs::read_dir("/proc").unwrap();
-    let mut pids = processes.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<u32>().ok());
-    let has_flag = |pid: &u32| {
-        let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-        String::from_utf8_lossy(&line).contains(&flag)
-    };
-    pids.find(has_flag).expect("it runs")
-}
-
-/// Counts the SecretContract reconciles that waited at most `bound` seconds in the controller's queue. `bound` must be a
-/// bucket boundary of the histogram `covenant_queue_seconds`.
-fn dequeued(port: u16, bound: &str) -> usize {
-    let (_, metrics) = ask(port, "/metrics").expect("metrics");
-    let labels = ["kind=\"SecretContract\"".to_owned(), format!("le=\"{bound}\"")];
-    let mut buckets = metrics.lines().filter(|line| line.starts_with("covenant_queue_seconds_bucket{"));
-    let bucket = buckets.find(|line| labels.iter().all(|label| line.contains(label)));
-    bucket.and_then(|line| line.rsplit(' ').next()?.parse().ok()).unwrap_or_default()
-}
-
 fn many(_: &Rig) -> Outcome {
     // No audit log, because logging every status write would slow the API server on the same machine.
     on_own_cluster(&[], |cluster| {
@@ -166,7 +141,7 @@ fn many(_: &Rig) -> Outcome {
         cluster.wait(join_all((0..USERS).map(|user| create_objects(cluster, user))));
         let (outcome, _) = with_controller_at(cluster, "warn", |port| {
             until_leading(port);
-            let pid = listening(port);
+            let (pid, api_server) = (cluster.pid("covenant-controller"), cluster.pid("kube-apiserver"));
             let all = format!("covenant_contracts{{ready=\"True\"}} {}", NAMESPACES * CONTRACTS);
             let begun = Instant::now();
             while !ask(port, "/metrics").is_some_and(|(_, text)| text.lines().any(|line| line == all)) {
@@ -174,29 +149,24 @@ fn many(_: &Rig) -> Outcome {
                 std::thread::sleep(Duration::from_millis(200));
             }
             let listed = begun.elapsed();
-            let (cpu_before, prompt_before, all_before) =
-                (cpu(pid), dequeued(port, "0.1"), dequeued(port, "+Inf"));
+            let (cpu_before, api_server_before) = (cpu(pid), cpu(api_server));
             let (mut writes, mut latencies) = cluster.wait(latencies(cluster));
-            let cpu_each = cpu(pid).saturating_sub(cpu_before) / u32::try_from(CHANGES).unwrap();
-            let prompt = dequeued(port, "0.1") - prompt_before;
-            let queued = dequeued(port, "+Inf") - all_before;
+            let used = cpu(pid).saturating_sub(cpu_before);
+            let cpu_ratio = used.div_duration_f64(cpu(api_server).saturating_sub(api_server_before));
             writes.sort_unstable();
             latencies.sort_unstable();
             let (p99, validated) = (percentile(&latencies, 0.99), latencies.len());
+            let delay_ratio = p99.div_duration_f64(percentile(&writes, 0.99));
             let (now, most) = (mib(memory(pid, "VmRSS")), mib(memory(pid, "VmHWM")));
             let figure = format!(
                 "{now:.0} MiB, {most:.0} at most; all validated in {:.0} s; {validated} changes: {:.1} ms of CPU each, \
-                 {prompt} of {queued} reconciles queued <= 100 ms; whole delay p50 {:.0} ms, p99 {:.0} ms; \
-                 p99 of the write to the Secret alone {:.0} ms",
+                 {cpu_ratio:.2} times the API server's; delay p50 {:.0} ms, p99 {:.0} ms, {delay_ratio:.1} times that of the write",
                 listed.as_secs_f64(),
-                millis(cpu_each),
+                millis(used / u32::try_from(CHANGES).unwrap()),
                 millis(percentile(&latencies, 0.5)),
                 millis(p99),
-                millis(percentile(&writes, 0.99))
             );
-            let is_prompt = queued >= CHANGES && prompt * 100 >= queued * 99;
-            let holds =
-                most <= 80.0 && validated == CHANGES && cpu_each <= Duration::from_millis(10) && is_prompt;
+            let holds = most <= 80.0 && validated == CHANGES && cpu_ratio <= 0.5 && delay_ratio <= 5.0;
             Outcome::of(holds, figure)
         });
         outcome

@@ -1,11 +1,13 @@
 //! Measures the webhook's latency, memory and startup time, and its behaviour under overload.
 
-use std::time::Duration;
+use std::process::Command;
+use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+use crate::baseline::Baseline;
 use crate::caller::Endpoint;
-use crate::figures::{mib, millis};
+use crate::figures::{median, mib, millis};
 use crate::load::{Report, burst, peak, rate};
 use crate::reviews::{Template, four_kib, review};
 use crate::rig::Rig;
@@ -18,7 +20,8 @@ pub(super) fn rows() -> Vec<Row> {
             name: "steady-load",
             id: "A1",
             class: Class::Quick,
-            pass_line: "2,000/s of 4 KiB on 25 connections for 60 s: 0 failed, p99 <= 5 ms, memory <= +2 MiB",
+            pass_line: "2,000/s of 4 KiB on 25 connections for 60 s: 0 failed, p99 <= 2 times that of a webhook without rules, \
+                        memory <= +2 MiB",
             check: steady,
         },
         Row {
@@ -54,7 +57,7 @@ pub(super) fn rows() -> Vec<Row> {
             name: "startup",
             id: "A10",
             class: Class::Quick,
-            pass_line: "exec to first good answer <= 100 ms (median of 9); idle memory <= 15 MiB",
+            pass_line: "exec to first good answer <= 20 times a run of --version (medians of 9); idle memory <= 15 MiB",
             check: cold_start,
         },
     ]
@@ -68,16 +71,24 @@ pub(crate) fn good() -> Template {
 fn steady(rig: &Rig) -> Outcome {
     let (webhook, _) = Webhook::start(rig, &[]);
     let endpoint = Endpoint::new(rig, webhook.admission);
-    let load = |seconds| {
-        let length = Duration::from_secs(seconds);
-        rig.runtime.block_on(rate(&endpoint, &good(), 25, 2_000, length))
-    };
-    load(5);
-    let before = webhook.memory();
-    let report = load(60);
+    let baseline = Baseline::start(rig);
+    let load = |endpoint| rig.runtime.block_on(rate(endpoint, &good(), 25, 2_000, Duration::from_secs(5)));
+    load(&endpoint);
+    let (before, mut report, mut bare) = (webhook.memory(), Report::default(), Report::default());
+    // Take turns, so that a change in the machine's speed affects both.
+    for _ in 0..12 {
+        bare.merge(load(&baseline.endpoint));
+        report.merge(load(&endpoint));
+    }
     let grown = mib(webhook.memory().saturating_sub(before));
-    let holds = report.failed() == 0 && report.percentile(0.99) <= Duration::from_millis(5) && grown <= 2.0;
-    Outcome::of(holds, format!("{}, memory +{grown:.1} MiB", report.figure()))
+    report.times.sort_unstable();
+    bare.times.sort_unstable();
+    let ratio = report.percentile(0.99).div_duration_f64(bare.percentile(0.99));
+    let holds = report.failed() + bare.failed() == 0 && ratio <= 2.0 && grown <= 2.0;
+    Outcome::of(
+        holds,
+        format!("{}; p99 {ratio:.2} times the baseline's; memory +{grown:.1} MiB", report.figure()),
+    )
 }
 
 fn bursts(rig: &Rig) -> Outcome {
@@ -99,17 +110,21 @@ fn one_large_burst(rig: &Rig) -> Outcome {
 }
 
 fn cold_start(rig: &Rig) -> Outcome {
-    let mut times = Vec::new();
-    let mut memory = 0;
+    let (mut starts, mut versions, mut memory) = (Vec::new(), Vec::new(), 0);
     for _ in 0..9 {
+        let begun = Instant::now();
+        let version = Command::new(env!("CARGO_BIN_EXE_covenant-webhook")).arg("--version").output();
+        assert!(version.unwrap().status.success());
+        versions.push(begun.elapsed());
         let (webhook, took) = Webhook::start(rig, &[]);
-        times.push(took);
+        starts.push(took);
         memory = memory.max(webhook.memory());
     }
-    times.sort_unstable();
-    let median = times[times.len() / 2];
-    let figure = format!("median {:.0} ms, idle {:.1} MiB", millis(median), mib(memory));
-    Outcome::of(median <= Duration::from_millis(100) && mib(memory) <= 15.0, figure)
+    let start = median(starts);
+    let ratio = start.div_duration_f64(median(versions));
+    let figure =
+        format!("median {:.0} ms, {ratio:.1} times --version; idle {:.1} MiB", millis(start), mib(memory));
+    Outcome::of(ratio <= 20.0 && mib(memory) <= 15.0, figure)
 }
 
 fn overload(rig: &Rig) -> Outcome {

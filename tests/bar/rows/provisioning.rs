@@ -1,4 +1,7 @@
 //! Measures how long it takes to provision databases for many Tenants, compared with running the same SQL in `psql`.
+//!
+//! Here the API server and etcd share the cores with PostgreSQL, which they do not in a real cluster. So the limit on time
+//! leaves out their share, and a limit on requests keeps Covenant from giving them more work.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -23,8 +26,9 @@ pub(super) fn rows() -> Vec<Row> {
         id: "H2",
         class: Class::Medium,
         pass_line: "1,000 Tenants created at once: all Ready in at most 1.75 times what psql needs for the same statements over two \
-                    connections, logins included; at most 25 ms of the controller's CPU each, at 100 as at 1,000; a Tenant of \
-                    another namespace Ready within 3 s meanwhile; never more than two connections",
+                    connections, logins included, without the control plane's share; at most 38 API requests each; the \
+                    controller uses at most 0.3 times the API server's CPU time, and for each Tenant 1.25 times that at 100; a \
+                    Tenant of another namespace Ready within a twentieth of the time; never more than two connections",
         check: many,
     }]
 }
@@ -33,8 +37,7 @@ const TENANTS: usize = 1_000;
 /// The number of Tenants in a small batch. Comparing it with a batch of `TENANTS` shows whether the cost per Tenant grows
 /// with the batch size.
 const FEW: usize = 100;
-const CPU_EACH: Duration = Duration::from_millis(25);
-const NEIGHBOUR_WAITS: Duration = Duration::from_secs(3);
+const MAX_REQUESTS_EACH: f64 = 38.0;
 /// The number of concurrent `psql` clients. It is also the limit on the controller's connections to PostgreSQL.
 const CONNECTIONS: usize = 2;
 /// How often the controller's metrics are polled. Keep this slow: each scrape uses controller CPU time, which inflates the
@@ -118,17 +121,38 @@ fn most_connections(server: &PostgreSql, is_over: &AtomicBool) -> usize {
     most.into_inner()
 }
 
-/// Returns the CPU time used so far by Covenant's controller and by the API server.
-fn cpu_times(cluster: &Cluster) -> [Duration; 2] {
-    ["covenant-controller", "kube-apiserver"].map(|program| {
-        let processes = std::fs::read_dir("/proc").unwrap();
-        let mut pids = processes.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<u32>().ok());
-        let pid = pids.find(|pid| {
-            let link = |name: &str| std::fs::read_link(format!("/proc/{pid}/{name}")).unwrap_or_default();
-            link("exe").ends_with(program) && link("cwd") == cluster.covenant.plane.folder()
-        });
-        cpu(pid.expect(program))
-    })
+/// What a batch of Tenants has cost until all were Ready.
+struct Cost {
+    time: Duration,
+    controller_cpu: Duration,
+    api_server_cpu: Duration,
+    etcd_cpu: Duration,
+    /// The requests of all clients of the API server.
+    requests: u32,
+}
+
+impl Cost {
+    fn of(cluster: &Cluster, work: impl FnOnce()) -> Self {
+        let requests_before = requests(cluster);
+        let pids = ["covenant-controller", "kube-apiserver", "etcd"].map(|program| cluster.pid(program));
+        let (before, begun) = (pids.map(|pid| (pid, cpu(pid))), Instant::now());
+        work();
+        let time = begun.elapsed();
+        let [controller_cpu, api_server_cpu, etcd_cpu] =
+            before.map(|(pid, before)| cpu(pid).saturating_sub(before));
+        Self { time, controller_cpu, api_server_cpu, etcd_cpu, requests: requests(cluster) - requests_before }
+    }
+
+    fn time_without_control_plane(&self) -> Duration {
+        let cores = u32::try_from(std::thread::available_parallelism().unwrap().get()).unwrap();
+        self.time.saturating_sub((self.api_server_cpu + self.etcd_cpu) / cores)
+    }
+}
+
+fn requests(cluster: &Cluster) -> u32 {
+    let metrics = cluster.covenant.kubectl(&["get", "--raw=/metrics"]).success();
+    let series = metrics.lines().filter(|line| line.starts_with("apiserver_request_total{"));
+    series.map(|line| line.rsplit_once(' ').unwrap().1.parse::<u32>().unwrap()).sum()
 }
 
 fn many(_: &Rig) -> Outcome {
@@ -149,39 +173,44 @@ fn measure(cluster: &Cluster, server: &PostgreSql, port: u16) -> Outcome {
         let count = |line: &str| line.strip_prefix("covenant_tenants{phase=\"Ready\"}")?.trim().parse().ok();
         text.lines().find_map(count).unwrap_or(0_usize)
     };
-    // Creates `count` Tenants and waits until they are Ready. Returns the elapsed time, and the CPU time per Tenant of the
-    // controller and of the API server.
-    let batch = |namespace: &str, count: usize, meanwhile: &mut dyn FnMut() -> usize| {
-        let (begun, before, [controller, api_server]) = (Instant::now(), ready(), cpu_times(cluster));
-        create(cluster, namespace, count);
-        let all = before + count + meanwhile();
+    let until_ready = |count: usize| {
         let are_ready = || {
             std::thread::sleep(SCRAPE_INTERVAL);
-            (ready() == all).then_some(())
+            (ready() == count).then_some(())
         };
         eventually_within(TIMEOUT, "all Tenants are Ready", are_ready, String::new);
-        let (took, after, count) = (begun.elapsed(), cpu_times(cluster), u32::try_from(count).unwrap());
-        (took, after[0].saturating_sub(controller) / count, after[1].saturating_sub(api_server) / count)
     };
-    let (_, each_of_few, _) = batch("few", FEW, &mut || 0);
+    let few = Cost::of(cluster, || {
+        create(cluster, "few", FEW);
+        until_ready(FEW);
+    });
     let (is_over, mut waited) = (AtomicBool::new(false), Duration::MAX);
-    let ((took, each, api_server), connections) = std::thread::scope(|scope| {
+    let (many, connections) = std::thread::scope(|scope| {
         let connections = scope.spawn(|| most_connections(server, &is_over));
-        let figures = batch("many", TENANTS, &mut || {
+        let many = Cost::of(cluster, || {
+            create(cluster, "many", TENANTS);
             waited = neighbour_waits(cluster);
-            1
+            until_ready(FEW + TENANTS + 1);
         });
         is_over.store(true, Ordering::Relaxed);
-        (figures, connections.join().unwrap())
+        (many, connections.join().unwrap())
     });
     let psql = by_psql(server);
-    let ratio = took.div_duration_f64(psql);
+
+    let [tenants, few_tenants] = [TENANTS, FEW].map(|count| u32::try_from(count).unwrap());
+    let Cost { time, controller_cpu, api_server_cpu, etcd_cpu, requests } = many;
+    let [ratio, own_ratio] =
+        [time, many.time_without_control_plane()].map(|time| time.div_duration_f64(psql));
+    let requests_each = f64::from(requests) / f64::from(tenants);
+    let growth = (controller_cpu / tenants).div_duration_f64(few.controller_cpu / few_tenants);
     let figure = format!(
-        "{TENANTS} Ready in {took:.1?}, {ratio:.2} times psql's {psql:.1?}; CPU for each: controller {each:.1?} \
-         ({each_of_few:.1?} at {FEW}), API server {api_server:.1?}; the neighbour waited {waited:.1?}; {connections} connections"
+        "{TENANTS} Ready in {time:.1?}, {ratio:.2} times psql's {psql:.1?}, {own_ratio:.2} without the control plane; \
+         {requests_each:.1} requests each; CPU: controller {controller_cpu:.1?} (for each {growth:.2} times that at {FEW}), API \
+         server {api_server_cpu:.1?}, etcd {etcd_cpu:.1?}; the neighbour waited {waited:.1?}; {connections} connections"
     );
-    let is_cheap = each.max(each_of_few) <= CPU_EACH;
-    Outcome::of(ratio <= 1.75 && is_cheap && waited <= NEIGHBOUR_WAITS && connections <= CONNECTIONS, figure)
+    let is_cheap =
+        requests_each <= MAX_REQUESTS_EACH && controller_cpu <= api_server_cpu.mul_f64(0.3) && growth <= 1.25;
+    Outcome::of(own_ratio <= 1.75 && is_cheap && waited <= time / 20 && connections <= CONNECTIONS, figure)
 }
 
 /// Creates one Tenant in the namespace `neighbour`, and returns how long it takes to become Ready.

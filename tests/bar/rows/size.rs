@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use crate::baseline::Baseline;
 use crate::caller::Endpoint;
 use crate::figures::{mib, millis};
 use crate::load::{Report, burst};
@@ -18,7 +19,8 @@ pub(super) fn rows() -> Vec<Row> {
             name: "largest-review",
             id: "A7",
             class: Class::Quick,
-            pass_line: "UPDATE with two objects of the largest size (6.5 MiB): <= 150 ms, peak memory <= base + 4 x body",
+            pass_line: "UPDATE with two objects of the largest size (6.5 MiB): <= 3 times the time of a webhook without rules, \
+                        peak memory <= base + 4 x body",
             check: one_large,
         },
         Row {
@@ -72,9 +74,15 @@ fn one_large(rig: &Rig) -> Outcome {
     });
     report.times.sort_unstable();
     let (peak, body) = (webhook.peak_memory().saturating_sub(base), template.len() as u64);
-    let holds =
-        report.failed() == 0 && report.percentile(0.5) <= Duration::from_millis(150) && peak <= 4 * body;
-    let figure = format!("{:.1} MiB, {}, peak +{:.1} MiB", mib(body), report.figure(), mib(peak));
+    let bare = times(rig, &Baseline::start(rig).endpoint, &template);
+    let ratio = report.percentile(0.5).div_duration_f64(bare.percentile(0.5));
+    let holds = report.failed() + bare.failed() == 0 && ratio <= 3.0 && peak <= 4 * body;
+    let figure = format!(
+        "{:.1} MiB, {}; p50 {ratio:.2} times the baseline's; peak +{:.1} MiB",
+        mib(body),
+        report.figure(),
+        mib(peak)
+    );
     Outcome::of(holds, figure)
 }
 
