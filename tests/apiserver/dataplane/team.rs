@@ -19,8 +19,18 @@ pub fn rotating_database() -> Value {
 
 /// Returns the Tenant's RotationComplete condition, or JSON null if it has none.
 pub fn rotation(tenant: &Value) -> Value {
-    let mut conditions = tenant["status"]["conditions"].as_array().into_iter().flatten();
-    conditions.find(|condition| condition["type"] == "RotationComplete").cloned().unwrap_or_default()
+    condition(tenant, "RotationComplete")
+}
+
+/// Returns the message of the Database's GrantsEnding condition, if it says how to give the database back to its owner.
+pub fn advice_to_restore_owner(database: &Value) -> Option<String> {
+    let ending = condition(database, "GrantsEnding");
+    ending["message"].as_str().filter(|message| message.contains("OWNER TO")).map(str::to_owned)
+}
+
+fn condition(object: &Value, type_: &str) -> Value {
+    let mut conditions = object["status"]["conditions"].as_array().into_iter().flatten();
+    conditions.find(|condition| condition["type"] == type_).cloned().unwrap_or_default()
 }
 
 /// A psql process that keeps a database session open until this value is dropped.

@@ -235,7 +235,15 @@ impl<'a> Comparison<'a> {
     }
 
     fn dispute(self) -> Obstacle {
-        let conflict = self.group_conflict().filter(|_| self.ownership.database.is_ours());
+        let Ownership { database, owner, .. } = self.ownership;
+        let conflict = match &database.found {
+            _ if database.is_ours() => self.group_conflict(),
+            // The Ready condition of a Database that is being deleted does not name this cause.
+            Some(found) if owner.is_ours() && found.owner != owner.name => {
+                Some(texts::other_owner(&database.name, &owner.name, found))
+            }
+            _ => None,
+        };
         conflict.unwrap_or_else(|| GrantReason::OwnerNotReady.into())
     }
 

@@ -2,8 +2,8 @@
 
 use super::Obstacle;
 use crate::api::postgresql_tenant::grants::{Access, GrantReason};
-use crate::controller::database::ownership::Role;
-use crate::controller::database::server::{GuestRole, Survey, replaced_marker};
+use crate::controller::database::ownership::{Role, reassigned};
+use crate::controller::database::server::{CatalogDatabase, GuestRole, Survey, replaced_marker};
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::first_of;
 
@@ -52,6 +52,11 @@ pub(super) fn group_conflict(groups: &[&Role], uid: &str) -> Obstacle {
         groups.iter().map(statement).collect::<Vec<_>>().join(" ")
     );
     Obstacle::new(GrantReason::GroupConflict, message)
+}
+
+pub(super) fn other_owner(database: &str, owner: &str, found: &CatalogDatabase) -> Obstacle {
+    let message = format!("Covenant cannot end the access, because {}", reassigned(database, owner, found));
+    Obstacle::new(GrantReason::OwnerNotReady, message)
 }
 
 pub(super) fn open_schema(schema: &str, database: &str) -> Obstacle {

@@ -27,6 +27,7 @@ mod verdict;
 
 pub(crate) use decide::decide;
 pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor};
+pub use messages::reassigned;
 pub(crate) use queries::{
     belongs_to_any, database_of_guest, is_same_database, is_unchanged, marked_uids, markers, orphaned_roles,
 };

@@ -1,8 +1,7 @@
 //! Plans the next step for a database that Covenant creates.
 
-use crate::controller::database::ownership::{Claimant, Ownership, UndecidedReason, Verdict};
+use crate::controller::database::ownership::{Claimant, Ownership, UndecidedReason, Verdict, reassigned};
 use crate::controller::database::server::CatalogDatabase;
-use crate::format::sql::identifier;
 
 /// The next step in creating a database. Each is idempotent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,16 +79,6 @@ fn check_names(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blo
         Verdict::Absent => lost("role", claimant.owner),
         _ => Blocker::Lost(reassigned(claimant.database, claimant.owner, found)),
     })
-}
-
-/// Builds the error message for a database whose owner has changed since Covenant verified it.
-pub fn reassigned(name: &str, role: &str, database: &CatalogDatabase) -> String {
-    let (name, role) = (identifier(name), identifier(role));
-    format!(
-        "the database {name} now belongs to the role {}. REASSIGN OWNED does that, even if it is run in another database. If it \
-         has the data of this PostgreSQLDatabase, an administrator of the server runs: ALTER DATABASE {name} OWNER TO {role};",
-        identifier(&database.owner)
-    )
 }
 
 impl CatalogDatabase {

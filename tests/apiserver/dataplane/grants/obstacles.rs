@@ -1,8 +1,14 @@
 //! What keeps a grant from beginning or from ending, and the advice that removes it.
 
-use super::{READ, READER, WRITE, grant, guest, may, recheck, until_admitted, until_ended, until_state};
-use crate::binding::lab::TENANT;
+use super::{
+    READ, READER, WRITE, assert_out, grant, guest, may, owner_and_reader, recheck, until_admitted,
+    until_ended, until_state,
+};
+use crate::binding::lab::{DATABASE, TENANT};
+use crate::dataplane::restores::delete_with_secret;
+use crate::dataplane::team::advice_to_restore_owner;
 use crate::dataplane::world::{new_database, on_each};
+use crate::support::eventually;
 
 #[test]
 #[ignore = "slow"]
@@ -53,5 +59,24 @@ fn the_statements_in_a_grants_message_remove_its_obstacle() {
         drop(lock);
         recheck(world);
         until_ended(world, "reports", &secret);
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_deletion_says_how_to_end_the_grants_of_a_database_with_another_owner() {
+    on_each("grant-reassigned", |world| {
+        let (lab, (_, reader)) = (&world.lab, owner_and_reader(world));
+        let database = world.database_of("orders");
+        world.sql("postgres", "ALTER DATABASE orders OWNER TO postgres");
+        delete_with_secret(world, "orders");
+        lab.delete(DATABASE, &database);
+        lab.until_reason(DATABASE, &database, "DeletionBlocked");
+
+        let advice =
+            eventually("it names the cause", || advice_to_restore_owner(&lab.get(DATABASE, &database)));
+        world.follow_sql("postgres", &advice, "OWNER TO");
+        lab.until_gone(DATABASE, &database);
+        assert_out(world, &reader);
     });
 }

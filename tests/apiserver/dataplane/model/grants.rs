@@ -9,6 +9,8 @@ use super::run::Run;
 use super::state::Stage;
 use super::steps::{Damage, Level, Name, Outage};
 use super::waiting::{Progress, is_ready, require};
+use crate::dataplane::advice::sql;
+use crate::dataplane::team::advice_to_restore_owner;
 
 /// The owner or the guest.
 #[derive(Clone, PartialEq, Eq)]
@@ -134,6 +136,12 @@ impl Run<'_> {
                         "postgres",
                         &format!("REVOKE CONNECT ON DATABASE {owner} FROM {guest}"),
                     );
+                }
+                // The deletion of a reassigned database waits for the administrator, since its grant cannot end.
+                Phase::Ending { .. } if shop.stage == Stage::Absent => {
+                    if let Some(advice) = advice_to_restore_owner(snapshot.named(&grant.owner.database)) {
+                        self.clients.as_superuser("postgres", sql(&advice, "OWNER TO"));
+                    }
                 }
                 Phase::Declared | Phase::Ending { .. } | Phase::Abandoned => {}
             }
