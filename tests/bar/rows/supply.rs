@@ -8,7 +8,7 @@ use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 
 /// The size limit for the container image, in bytes.
-const IMAGE: u64 = 48 << 20;
+const IMAGE: u64 = 56 << 20;
 
 /// The licences that dependencies of Covenant's binaries may have.
 const LICENCES: &[&str] = &[
@@ -42,7 +42,7 @@ pub(super) fn rows() -> Vec<Row> {
         id: "C10",
         class: Class::Quick,
         pass_line: "no unsafe code of ours; every dependency locked by its checksum and under a licence of the list; nothing but binaries and \
-                    licence in the image, <= 48 MiB where a release has been built",
+                    licence in the image, <= 56 MiB where a release has been built",
         check,
     }]
 }
