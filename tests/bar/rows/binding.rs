@@ -9,7 +9,6 @@ use serde_json::{Value, json};
 
 use super::security::{until_leading, with_controller_at};
 use crate::cluster::{Cluster, collection, object, on_own_cluster};
-use crate::figures::{cpu, pids};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::support::audit::{self, audit};
@@ -87,17 +86,6 @@ fn requests(cluster: &Cluster) -> usize {
     events.iter().filter(|event| event.user_agent.starts_with("covenant-controller")).count()
 }
 
-/// Returns the total CPU time used so far by the control plane, Covenant and this test program. On a busy machine, CPU time
-/// is more reliable than wall time.
-fn processor_time(cluster: &Cluster) -> Duration {
-    let folder = cluster.covenant.plane.folder().display().to_string();
-    let is_part = |pid: &u32| {
-        let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-        String::from_utf8_lossy(&line).contains(&folder)
-    };
-    pids().filter(is_part).chain([std::process::id()]).map(cpu).sum()
-}
-
 fn create_tenants(cluster: &Cluster) {
     let tenants = collection(Kind::PostgreSQLTenant, NAMESPACE);
     let spec = json!({"provision": {"instanceRef": {"name": "main"}}});
@@ -141,18 +129,17 @@ fn many(_: &Rig) -> Outcome {
             let counts = Counts(port);
             let (writes, reconciles, requests_before) =
                 (counts.writes(), counts.reconciles(), requests(cluster));
-            let (begun, worked) = (Instant::now(), processor_time(cluster));
+            let begun = Instant::now();
             create_tenants(cluster);
             let all = within(TIMEOUT, || counts.bound() == TENANTS);
-            let (took, worked) = (begun.elapsed(), processor_time(cluster).saturating_sub(worked));
+            let took = begun.elapsed();
             let writes = counts.writes() - writes;
             let ratio = took.div_duration_f64(baseline);
             let figure = format!(
-                "{} bound in {:.1} s, {ratio:.1} times the {baseline:.1?} to make them; {:.1} s of processor time, \
+                "{} bound in {:.1} s, {ratio:.1} times the {baseline:.1?} to make them; \
                  {writes} writes, {} requests, {} passes",
                 counts.bound(),
                 took.as_secs_f64(),
-                worked.as_secs_f64(),
                 requests(cluster) - requests_before,
                 counts.reconciles() - reconciles,
             );

@@ -59,21 +59,16 @@ fn one_large(rig: &Rig) -> Outcome {
     let (webhook, _) = Webhook::start(rig, &["--log-level=warn"]);
     let endpoint = Endpoint::new(rig, webhook.admission);
     let template = update();
-    let (base, mut report) = (webhook.memory(), Report::default());
+    let base = webhook.memory();
     webhook.forget_peak();
-    rig.runtime.block_on(async {
-        let mut connection = endpoint.connect().await.unwrap();
-        for _ in 0..10 {
-            let (uid, body) = template.review();
-            let begun = std::time::Instant::now();
-            let answer = connection.post(body).await.and_then(|answer| answer.review(&uid));
-            report.add(answer.and_then(|response| {
-                if response["allowed"] == true { Ok(begun.elapsed()) } else { Err("refused".to_owned()) }
-            }));
-        }
-    });
-    report.times.sort_unstable();
+    for _ in 0..10 {
+        let (response, _) = rig.runtime.block_on(endpoint.once(&template)).unwrap();
+        assert_eq!(response["allowed"], true);
+        // The allocator keeps freed memory for 100 ms. Without a pause, a faster machine would have a higher peak.
+        std::thread::sleep(Duration::from_millis(300));
+    }
     let (peak, body) = (webhook.peak_memory().saturating_sub(base), template.len() as u64);
+    let report = times(rig, &endpoint, &template);
     let bare = times(rig, &Baseline::start(rig).endpoint, &template);
     let ratio = report.percentile(0.5).div_duration_f64(bare.percentile(0.5));
     let holds = report.failed() + bare.failed() == 0 && ratio <= 3.0 && peak <= 4 * body;
