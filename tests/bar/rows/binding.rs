@@ -29,7 +29,7 @@ pub(super) fn rows() -> Vec<Row> {
 const TENANTS: usize = 1_000;
 /// How many clients create Tenants concurrently.
 const USERS: usize = 16;
-/// Binding a Tenant takes about eight writes, and the reads before them.
+/// Binding a Tenant takes about twelve requests, and making it takes one.
 const MAX_RATIO: f64 = 15.0;
 /// A generous timeout, so that a slow machine still produces a measurement.
 const TIMEOUT: Duration = Duration::from_mins(10);

@@ -69,9 +69,9 @@ fn one_large(rig: &Rig) -> Outcome {
     }
     let (peak, body) = (webhook.peak_memory().saturating_sub(base), template.len() as u64);
     let report = times(rig, &endpoint, &template);
-    let bare = times(rig, &Baseline::start(rig).endpoint, &template);
-    let ratio = report.percentile(0.5).div_duration_f64(bare.percentile(0.5));
-    let holds = report.failed() + bare.failed() == 0 && ratio <= 3.0 && peak <= 4 * body;
+    let baseline = times(rig, &Baseline::start(rig).endpoint, &template);
+    let ratio = report.percentile(0.5).div_duration_f64(baseline.percentile(0.5));
+    let holds = report.failed() + baseline.failed() == 0 && ratio <= 3.0 && peak <= 4 * body;
     let figure = format!(
         "{:.1} MiB, {}; p50 {ratio:.2} times the baseline's; peak +{:.1} MiB",
         mib(body),
