@@ -205,12 +205,18 @@ fn schema_error_mismatch(case: &Case, status: &Status) -> Option<String> {
         .map(|cause| (cause.field.clone(), cause.message.clone()))
         .collect();
     let held = case.expect.faults.iter().filter(|fault| is_enforced_by_schema(&fault.rule));
-    let wanted: Vec<_> = held.map(|fault| (fault.field.clone(), fault.message.clone())).collect();
+    let wanted: Vec<_> =
+        held.map(|fault| (fault.field.clone(), schema_message(&fault.message).to_owned())).collect();
     let missing: Vec<_> = wanted.iter().filter(|fault| !causes.contains(fault)).collect();
     let more: Vec<_> =
         causes.iter().filter(|cause| cause.0.starts_with("spec.") && !wanted.contains(cause)).collect();
     let differs = wanted.is_empty() || !missing.is_empty() || !more.is_empty();
     differs.then(|| format!("{}: not said: {missing:#?}; said: {causes:#?}", case.name))
+}
+
+/// Returns the API server's version of a message. Unlike Covenant, it does not list the values that a missing field may have.
+fn schema_message(message: &str) -> &str {
+    if message.starts_with("Required value: supported values: ") { "Required value" } else { message }
 }
 
 fn is_enforced_by_schema(rule: &str) -> bool {
