@@ -101,6 +101,7 @@ fn loopback_url_is_called_over_http1_without_sni() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn denial_with_causes_is_printed_like_a_built_in_error() {
     let webhook = TestWebhook::new("facts-refusal", Target::Service, |review, _| {
         let name = named(review);

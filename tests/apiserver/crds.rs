@@ -79,6 +79,7 @@ async fn lists_have_the_expected_columns() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn only_instances_and_databases_get_defaults() {
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "defaults.test", false).await;

@@ -7,12 +7,14 @@ use rustix::process::{Pid, Signal, kill_process};
 ///
 /// The default is the oldest and the newest supported version.
 pub fn majors() -> Vec<u32> {
-    let asked = std::env::var("COVENANT_TEST_POSTGRESQL").unwrap_or_default();
-    if !asked.is_empty() {
-        let majors = asked.split(',').map(|major| major.trim().parse().expect("COVENANT_TEST_POSTGRESQL"));
-        return majors.inspect(|major| assert!(MAJORS.contains(major), "PostgreSQL {major}")).collect();
-    }
-    vec![*MAJORS.start(), *MAJORS.end()]
+    requested_majors().unwrap_or_else(|| vec![*MAJORS.start(), *MAJORS.end()])
+}
+
+/// Returns the versions in `COVENANT_TEST_POSTGRESQL`, if it is set.
+pub fn requested_majors() -> Option<Vec<u32>> {
+    let asked = std::env::var("COVENANT_TEST_POSTGRESQL").ok().filter(|asked| !asked.is_empty())?;
+    let majors = asked.split(',').map(|major| major.trim().parse().expect("COVENANT_TEST_POSTGRESQL"));
+    Some(majors.inspect(|major| assert!(MAJORS.contains(major), "PostgreSQL {major}")).collect())
 }
 
 /// Starts a server that requires TLS, and stops when the value is dropped. `settings` is appended to `postgresql.conf`.

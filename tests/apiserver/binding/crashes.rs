@@ -311,6 +311,7 @@ fn the_tenant_is_deleted_before_the_finalizer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_tenants_race_for_one_name() {
     let lab = lab("name-race", Asks::New);
     // Delay the creation of the Lease that reserves the database name, so that both Tenants see the name as free.

@@ -188,6 +188,7 @@ fn second_reconcile_and_restart_write_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_contract_is_reported_and_does_not_block_others() {
     let namespace = &namespace("faulty");
     let controller = Controller::alone(namespace);

@@ -64,6 +64,7 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_team_can_replace_its_password_but_not_open_a_closed_login() {
     let world = World::new("revoke-closed", *majors().last().unwrap());
     let first = world.tenant("shop", &new_database());

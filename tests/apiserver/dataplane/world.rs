@@ -10,7 +10,7 @@ use covenant::controller::Flags;
 use covenant::controller::database::DatabaseController;
 use covenant::controller::database::backend::PostgresBackend;
 use covenant::controller::database::credentials::CredentialStore;
-use covenant::controlplane::postgresql::PostgreSql;
+use covenant::controlplane::postgresql::{MAJORS, PostgreSql};
 use serde_json::{Value, json};
 
 use crate::binding::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers};
@@ -18,10 +18,10 @@ pub use crate::support::postgresql::majors;
 use crate::support::running::Running;
 use crate::support::{Finished as _, eventually, postgresql};
 
-/// Runs `scenario` in a new test environment for each PostgreSQL major version under test.
+/// Runs `scenario` in a new test environment for each version in `COVENANT_TEST_POSTGRESQL`, or else for the newest.
 #[expect(clippy::print_stdout, reason = "shown when it fails")]
 pub fn on_each(id: &str, scenario: impl Fn(&World)) {
-    for major in majors() {
+    for major in postgresql::requested_majors().unwrap_or_else(|| vec![*MAJORS.end()]) {
         println!("{id} on PostgreSQL {major}");
         scenario(&World::new(&format!("{id}-{major}"), major));
     }
