@@ -16,7 +16,7 @@ pub(super) const PROGRAMS: [&str; 4] = ["etcd", "kube-apiserver", "kube-controll
 /// Helm's package on conda-forge.
 pub(super) const HELM: &str = "kubernetes-helm";
 /// The Go modules that Kubernetes and etcd are built from.
-const MODULES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kubernetes");
+const MODULES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/assets/kubernetes");
 /// How long the build of one program may take.
 const BUILD_LIMIT: Duration = Duration::from_hours(2);
 
@@ -29,7 +29,7 @@ pub struct Version {
     pub patch: u16,
 }
 
-/// The supported Kubernetes versions. Each has a Go module under `tests/kubernetes/`.
+/// The supported Kubernetes versions. Each has a Go module under `tests/assets/kubernetes/`.
 pub const SUPPORTED: [Version; 4] = [
     Version { minor: 34, patch: 4 },
     Version { minor: 35, patch: 4 },
@@ -218,7 +218,7 @@ fn fetch(version: Version, folder: &Path) -> Result<(), Error> {
     build(version, &folder.join("bin"))
 }
 
-/// Builds the binaries into `folder`, from the Go modules in `tests/kubernetes`. Their `go.sum` files pin all sources.
+/// Builds the binaries into `folder`, from the Go modules in `tests/assets/kubernetes`. Their `go.sum` files pin all sources.
 fn build(version: Version, folder: &Path) -> Result<(), Error> {
     let modules = Path::new(MODULES);
     let release = modules.join(format!("v{version}"));
@@ -288,7 +288,8 @@ mod tests {
     #[test]
     fn every_supported_release_can_be_built() {
         for version in SUPPORTED {
-            let module = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/kubernetes/v{version}"));
+            let module =
+                Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/assets/kubernetes/v{version}"));
             let sums = std::fs::read_to_string(module.join("go.sum")).unwrap();
             assert!(sums.contains(&format!("k8s.io/kubernetes v{version} h1:")), "{version}");
         }

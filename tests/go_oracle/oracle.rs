@@ -1,4 +1,4 @@
-//! Builds and queries the Go program in `tests/go-oracle`.
+//! Builds and queries the Go program in `tests/assets/go-oracle`.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -61,7 +61,7 @@ impl Oracle {
             .args(["build", "-o"])
             .arg(&program)
             .arg(".")
-            .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/go-oracle"))
+            .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/assets/go-oracle"))
             .output()
             .map_err(|error| error.to_string())?;
         if !built.status.success() {

@@ -1,6 +1,6 @@
 //! Compares the wording of our validation errors with Kubernetes' field errors.
 //!
-//! The program in `tests/go-oracle/field` generated the expected texts in `tests/field_errors.jsonl`, using Kubernetes' own
+//! The program in `tests/assets/go-oracle/field` generated the expected texts in `tests/field_errors.jsonl`, using Kubernetes' own
 //! library.
 
 use covenant::rules::field::FieldPath;

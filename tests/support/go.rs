@@ -1,20 +1,20 @@
-//! Builds the Go programs under `tests/`, which let tests call the Go libraries of other tools.
+//! Builds the Go programs under `tests/assets/`, which let tests call the Go libraries of other tools.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Builds the Go module `tests/<name>`, and returns the path of the executable.
+/// Builds the Go module `tests/assets/<name>`, and returns the path of the executable.
 pub fn build(name: &str) -> PathBuf {
     // Write to stderr directly, because the test runner captures `eprintln!`.
-    let _ = writeln!(std::io::stderr(), "building tests/{name}; only the first time takes minutes");
+    let _ = writeln!(std::io::stderr(), "building tests/assets/{name}; only the first time takes minutes");
     let program = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     let built = Command::new("go")
         // Disable optimizations (`-N -l`): they would cost more build time than they save at run time.
         .args(["build", "-mod=readonly", "-trimpath", "-gcflags=all=-N -l", "-ldflags=-s -w", "-o"])
         .arg(&program)
         .arg(".")
-        .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(name))
+        .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/assets").join(name))
         .env("GOWORK", "off")
         .output()
         .expect("go is installed (1.26 or newer)");

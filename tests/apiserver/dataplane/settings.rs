@@ -132,7 +132,7 @@ fn pgx_logs_in_with_the_uri_alone() {
     std::fs::write(&ca_path, secret["ca.crt"].as_str().unwrap()).unwrap();
     let pgx = Command::new("go")
         .args(["run", "-mod=readonly", "."])
-        .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/pgx"))
+        .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/assets/pgx"))
         .env("GOWORK", "off")
         .env("DATABASE_URL", secret["uri"].as_str().unwrap())
         .output()

@@ -1,4 +1,4 @@
-//! Tests Covenant under Flux, without custom health checks. The Go program in `tests/flux` applies, prunes and waits using
+//! Tests Covenant under Flux, without custom health checks. The Go program in `tests/assets/flux` applies, prunes and waits using
 //! Flux's own library.
 
 use std::path::PathBuf;

@@ -1,5 +1,5 @@
 //! Runs the Argo CD and Flux health checks of `manifests/recipes` on objects in every state. The Go program in
-//! `tests/health` evaluates them with the same interpreters that those tools use.
+//! `tests/assets/health` evaluates them with the same interpreters that those tools use.
 
 mod generate;
 #[path = "../../support/go.rs"]
@@ -22,7 +22,7 @@ fn recipe(name: &str) -> Value {
     document.root.unwrap_or_else(|error| panic!("{name}: {error:?}")).value
 }
 
-/// Sends each JSON request (an object and a health check) to the Go program in `tests/health`. Returns the responses in the
+/// Sends each JSON request (an object and a health check) to the Go program in `tests/assets/health`. Returns the responses in the
 /// same order.
 fn ask(questions: &[Value]) -> Vec<Value> {
     static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| go::build("health"));

@@ -1,4 +1,4 @@
-//! Builds promtool from the Go module pinned in `tests/prometheus`, and keeps it in the user's cache folder. Progress is
+//! Builds promtool from the Go module pinned in `tests/assets/prometheus`, and keeps it in the user's cache folder. Progress is
 //! written directly to stderr, because the test runner captures `eprintln!`.
 
 use std::fs::File;
@@ -7,18 +7,18 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// The version of Prometheus' Go module, as pinned in `tests/prometheus/go.mod`. Module versions differ from release
+/// The version of Prometheus' Go module, as pinned in `tests/assets/prometheus/go.mod`. Module versions differ from release
 /// numbers: for example, module v0.316.0 is Prometheus 3.16.0.
 const VERSION: &str = "v0.316.0";
 const PACKAGE: &str = "github.com/prometheus/prometheus/cmd/promtool";
 
 /// Returns the path of promtool, building it if needed.
 pub fn ensure() -> PathBuf {
-    let module = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/prometheus");
+    let module = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/assets/prometheus");
     let pinned = std::fs::read_to_string(module.join("go.mod")).unwrap();
     assert!(
         pinned.contains(&format!("github.com/prometheus/prometheus {VERSION}")),
-        "tests/prometheus/go.mod pins another version than {VERSION}"
+        "tests/assets/prometheus/go.mod pins another version than {VERSION}"
     );
     let folder = cache().join("covenant/prometheus").join(VERSION);
     std::fs::create_dir_all(&folder).unwrap();

@@ -43,8 +43,9 @@ fn as_decoded(value: Value) -> Value {
 fn scalars_mean_what_they_mean_to_kubectl() {
     let mut rows = 0;
     let mut wrong = Vec::new();
-    for line in
-        include_str!("../../../../tests/yaml/scalars.tsv").lines().filter(|line| !line.starts_with('#'))
+    for line in include_str!("../../../../tests/assets/yaml/scalars.tsv")
+        .lines()
+        .filter(|line| !line.starts_with('#'))
     {
         rows += 1;
         let (text, expected) = line.split_once('\t').unwrap();

@@ -1,7 +1,7 @@
 //! Checks what kubectl prints for refused Covenant objects. The output must match a snapshot file, contain the errors that
 //! the library's rules find, and have the same format as for built-in kinds.
 //!
-//! `COVENANT_REMAKE_TEXTS=1 cargo bar quick kubectl-output` regenerates the snapshots. `tests/kubectl/texts.txt` is for the
+//! `COVENANT_REMAKE_TEXTS=1 cargo bar quick kubectl-output` regenerates the snapshots. `tests/assets/kubectl/texts.txt` is for the
 //! newest Kubernetes. An older version gets its own `texts-1.<minor>.txt` only if its output differs.
 
 use std::collections::BTreeSet;
@@ -223,7 +223,7 @@ fn without_prefix(text: &str) -> String {
 }
 
 fn files(version: Version) -> [PathBuf; 2] {
-    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/kubectl");
+    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/assets/kubectl");
     [folder.join("texts.txt"), folder.join(format!("texts-1.{}.txt", version.minor))]
 }
 

@@ -1,6 +1,6 @@
 // Writes what Kubernetes' own field errors say, a JSON object a line, for tests/field_errors.rs:
 //
-//	go run . > ../../field_errors.jsonl
+//	go run . > ../../../field_errors.jsonl
 package main
 
 import (
