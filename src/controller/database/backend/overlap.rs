@@ -13,7 +13,7 @@ use crate::controller::database::credentials::{Credential, Password, Stored};
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{Login, LoginChange, PgError, PgErrorKind};
 use crate::controller::database::rotation::{Logins, Rotation, switch_blockers};
-use crate::controller::database::server::{marker, other_login, twin_name};
+use crate::controller::database::server::{CatalogRole, marker, other_login, twin_name};
 use crate::process::clock;
 
 impl Worker<'_> {
@@ -30,14 +30,14 @@ impl Worker<'_> {
     ) -> Result<Vec<String>, Stop> {
         let (owner, shared) = (&self.database.login_role, self.shared_database());
         let database = shared.unwrap_or(&self.database.database);
-        let (twin, session) = (twin_name(owner), connection.administrator().await?);
+        let twin = twin_name(owner);
         if ownership.twin.found.is_none() {
-            session.create_twin(owner, &marker(self.uid())).await?;
+            connection.administrator().await?.create_twin(owner, &marker(self.uid())).await?;
             self.changed(ChangeKind::RoleCreated, format!("Created role {twin:?}"));
-            if let Some(limit) = self.database.connection_limit {
-                session.set_connection_limit(&twin, Some(limit)).await?;
-            }
+            let created = CatalogRole { is_member_of_owner: true, ..CatalogRole::default() };
+            self.configure_role(connection, &twin, &created).await?;
         }
+        let session = connection.administrator().await?;
         let pods = self.consumers().await?;
         if ownership.twin.found.is_some() && !ownership.twin.is_ours() {
             return Ok(switch_blockers(owner, None, &pods));

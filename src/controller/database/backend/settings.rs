@@ -1,13 +1,19 @@
-//! Applies the settings of a database, and verifies that its role can create a table.
+//! Applies the settings of a database and of its login roles.
+//!
+//! A new `ALTER ROLE` goes into [`Worker::configure_role`], which serves both the owner and its twin (second login role).
+//! A setting that depends on the database's content goes into [`Worker::configure_database`].
 
 use super::ChangeKind;
 use super::job::Worker;
 use super::pool::Connection;
 use super::stop::Stop;
+use super::verify::LoginCheck;
 use crate::api::conditions::DatabaseReason;
-use crate::controller::database::ownership::{Ownership, Role};
+use crate::controller::database::binding::Verification;
+use crate::controller::database::credentials::Credential;
+use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::PgErrorKind;
-use crate::controller::database::server::{needs_connection_limit, twin_name};
+use crate::controller::database::server::{CatalogRole, needs_connection_limit, twin_name};
 use crate::format::sql::identifier;
 
 impl Worker<'_> {
@@ -36,48 +42,64 @@ impl Worker<'_> {
         })
     }
 
-    /// Applies the Database's connection limit to the owner role and, if it exists, to the second login role used for
-    /// rotation.
-    pub(super) async fn apply_connection_limit(
+    /// Applies the settings to each login role that is ours.
+    pub(super) async fn configure_roles(
         &self,
         connection: &mut Connection<'_>,
         ownership: &Ownership,
     ) -> Result<(), Stop> {
-        let (wanted, applied) = (self.database.connection_limit, self.database.status.connection_limit);
-        for Role { name: role, found, .. } in ownership.our_roles() {
-            if found.as_ref().is_some_and(|found| needs_connection_limit(wanted, applied, found)) {
-                connection.administrator().await?.set_connection_limit(role, wanted).await?;
-                let limit = wanted.map_or("none".to_owned(), |limit| limit.to_string());
-                self.changed(
-                    ChangeKind::ConnectionLimitSet,
-                    format!("Set the connection limit of role {role:?} to {limit}"),
-                );
+        for role in ownership.roles() {
+            if let Some(found) = role.ours() {
+                self.configure_role(connection, &role.name, found).await?;
             }
         }
         Ok(())
     }
 
-    /// Makes the second login role (twin) a member of the owner role again. The membership is lost if the owner is
-    /// recreated.
-    pub(super) async fn restore_twin_membership(
+    /// Changes the settings of one login role that differ from the wanted ones. `found` is the role's present state.
+    pub(super) async fn configure_role(
         &self,
         connection: &mut Connection<'_>,
-        ownership: &Ownership,
+        role: &str,
+        found: &CatalogRole,
     ) -> Result<(), Stop> {
-        if ownership.twin.ours().is_some_and(|twin| !twin.is_member_of_owner) {
-            let owner = &self.database.login_role;
-            connection.administrator().await?.grant_owner_to_twin(owner).await?;
+        let limit = self.database.connection_limit;
+        if needs_connection_limit(limit, self.database.status.connection_limit, found) {
+            connection.administrator().await?.set_connection_limit(role, limit).await?;
+            let limit = limit.map_or("none".to_owned(), |limit| limit.to_string());
             self.changed(
-                ChangeKind::RoleAdopted,
-                format!("Made role {:?} a member of {owner:?}", twin_name(owner)),
+                ChangeKind::ConnectionLimitSet,
+                format!("Set the connection limit of role {role:?} to {limit}"),
             );
+        }
+        // The twin loses its membership if the owner is recreated.
+        let owner = &self.database.login_role;
+        if role == twin_name(owner) && !found.is_member_of_owner {
+            connection.administrator().await?.grant_owner_to_twin(owner).await?;
+            self.changed(ChangeKind::RoleAdopted, format!("Made role {role:?} a member of {owner:?}"));
         }
         Ok(())
     }
 
+    /// Applies the database's settings after the login that gave `check`. Returns the findings for the status.
+    pub(super) async fn configure_database(
+        &self,
+        connection: &mut Connection<'_>,
+        credential: &Credential,
+        ownership: &Ownership,
+        mut check: LoginCheck,
+    ) -> Result<Verification, Stop> {
+        let is_new = credential.evidence.is_none() && self.database.status.identity.is_none();
+        if is_new && check.cannot_create_tables {
+            self.grant_public_schema(connection).await?;
+            check = self.log_in(connection, credential, ownership).await?;
+        }
+        Ok(Verification { connection_limit: self.database.connection_limit, ..check.verification })
+    }
+
     /// Grants the owner of a new database the privileges on the schema `public`. If the administrator may not do so, the
     /// error contains the GRANT statement to run by hand.
-    pub(super) async fn grant_public_schema(&self, connection: &mut Connection<'_>) -> Result<(), Stop> {
+    async fn grant_public_schema(&self, connection: &mut Connection<'_>) -> Result<(), Stop> {
         self.check_leadership()?;
         let (access, role) = (connection.access.clone(), &self.database.login_role);
         let session = connection.log_in(&access.administrator(&self.database.database)).await?;

@@ -20,7 +20,7 @@ pub(super) struct LoginCheck {
     /// The findings for the status, such as which of the requested extensions are installed.
     pub(super) verification: Verification,
     /// Whether the check found that the role may not create tables.
-    cannot_create_tables: bool,
+    pub(super) cannot_create_tables: bool,
 }
 
 impl Worker<'_> {
@@ -33,15 +33,10 @@ impl Worker<'_> {
         ownership: &Ownership,
         former_uid: Option<&str>,
     ) -> Result<Verification, Stop> {
-        self.apply_connection_limit(connection, ownership).await?;
-        self.restore_twin_membership(connection, ownership).await?;
-        let mut check = self.log_in(connection, &stored.credential, ownership).await?;
+        self.configure_roles(connection, ownership).await?;
+        let check = self.log_in(connection, &stored.credential, ownership).await?;
         let twin_note = self.twin_tables_note(connection, ownership).await;
-        let is_new = stored.credential.evidence.is_none() && self.database.status.identity.is_none();
-        if is_new && check.cannot_create_tables {
-            self.grant_public_schema(connection).await?;
-            check = self.log_in(connection, &stored.credential, ownership).await?;
-        }
+        let verification = self.configure_database(connection, &stored.credential, ownership, check).await?;
         let identity = Some(ownership.identity.clone());
         if stored.credential.evidence != identity {
             let credential = Credential { evidence: identity.clone(), ..stored.credential.clone() };
@@ -54,9 +49,7 @@ impl Worker<'_> {
         }
         Ok(Verification {
             identity,
-            connection_limit: self.database.connection_limit,
-            ..check
-                .verification
+            ..verification
                 .with_note(login_advice::privileges(ownership))
                 .with_note(login_advice::expiry(ownership))
                 .with_note(twin_note)
