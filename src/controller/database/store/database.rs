@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 
+use super::request::Request;
 use super::server::version;
 use super::{Affected, BackendCall, RETRY, Store};
 use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::grants::GrantReason;
-use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
 use crate::cluster::backoff;
 use crate::controller::database::backend::{Check, Job};
 use crate::controller::database::binding::{Delivery, Observation, Sharing, Verification};
@@ -47,49 +47,6 @@ pub(super) struct DatabaseState {
     /// Incremented by each call of `invalidate_delivery`, to detect a call that happens while the Tenant's Secret is being
     /// written.
     epoch: u64,
-}
-
-/// The Database and Tenant fields that affect how a database is checked. Changing any of them triggers a new check.
-#[derive(Debug, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
-struct Request {
-    generation: i64,
-    is_deleting: bool,
-    is_abandoned: bool,
-    is_held_by_tenant: bool,
-    requests: Requests,
-    former_uid: Option<String>,
-    confirmed_database: Option<String>,
-    extensions: Vec<String>,
-    shared_database: Option<String>,
-    tenant_requests: Requests,
-    rotation: Option<RotationPolicy>,
-    has_begun: bool,
-    login_was_open: bool,
-    sharing: Sharing,
-    guest_roles: Vec<String>,
-}
-
-impl Request {
-    fn of(database: &Database, tenant: Option<&Tenant>, sharing: Sharing) -> Self {
-        Self {
-            generation: database.metadata.generation,
-            is_deleting: database.metadata.is_deleting,
-            is_abandoned: database.is_abandoned,
-            is_held_by_tenant: database.metadata.is_deleting && tenant.is_some(),
-            requests: database.requests.clone(),
-            former_uid: database.former_uid.clone(),
-            confirmed_database: database.confirmed_database.clone(),
-            extensions: tenant.map(|tenant| tenant.extensions.clone()).unwrap_or_default(),
-            shared_database: tenant.and_then(|tenant| tenant.delivery.database.clone()),
-            tenant_requests: tenant.map(|tenant| tenant.requests.clone()).unwrap_or_default(),
-            rotation: tenant.and_then(|tenant| tenant.rotation),
-            has_begun: database.status.attempt.is_some(),
-            login_was_open: database.status.login_was_open,
-            sharing,
-            guest_roles: database.status.guest_roles.clone(),
-        }
-    }
 }
 
 impl DatabaseState {

@@ -5,6 +5,7 @@
 //! controller inspects the servers again.
 
 mod database;
+mod request;
 mod server;
 #[cfg(test)]
 mod tests;

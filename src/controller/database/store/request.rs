@@ -1,0 +1,109 @@
+//! Decides which changes of a Database or its Tenant trigger a check on the server.
+//!
+//! The patterns here name every field and have no `..`, so a new field does not compile until it is either compared or
+//! ignored. A forgotten one would take effect only at the next periodic check.
+
+use crate::api::postgresql_tenant::delivery::DeliverySpec;
+use crate::api::postgresql_tenant::rotation::{Requests, RotationPolicy};
+use crate::controller::database::binding::Sharing;
+use crate::controller::database::objects::{Database, Tenant};
+
+/// The fields that affect how a database is checked. Changing any of them triggers a new check.
+#[derive(Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
+pub(super) struct Request {
+    generation: i64,
+    is_deleting: bool,
+    is_abandoned: bool,
+    is_held_by_tenant: bool,
+    requests: Requests,
+    former_uid: Option<String>,
+    confirmed_database: Option<String>,
+    tenant: TenantRequest,
+    has_begun: bool,
+    login_was_open: bool,
+    sharing: Sharing,
+    guest_roles: Vec<String>,
+}
+
+/// The Tenant's part of a [`Request`].
+#[derive(Debug, Default, PartialEq, Eq)]
+struct TenantRequest {
+    extensions: Vec<String>,
+    shared_database: Option<String>,
+    requests: Requests,
+    rotation: Option<RotationPolicy>,
+}
+
+impl Request {
+    pub(super) fn of(database: &Database, tenant: Option<&Tenant>, sharing: Sharing) -> Self {
+        let Database {
+            metadata,
+            is_abandoned,
+            requests,
+            former_uid,
+            confirmed_database,
+            status,
+            // These come from the spec, so the generation covers them.
+            instance: _,
+            database: _,
+            login_role: _,
+            source: _,
+            credential: _,
+            locale: _,
+            connection_limit: _,
+            reclaim_policy: _,
+            tenant_ref: _,
+            fault: _,
+            // The planner acts on these, before any check.
+            confirmed_instance: _,
+            wants_hand_back: _,
+            unrecorded: _,
+            // The check writes this itself.
+            credential_uid: _,
+        } = database;
+        Self {
+            generation: metadata.generation,
+            is_deleting: metadata.is_deleting,
+            is_abandoned: *is_abandoned,
+            is_held_by_tenant: metadata.is_deleting && tenant.is_some(),
+            requests: requests.clone(),
+            former_uid: former_uid.clone(),
+            confirmed_database: confirmed_database.clone(),
+            tenant: tenant.map(TenantRequest::of).unwrap_or_default(),
+            has_begun: status.attempt.is_some(),
+            login_was_open: status.login_was_open,
+            sharing,
+            guest_roles: status.guest_roles.clone(),
+        }
+    }
+}
+
+impl TenantRequest {
+    fn of(tenant: &Tenant) -> Self {
+        let Tenant {
+            extensions,
+            requests,
+            rotation,
+            // The other fields of `delivery` only shape the Secret.
+            delivery: DeliverySpec { database, ca_path: _, keys: _, labels: _, annotations: _ },
+            // `Sharing` covers this.
+            grants: _,
+            // These cannot change once the Tenant is bound.
+            target: _,
+            secret_name: _,
+            locale: _,
+            // These ask for nothing on the server.
+            metadata: _,
+            unrecorded: _,
+            fault: _,
+            status: _,
+        } = tenant;
+        Self {
+            extensions: extensions.clone(),
+            shared_database: database.clone(),
+            requests: requests.clone(),
+            rotation: *rotation,
+        }
+    }
+}
