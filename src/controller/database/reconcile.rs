@@ -3,17 +3,18 @@
 //! The planners in `binding` make all decisions. Every step is idempotent, so a reconcile can stop anywhere and the next one
 //! continues.
 
+use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::api::Api;
 use super::backend::{Change, Report};
 use super::binding::{
-    Context, Crds, Delivery, LiveReads, Object, Outcome, Read, SecretName, StepName, Tried, Write,
+    Act, Context, Crds, Delivery, LiveReads, Object, Outcome, Read, SecretName, Step, StepName, Tried, Write,
 };
 use super::controller::Shared;
 use super::objects::{Metadata, ObjectKey, Resource};
-use super::store::{BackendCall, Plan};
+use super::store::{Decision, Snapshot};
 use crate::api::Kind;
 use crate::cluster::events::Importance;
 use crate::cluster::fair::Permit;
@@ -108,21 +109,24 @@ impl<'a> Reconcile<'a> {
             if self.conflicts > MAX_CONFLICTS {
                 return Ok(Next::After(retry::spread(CONFLICT_PAUSE, 1.0, &self.key.1.name)));
             }
-            match self.plan() {
-                Plan::Done(next) => {
+            let Decision { step, snapshot, next } = self.plan();
+            match step {
+                Step::Idle => {
                     self.shared.store.lock().reset_backoff(&self.key);
                     return Ok(next);
                 }
-                Plan::Wait => return self.back_off(),
-                Plan::ReadCrds => self.read_crds().await,
-                Plan::Run(action) => {
+                Step::Wait => return self.back_off(),
+                Step::Act(Act::ReadCrds) => self.read_crds().await,
+                Step::Act(act) => {
                     let (limit, namespace) = (&self.shared.backend_requests, self.namespace());
-                    limit.scope(namespace, Box::pin(self.run_action(*action))).await;
+                    if limit.scope(namespace, Box::pin(self.act(act, snapshot))).await.is_break() {
+                        return self.back_off();
+                    }
                 }
-                Plan::Write(write) if self.failed_write == Some(write.name) => return self.back_off(),
+                Step::Write(write) if self.failed_write == Some(write.name) => return self.back_off(),
                 // Before a write, re-read the objects that it depends on from the API server. Plan again after each read,
                 // because the result may change the plan.
-                Plan::Write(write) => match self.next_read().await {
+                Step::Write(write) => match self.next_read().await {
                     None => self.write(&write).await,
                     Some(read) => {
                         if let Err(error) = self.read(read).await {
@@ -138,7 +142,7 @@ impl<'a> Reconcile<'a> {
         self.back_off()
     }
 
-    fn plan(&mut self) -> Plan {
+    fn plan(&mut self) -> Decision {
         self.shared.store.lock().plan(&self.key, &mut self.context, self.delivery.as_ref(), self.planned_at)
     }
 
@@ -240,16 +244,16 @@ impl<'a> Reconcile<'a> {
         self.context.tried = Some(Tried { step: write.name, outcome });
     }
 
-    /// Runs an action on the backend, and records its result in the store.
-    async fn run_action(&mut self, action: BackendCall) {
+    /// Runs an action on the backend, and records its result in the store. Breaks if the action cannot run.
+    async fn act(&mut self, act: Act, snapshot: Option<Box<Snapshot>>) -> ControlFlow<()> {
         let (shared, backend) = (self.shared, &self.shared.controller.backend);
         self.steps += 1;
         // A backend call may wait a long time for PostgreSQL. Release the API server permit, and treat earlier reads as
         // stale.
         self.permit = None;
         self.reads.expire();
-        match action {
-            BackendCall::Inspect(instance) => {
+        match (act, snapshot.map(|snapshot| *snapshot)) {
+            (Act::Inspect, Some(Snapshot::Instance(instance))) => {
                 let inspection = self.announce(&instance.metadata, backend.inspect(&instance).await);
                 // After a failed inspection the last known expiry stays, so that an expired CA keeps its alert.
                 if let Ok(server) = &inspection.result {
@@ -261,12 +265,14 @@ impl<'a> Reconcile<'a> {
                 }
                 shared.update(|store| store.record_inspection(&instance, inspection, Instant::now()));
             }
-            BackendCall::Fulfil(job, sharing, scope) => {
+            (Act::Provision | Act::Drop, Some(Snapshot::Database { job, sharing, scope })) => {
+                let Some(job) = job else { return Break(()) };
                 let report = backend.fulfil(&job, sharing.guests.clone(), scope).await;
                 let check = self.announce(&job.database.metadata, report);
                 shared.update(|store| store.record_check(&job, sharing, check, Instant::now()));
             }
-            BackendCall::Deliver { tenant, job, is_verified, epoch } => {
+            (Act::Deliver, Some(Snapshot::Tenant { tenant, job, is_verified, epoch, .. })) => {
+                let Some(job) = job else { return Break(()) };
                 let report = backend.deliver(&tenant, &job, is_verified).await;
                 let delivery = match self.announce(&tenant.metadata, report) {
                     Ok(delivery) => shared.store.lock().record_delivery(&tenant, &job, epoch, delivery),
@@ -278,7 +284,7 @@ impl<'a> Reconcile<'a> {
                 shared.update(|store| store.test_if_needed(&job.database, &delivery));
                 self.delivery = Some(delivery);
             }
-            BackendCall::CheckSecretName(wanted) => {
+            (Act::CheckSecretName, Some(Snapshot::Tenant { wanted: Some(wanted), .. })) => {
                 self.acquire_permit().await;
                 self.context.secret_name = match backend.is_secret_name_taken(&wanted).await {
                     Ok(true) => SecretName::Taken,
@@ -289,16 +295,23 @@ impl<'a> Reconcile<'a> {
                     }
                 };
             }
-            BackendCall::Withdraw(tenant) => {
+            (Act::Withdraw, Some(Snapshot::Tenant { tenant, .. })) => {
                 self.acquire_permit().await;
-                let withdrawn = backend.withdraw(&tenant).await;
+                let withdrawn = backend.withdraw(&tenant.metadata).await;
                 for result in withdrawn.deletions {
                     shared.controller.metrics.step(StepName::RemoveDelivery, result);
                 }
                 self.context.withdrawal = withdrawn.state;
             }
+            _ => {
+                let bug =
+                    format!("{act:?} was planned for a {}, which is a bug in Covenant", self.kind.as_str());
+                self.error = Some(RequestError::new(ReadFailure::Status(500), bug));
+                return Break(());
+            }
         }
         self.planned_at = Instant::now();
+        Continue(())
     }
 
     /// Reports the changes that a backend call made, and returns the call's result. Each change is logged and counted in a

@@ -60,8 +60,6 @@ mod texts;
 
 pub use claims::Lease;
 pub use context::Context;
-pub use database::plan as plan_database;
-#[cfg(any(test, feature = "controller"))]
 pub(crate) use database::plan_duties;
 pub use graph::{Graph, Object};
 #[cfg(feature = "controller")]

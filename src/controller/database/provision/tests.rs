@@ -18,6 +18,10 @@ fn next(claimant: Claimant<'_>, catalog: &Catalog) -> Result<Option<Creation>, B
     next_creation(&claimant, &decide(&Evidence { claimant, catalog, predecessors: &gone }))
 }
 
+fn drop_step(catalog: &Catalog) -> DropAction {
+    next_drop(&decide(&Evidence { claimant: shop(), catalog, predecessors: &[] }))
+}
+
 fn role(comment: &str) -> Option<CatalogRole> {
     Some(CatalogRole {
         oid: 11,
@@ -182,7 +186,7 @@ fn a_drop_touches_only_marked_roles_and_their_database() {
         (Catalog { role: None, ..whole }, DropAction::Done),
         (Catalog::default(), DropAction::Done),
     ] {
-        assert_eq!(next_drop_action(UID, "shop", &found), next, "{found:?}");
+        assert_eq!(drop_step(&found), next, "{found:?}");
     }
 }
 
@@ -203,7 +207,7 @@ fn logins_are_closed_first_and_the_twin_is_dropped_after_the_database() {
         (renamed.clone(), DropAction::DropTwin),
         (Catalog { twin: role("covenant:9"), ..renamed }, DropAction::DropRole),
     ] {
-        assert_eq!(next_drop_action(UID, "shop", &found), next, "{found:?}");
+        assert_eq!(drop_step(&found), next, "{found:?}");
     }
 }
 

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 
 use super::request::Request;
 use super::server::version;
-use super::{Affected, BackendCall, RETRY, Store};
+use super::{Affected, RETRY, Store};
 use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::grants::GrantReason;
 use crate::cluster::backoff;
@@ -201,14 +201,10 @@ impl Store {
         }
     }
 
-    pub(super) fn delivery_action(&self, tenant: &Tenant) -> Option<BackendCall> {
-        let database = self.graph.database_of(tenant)?;
-        Some(BackendCall::Deliver {
-            tenant: tenant.clone(),
-            job: self.job(database)?,
-            is_verified: matches!(self.last_observation(database), Observation::Verified { .. }),
-            epoch: self.databases.get(&database.metadata.uid).map_or(0, |state| state.epoch),
-        })
+    /// A counter that increases whenever the Tenant's Secret may have changed. If it increases during a delivery, the
+    /// result of that delivery is not cached.
+    pub(super) fn delivery_epoch(&self, database: &Database) -> u64 {
+        self.databases.get(&database.metadata.uid).map_or(0, |state| state.epoch)
     }
 
     /// Records the result of writing the Tenant's Secret with

@@ -7,6 +7,7 @@
 mod database;
 mod request;
 mod server;
+mod snapshot;
 #[cfg(test)]
 mod tests;
 
@@ -15,13 +16,13 @@ use std::time::{Duration, Instant};
 
 use self::database::DatabaseState;
 use self::server::ServerState;
-use super::backend::Job;
+pub(super) use self::snapshot::Snapshot;
 use super::binding::{
-    Act, Context, Crds, Delivery, Graph, InstanceObservation, Object, SecretName, Sharing, Step, StepName,
-    WantedSecret, Write, plan_duties, plan_instance, plan_tenant,
+    Context, Crds, Delivery, Graph, InstanceObservation, Object, SecretName, Step, StepName, plan_duties,
+    plan_instance, plan_tenant,
 };
 use super::duties::Scope;
-use super::objects::{Database, Instance, Metadata, ObjectKey, Resource, Tenant};
+use super::objects::{ObjectKey, Resource};
 use crate::cluster::request::FailureClass;
 use crate::controller::runtime::engine::Next;
 use crate::controller::runtime::retry;
@@ -33,39 +34,14 @@ const RETRY: Duration = Duration::from_secs(8);
 /// The objects to enqueue after a change to the store.
 pub(super) type Affected = BTreeSet<ObjectKey>;
 
-/// What a reconcile does next. It is built from the [`Step`] that the planner chose, and adds what is needed to run that
-/// step, such as the arguments of a backend call.
+/// The step that a planner has chosen, and what the reconcile needs to take it.
 #[derive(Debug)]
-pub(super) enum Plan {
-    /// Write an object.
-    Write(Box<Write>),
-    /// Find out whether the CRDs are being deleted.
-    ReadCrds,
-    /// Run an action on the backend.
-    Run(Box<BackendCall>),
-    /// Try again after a backoff.
-    Wait,
-    /// Nothing is left to do.
-    Done(Next),
-}
-
-/// A call to the backend, with copies of the objects that it needs.
-#[derive(Debug)]
-#[expect(clippy::large_enum_variant, reason = "a plan holds it in a box")]
-pub(super) enum BackendCall {
-    Inspect(Instance),
-    Fulfil(Job, Sharing, Scope),
-    Deliver {
-        tenant: Tenant,
-        job: Job,
-        /// Whether this process has logged in with the database's credential.
-        is_verified: bool,
-        /// A counter that increases whenever the Tenant's Secret may have changed (`DatabaseState::epoch`). This is its
-        /// value before the call. If it increases during the call, the call's result is not cached.
-        epoch: u64,
-    },
-    CheckSecretName(WantedSecret),
-    Withdraw(Metadata),
+pub(super) struct Decision {
+    pub(super) step: Step,
+    /// For [`Step::Act`], the objects from which it was planned.
+    pub(super) snapshot: Option<Box<Snapshot>>,
+    /// For [`Step::Idle`], when to reconcile again.
+    pub(super) next: Next,
 }
 
 /// The backoff of an object whose last reconcile could not finish.
@@ -137,9 +113,12 @@ impl Store {
         context: &mut Context,
         delivery: Option<&Delivery>,
         now: Instant,
-    ) -> Plan {
+    ) -> Decision {
         let (graph, time) = (&self.graph, clock::now());
-        let Some(object) = graph.get(key) else { return Plan::Done(Next::Change) };
+        let Some(object) = graph.get(key) else {
+            return Decision { step: Step::Idle, snapshot: None, next: Next::Change };
+        };
+        let mut scope = Scope::Access;
         let (step, next_check) = match object {
             Object::Tenant(tenant) => {
                 (context.observation, context.delivery) = match graph.database_of(tenant) {
@@ -165,14 +144,9 @@ impl Store {
             Object::Database(database) => {
                 context.observation = self.observation(database, now);
                 let state = self.databases.get(&database.metadata.uid);
-                let (step, scope) =
+                let (step, allowed) =
                     plan_duties(database, graph, context, self.server_of(database, now), time);
-                if let Step::Act(Act::Provision | Act::Drop) = step {
-                    let call = self
-                        .job(database)
-                        .map(|job| BackendCall::Fulfil(job, graph.sharing(database), scope));
-                    return call.map_or(Plan::Wait, |call| Plan::Run(call.into()));
-                }
+                scope = allowed;
                 (step, state.and_then(|state| state.next_check))
             }
             Object::Instance(instance) => {
@@ -193,38 +167,17 @@ impl Store {
             }
             Object::Lease(_) => (Step::Idle, None),
         };
-        match step {
-            Step::Write(write) => Plan::Write(write),
-            Step::Act(Act::ReadCrds) => Plan::ReadCrds,
-            Step::Act(act) => self.action(act, object).map_or(Plan::Wait, |action| Plan::Run(action.into())),
-            Step::Wait => Plan::Wait,
-            // Requeue for the next check, unless that check is overdue. The planner skipped an overdue check on purpose,
-            // because the Tenant was deleted or the server is down. Requeuing for it would cause a busy loop.
-            Step::Idle => Plan::Done(match next_check {
-                Some(at) if at > now => Next::After(at - now),
-                _ => Next::Change,
-            }),
-        }
-    }
-
-    fn action(&self, act: Act, object: &Object) -> Option<BackendCall> {
-        Some(match (act, object) {
-            (Act::Inspect, Object::Instance(instance)) => BackendCall::Inspect(Instance::clone(instance)),
-            (Act::Deliver, Object::Tenant(tenant)) => self.delivery_action(tenant)?,
-            (Act::CheckSecretName, Object::Tenant(tenant)) => {
-                BackendCall::CheckSecretName(self.graph.wanted_secret(tenant)?)
-            }
-            (Act::Withdraw, Object::Tenant(tenant)) => BackendCall::Withdraw(tenant.metadata.clone()),
-            _ => return None,
-        })
-    }
-
-    fn job(&self, database: &Database) -> Option<Job> {
-        Some(Job {
-            instance: self.graph.instance(&database.instance)?.clone(),
-            tenant: self.graph.bound_tenant(database).cloned(),
-            database: database.clone(),
-        })
+        let snapshot = match step {
+            Step::Act(_) => self.snapshot(object, scope).map(Box::new),
+            Step::Idle | Step::Wait | Step::Write(_) => None,
+        };
+        // Requeue for the next check, unless that check is overdue. The planner skipped an overdue check on purpose,
+        // because the Tenant was deleted or the server is down. Requeuing for it would cause a busy loop.
+        let next = match next_check {
+            Some(at) if at > now => Next::After(at - now),
+            _ => Next::Change,
+        };
+        Decision { step, snapshot, next }
     }
 
     /// Records a reconcile that could not finish, and doubles the delay before the next one.

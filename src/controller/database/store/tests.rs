@@ -8,8 +8,9 @@ use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::ObjectName;
-use crate::controller::database::backend::{Inspection, Unusable};
-use crate::controller::database::binding::{Observation, Verification};
+use crate::controller::database::backend::{Inspection, Job, Unusable};
+use crate::controller::database::binding::{Observation, Sharing, Verification};
+use crate::controller::database::objects::Tenant;
 use crate::controller::database::server::{Endpoint, MarkedRole, ServerInfo};
 use crate::rules::Installation;
 
@@ -104,10 +105,7 @@ impl Fixture {
     }
 
     fn epoch(&self) -> u64 {
-        let Some(BackendCall::Deliver { epoch, .. }) = self.store.delivery_action(&self.tenant) else {
-            panic!("no delivery")
-        };
-        epoch
+        self.store.delivery_epoch(&self.job.database)
     }
 
     fn deliver(&mut self, epoch: u64) {

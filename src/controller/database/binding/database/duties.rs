@@ -21,20 +21,6 @@ use crate::controller::database::duties::{self, Cause, ClusterView, Duties, Duty
 use crate::controller::database::objects::{Database, REVOKED};
 use crate::controller::database::provision::DropCause;
 
-/// The next step for a Database.
-pub fn plan(database: &Database, graph: &Graph, context: &Context, now: Timestamp) -> Step {
-    let none = Duties::default();
-    let server = match &context.observation {
-        Observation::Due => Server::Due,
-        Observation::NotYet => Server::NOT_INSPECTED,
-        Observation::Unreachable { message } | Observation::Failed { message, .. } => {
-            Server::Unusable(message)
-        }
-        _ => Server::Checked(&none),
-    };
-    plan_duties(database, graph, context, server, now).0
-}
-
 /// The next step for a Database, and what the backend may do if that step calls it.
 pub(crate) fn plan_duties(
     database: &Database,

@@ -41,8 +41,6 @@ use crate::controller::database::duties::Server;
 use crate::controller::database::objects::{Database, INHERITED, Instance, Tenant};
 use crate::rules::conditions::time;
 
-pub use duties::plan;
-#[cfg(any(test, feature = "controller"))]
 pub(crate) use duties::plan_duties;
 pub(super) use hand_back::is_hand_back_accepted;
 pub(super) use left::binding_left;

@@ -3,11 +3,10 @@
 
 use super::build::*;
 use super::simulation::{Simulation, SimulationConfig};
-use super::world::{Referred, TenantWorld, held, rival, world};
+use super::world::{Referred, TenantWorld, database_step, held, rival, world};
 use crate::api::conditions::ConditionStatus;
 use crate::controller::database::binding::{
-    Context, Crds, Graph, Object, Observation, Operation, Status, Step, Withdrawal, plan_database,
-    plan_tenant,
+    Context, Crds, Graph, Object, Observation, Operation, Status, Step, Withdrawal, plan_tenant,
 };
 use crate::controller::database::objects::{Database, Resource, Target, Tenant};
 
@@ -58,7 +57,7 @@ fn deleted_database_is_dropped_only_if_the_crds_are_installed() {
         (Crds::Deleted, "RemoveDatabaseFinalizer"),
         (Crds::Installed, "ReportStatus Deleting/Dropping"),
     ] {
-        assert_eq!(shown(&plan_database(&database, &graph(&database), &context(crds), now())), expected);
+        assert_eq!(shown(&database_step(&database, &graph(&database), &context(crds), now())), expected);
     }
 }
 

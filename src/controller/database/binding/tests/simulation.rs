@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::build::now;
 use super::model::Server;
+use super::world::database_step;
 use crate::controller::ObjectName;
 use crate::controller::database::binding::{
     Context, Crds, Graph, InstanceObservation, LiveReads, Object, Observation, Operation, Outcome, Read,
-    Step, StepName, Tried, Verification, Withdrawal, Write, plan_database, plan_instance, plan_tenant,
+    Step, StepName, Tried, Verification, Withdrawal, Write, plan_instance, plan_tenant,
 };
 use crate::controller::database::objects::{Database, ObjectKey, Resource};
 
@@ -179,7 +180,7 @@ impl Simulation {
                 plan_tenant(tenant, graph, &context(graph.database_of(tenant)), now())
             }
             Some(Object::Database(database)) => {
-                plan_database(database, graph, &context(Some(database)), now())
+                database_step(database, graph, &context(Some(database)), now())
             }
             Some(Object::Instance(instance)) => {
                 plan_instance(instance, graph, &InstanceObservation::NotObserved, Crds::Installed, now())

@@ -8,6 +8,7 @@ use crate::controller::database::binding::claims::{ClaimKind, ClaimState, Holder
 use crate::controller::database::binding::{
     self, Context, Crds, Delivery, Graph, Lease, Object, Observation, Step, Tried, Withdrawal,
 };
+use crate::controller::database::duties::{Duties, Server};
 use crate::controller::database::objects::{Database, Instance, Resource, Tenant};
 
 /// The states of the two Leases that reserve the database name and the role name `orders` on the test Instance.
@@ -117,12 +118,24 @@ pub(super) fn plan_database(world: &DatabaseWorld, now: Timestamp) -> Step {
     for name in extra_claims {
         put_lease(&mut graph, name, Some(&database));
     }
-    binding::plan_database(
+    database_step(
         &database,
         &graph,
         &Context { observation, crds: Crds::Installed, ..Context::default() },
         now,
     )
+}
+
+/// Calls the planner as the store does, after a check that has left no duty.
+pub(super) fn database_step(database: &Database, graph: &Graph, context: &Context, now: Timestamp) -> Step {
+    let duties = Duties::default();
+    let server = match &context.observation {
+        Observation::Due => Server::Due,
+        Observation::NotYet => Server::NOT_INSPECTED,
+        Observation::Unreachable { message } => Server::Unusable(message),
+        _ => Server::Checked(&duties),
+    };
+    binding::plan_duties(database, graph, context, server, now).0
 }
 
 fn graph_of(instance: Option<Instance>, own: Option<Tenant>, databases: Vec<Referred>) -> Graph {

@@ -8,10 +8,12 @@ use crate::api::conditions::{InstanceReason, TenantReason};
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::controller::database::backend::{Inspection, Unusable};
-use crate::controller::database::binding::{Context, Crds, Operation, Status, StepName, Withdrawal, Write};
+use crate::controller::database::binding::{
+    Act, Context, Crds, Operation, Status, Step, StepName, Withdrawal, Write,
+};
 use crate::controller::database::objects::{Instance, Metadata};
 use crate::controller::database::server::ServerInfo;
-use crate::controller::database::store::{BackendCall, Plan, Store};
+use crate::controller::database::store::{Decision, Snapshot, Store};
 
 #[derive(Clone)]
 struct Objects {
@@ -222,10 +224,14 @@ impl Objects {
                 Context { crds: Crds::Installed, withdrawal: Withdrawal::Done, ..Context::default() };
             for steps in 0.. {
                 assert!(steps < 12, "{current:?} does not settle");
-                match store.plan(&current, &mut context, None, Instant::now()) {
-                    Plan::Run(call) => match (*call, self.inspection.clone()) {
-                        (BackendCall::Fulfil(..), _) => return Some(Outcome::Runs),
-                        (BackendCall::Inspect(instance), Some(result)) => {
+                let Decision { step, snapshot, .. } =
+                    store.plan(&current, &mut context, None, Instant::now());
+                match step {
+                    Step::Act(act) => match (act, *snapshot.unwrap(), self.inspection.clone()) {
+                        (Act::Provision | Act::Drop, Snapshot::Database { job: Some(_), .. }, _) => {
+                            return Some(Outcome::Runs);
+                        }
+                        (Act::Inspect, Snapshot::Instance(instance), Some(result)) => {
                             store.record_inspection(
                                 &instance,
                                 Inspection { endpoint: None, result },
@@ -234,15 +240,15 @@ impl Objects {
                         }
                         _ => break,
                     },
-                    Plan::Write(write) if write.name == StepName::RemoveDatabaseFinalizer => {
+                    Step::Write(write) if write.name == StepName::RemoveDatabaseFinalizer => {
                         return Some(Outcome::Gone(
                             write.event.map(|event| event.message).unwrap_or_default(),
                         ));
                     }
-                    Plan::Write(write) if let Some(object) = written(&store, &write) => {
+                    Step::Write(write) if let Some(object) = written(&store, &write) => {
                         drop(store.apply(object));
                     }
-                    Plan::Write(_) | Plan::ReadCrds | Plan::Wait | Plan::Done(_) => break,
+                    Step::Write(_) | Step::Wait | Step::Idle => break,
                 }
             }
         }

@@ -1,0 +1,60 @@
+//! Copies what an [`Act`](crate::controller::database::binding::Act) needs out of the store. The store is not locked during a
+//! backend call, and the call must see the objects from which it was planned.
+
+use super::Store;
+use crate::controller::database::backend::Job;
+use crate::controller::database::binding::{Object, Observation, Sharing, WantedSecret};
+use crate::controller::database::duties::Scope;
+use crate::controller::database::objects::{Database, Instance, Tenant};
+
+/// The reconciled object, and what belongs to it. `job` is `None` while the Database or its Instance is missing.
+#[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "a decision holds it in a box")]
+pub(crate) enum Snapshot {
+    Instance(Instance),
+    Database {
+        job: Option<Job>,
+        sharing: Sharing,
+        scope: Scope,
+    },
+    Tenant {
+        tenant: Tenant,
+        job: Option<Job>,
+        wanted: Option<WantedSecret>,
+        /// Whether this process has logged in with the database's credential.
+        is_verified: bool,
+        /// See [`Store::delivery_epoch`].
+        epoch: u64,
+    },
+}
+
+impl Store {
+    pub(super) fn snapshot(&self, object: &Object, scope: Scope) -> Option<Snapshot> {
+        Some(match object {
+            Object::Instance(instance) => Snapshot::Instance(Instance::clone(instance)),
+            Object::Database(database) => {
+                Snapshot::Database { job: self.job(database), sharing: self.graph.sharing(database), scope }
+            }
+            Object::Tenant(tenant) => {
+                let database = self.graph.database_of(tenant);
+                let observation = database.map(|database| self.last_observation(database));
+                Snapshot::Tenant {
+                    tenant: Tenant::clone(tenant),
+                    job: database.and_then(|database| self.job(database)),
+                    wanted: self.graph.wanted_secret(tenant),
+                    is_verified: matches!(observation, Some(Observation::Verified { .. })),
+                    epoch: database.map_or(0, |database| self.delivery_epoch(database)),
+                }
+            }
+            Object::Lease(_) => return None,
+        })
+    }
+
+    pub(super) fn job(&self, database: &Database) -> Option<Job> {
+        Some(Job {
+            instance: self.graph.instance(&database.instance)?.clone(),
+            tenant: self.graph.bound_tenant(database).cloned(),
+            database: database.clone(),
+        })
+    }
+}
