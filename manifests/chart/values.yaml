@@ -88,6 +88,10 @@ restarts:
 injection:
   enabled: false
 
+# Refuses a sync of the External Secrets Operator that would spoil a good value of a contract with the label guard-syncs.
+syncGuard:
+  enabled: false
+
 # Lets a namespace use only the Instances and Databases on which it has the verb use.
 usePolicy:
   enabled: false

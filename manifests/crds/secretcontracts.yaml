@@ -249,11 +249,11 @@ spec:
                     type: string
                   restartOnChange:
                     description: >-
-                      Whether Covenant restarts the workloads in `workloadRefs` when the value of a
-                      key in `requiredKeys` changes. If `requiredKeys` is empty, a change to any key
-                      restarts them. Omitted: false. To set it to true, you need `workloadRefs` and
-                      permission to patch those workloads. Does not affect Ready; the PodsCurrent condition
-                      reports the progress.
+                      Whether Covenant restarts the workloads in `workloadRefs` when a key changes
+                      that is in `requiredKeys`, or that a selected container takes. If `requiredKeys` is
+                      empty, a change to any key restarts them. Omitted: false. To set it to true, you
+                      need `workloadRefs` and permission to patch those workloads. Does not affect
+                      Ready; the PodsCurrent condition reports the progress.
                     type: boolean
                   rotatedAtAnnotation:
                     description: >-
@@ -448,6 +448,16 @@ spec:
                     description: When the content last changed. Absent until the controller sees a change.
                     format: date-time
                     type: string
+                  emptyKeys:
+                    description: >-
+                      The covered keys whose empty value blocks no restart, because it is not new to
+                      the Pods. Absent if there are more than 256.
+                    items:
+                      maxLength: 253
+                      type: string
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: atomic
                   fingerprint:
                     description: >-
                       An HMAC of the Secret's content, used to detect changes. Without the
@@ -459,7 +469,9 @@ spec:
                     description: Whether the Secret is immutable.
                     type: boolean
                   keys:
-                    description: "The keys that the fingerprint covers. Absent: all keys of the Secret."
+                    description: >-
+                      The keys that the fingerprint covers: those that the contract lists, and those
+                      that its containers take. Absent: all keys of the Secret.
                     items:
                       maxLength: 253
                       type: string

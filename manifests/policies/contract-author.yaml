@@ -12,6 +12,9 @@
 # A contract with injection.mode EnvVars decides the variables of Pods, and without it they are refused. So the author of any change
 # of such a contract, also of one that turns it on or off, is asked for `patch` on all workloads, CronJobs and Jobs included.
 #
+# A contract with the label guard-syncs can hold back a rotation. So adding the label, or changing the spec of a labelled contract,
+# needs `update` on the Secret. This applies without manifests/sync-guard too, because that may be installed later.
+#
 # The form follows from measured limits of the API server: an expression may hold one or two calls of the authorizer before
 # its cost limit ends it, so there is one validation, with one call, for each object that a contract can name; a
 # messageExpression cannot use the authorizer, so all share one text, which lists what was asked; and only the first
@@ -34,8 +37,11 @@ spec:
         scope: Namespaced
   # `.?` throughout: an object stored without an optional part, or under an older schema, is never an error.
   matchConditions:
-    - name: spec-changes
-      expression: request.operation != 'UPDATE' || object.?spec != oldObject.?spec
+    - name: spec-changes-or-guard-is-turned-on
+      expression: >-
+        request.operation != 'UPDATE' || object.?spec != oldObject.?spec
+        || object.metadata.?labels[?'secrets.codepop.tech/guard-syncs'].orValue('') == 'true'
+        && oldObject.metadata.?labels[?'secrets.codepop.tech/guard-syncs'].orValue('') != 'true'
   variables:
     # Everything on CREATE, what the edit touches on UPDATE.
     - name: secretsAsked
@@ -186,4 +192,12 @@ spec:
         || authorizer.group(variables.workloadsAsked[15].group).resource(variables.workloadsAsked[15].resource).namespace(request.namespace).name(variables.workloadsAsked[15].name).check(variables.workloadsAsked[15].verb).allowed()
       messageExpression: variables.refusal
       message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
+      reason: Forbidden
+    - expression: >-
+        object.metadata.?labels[?'secrets.codepop.tech/guard-syncs'].orValue('') != 'true'
+        || authorizer.group('').resource('secrets').namespace(request.namespace).name(object.spec.secretRef.name).check('update').allowed()
+      messageExpression: >-
+        'user "' + request.userInfo.username + '" must be allowed to update secrets "' + object.spec.secretRef.name
+        + '", because a contract with the label secrets.codepop.tech/guard-syncs can hold back its syncs'
+      message: the author of a contract with the label secrets.codepop.tech/guard-syncs must be allowed to update the Secret
       reason: Forbidden

@@ -68,6 +68,11 @@ rules:
     resources: [mutatingwebhookconfigurations]
     resourceNames: [covenant]
     verbs: [get, list, watch]
+  # To tell whether the sync guard is installed.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
+    resourceNames: [covenant-sync-guard]
+    verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

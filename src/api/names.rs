@@ -132,6 +132,17 @@ pub const INJECT_LABEL: &str = "secrets.codepop.tech/inject";
 /// You set it on a pod template, together with the label [`INJECT_LABEL`]: a comma-separated list of the contracts
 /// whose variables are injected.
 pub const CONTRACTS_ANNOTATION: &str = "secrets.codepop.tech/contracts";
+/// You set it to `"true"` on a `SecretContract` with `policy.requireExternalSecretReady`. If the sync guard is installed,
+/// the API server then refuses a sync of the contract's ExternalSecret that would spoil a good value. Setting the label
+/// needs permission to update the Secret.
+#[cfg(feature = "controller")]
+pub(crate) const GUARD_SYNCS_LABEL: &str = "secrets.codepop.tech/guard-syncs";
+/// Name of the sync guard's `ValidatingAdmissionPolicy`, and of its binding.
+#[cfg(any(feature = "controller", feature = "cli"))]
+pub(crate) const SYNC_GUARD_POLICY: &str = "covenant-sync-guard";
+/// The type of a Tenant's Secret.
+#[cfg(feature = "controller")]
+pub(crate) const TENANT_SECRET_TYPE: &str = "servicebinding.io/postgresql";
 /// Name of the Secret with the HMAC key that the controller uses to compute `status.content.fingerprint` of contracts.
 pub const FINGERPRINT_SECRET: &str = "covenant-fingerprint";
 

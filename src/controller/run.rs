@@ -216,14 +216,14 @@ impl Controller {
             contracts.references.clone(),
         );
         let batch = watches::batch(&self.client, namespace, &contracts.references);
-        let injection = watches::injection(&self.client, contracts.references.clone());
+        let admission = watches::admission(&self.client, &contracts.references);
         let kind = Kind::SecretContract;
         let check = self.check(kind.plural(), scope);
         let own = watches::contracts(contracts.clone(), namespace, check.clone());
         let requeued = requeued.map(engine::urgent).boxed();
         let due = stream::select_all(built_in.into_iter().chain([
             batch,
-            injection,
+            admission,
             external_secrets,
             own,
             requeued,

@@ -15,7 +15,7 @@ use crate::support::{list, repository, strings, text};
 type Objects = BTreeMap<String, Value>;
 
 /// The folders of `manifests/` that are copied into `chart/base.generated.yaml` for the chart's templates to read.
-const BUNDLED: [&str; 13] = [
+const BUNDLED: [&str; 14] = [
     "controller",
     "crds",
     "injection",
@@ -26,6 +26,7 @@ const BUNDLED: [&str; 13] = [
     "rbac",
     "rbac/certificates",
     "restarts",
+    "sync-guard",
     "use-policy",
     "warnings",
     "webhook",
@@ -156,13 +157,21 @@ fn each_certificate_variant_matches_its_overlay() {
 
 #[test]
 fn each_optional_feature_matches_its_kustomization() {
-    let expected =
-        kustomize(&["overlays/openbao", "injection", "restarts", "use-policy", "warnings", "monitoring"]);
+    let expected = kustomize(&[
+        "overlays/openbao",
+        "injection",
+        "restarts",
+        "sync-guard",
+        "use-policy",
+        "warnings",
+        "monitoring",
+    ]);
     let server = &expected["ConfigMap/covenant-openbao"]["data"];
     let values = json!({
         "openbao": {"enabled": true, "address": server["address"], "ca": server["ca.crt"]},
         "injection": {"enabled": true},
         "restarts": {"enabled": true},
+        "syncGuard": {"enabled": true},
         "usePolicy": {"enabled": true},
         "warnings": {"enabled": true},
         "monitoring": {"enabled": true},

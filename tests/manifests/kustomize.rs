@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::support::{files_below, installed, kustomization, manifests, strings};
 
 /// Folders that are applied separately, so the top-level kustomization does not list them.
-const APPLIED_SEPARATELY: [&str; 13] = [
+const APPLIED_SEPARATELY: [&str; 14] = [
     "gitops",
     "injection",
     "monitoring",
@@ -18,6 +18,7 @@ const APPLIED_SEPARATELY: [&str; 13] = [
     "rbac/certificates",
     "restarts",
     "samples",
+    "sync-guard",
     "use-policy",
     "warnings",
 ];

@@ -97,8 +97,8 @@ fn every_policy_is_about_our_kinds_or_our_controller_alone_and_fails_closed() {
 fn author_permission_is_checked_for_every_object_that_a_contract_can_name() {
     let policy = policy("covenant-contract-author");
     let validations = list(&policy, "/spec/validations");
-    assert_eq!(validations.len(), 18, "Secret, ExternalSecret, and sixteen workloads");
-    for (index, validation) in validations.iter().enumerate() {
+    assert_eq!(validations.len(), 19, "Secret, ExternalSecret, sixteen workloads, and the sync guard");
+    for (index, validation) in validations.iter().take(18).enumerate() {
         let expression = text(validation, "/expression");
         let verb = index.checked_sub(2).map_or_else(
             || "'get'".to_owned(),

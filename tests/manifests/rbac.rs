@@ -195,6 +195,8 @@ fn processes_have_exactly_these_permissions() {
         "ClusterRole covenant-controller postgresqltenants: get list watch update",
         "ClusterRole covenant-controller secretcontracts/status: update",
         "ClusterRole covenant-controller secretcontracts: get list watch",
+        "ClusterRole covenant-controller validatingadmissionpolicies covenant-sync-guard: get list watch",
+        "ClusterRole covenant-controller validatingadmissionpolicybindings covenant-sync-guard: get list watch",
         "ClusterRole covenant-controller validatingwebhookconfigurations covenant: get list watch patch",
         "ClusterRole covenant-controller-delivery secrets: get create patch delete",
         "ClusterRole covenant-controller-secrets cronjobs: get list watch",

@@ -88,7 +88,6 @@ fn each_change_reaches_all_pods_with_one_restart_and_nothing_else_restarts() {
         for no_change in [
             "true",
             "kubectl label secret web edited=yes",
-            r#"kubectl patch secret web -p '{"stringData": {"undeclared": "x"}}'"#,
             &format!("{KILL_CONTROLLER}; kubectl get secret web -o json | kubectl replace --force -f -"),
         ] {
             sh(no_change);
@@ -123,6 +122,11 @@ fn each_change_reaches_all_pods_with_one_restart_and_nothing_else_restarts() {
         eventually(&format!("{fingerprint} | grep -vFe {before}"));
         assert_eq!(passwords_after_wait(), ["canary-3"; 4]);
         assert_eq!(generations(), "3 3 3");
+
+        // The contract does not list this key, but the Pods take it with envFrom.
+        sh(r#"kubectl patch secret web -p '{"stringData": {"unlisted": "x"}}'"#);
+        assert_eq!(passwords_after_wait(), ["canary-3"; 4]);
+        assert_eq!(generations(), "4 4 4");
 
         let all_output = sh("kubectl get sctr,all,controllerrevisions,events -o json --show-managed-fields
             cat $TMPDIR/controller.log; busybox wget -qO- 127.0.0.1:8080/metrics; covenant status");

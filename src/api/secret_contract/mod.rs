@@ -278,10 +278,10 @@ pub struct Injection {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Rotation {
-    /// Whether Covenant restarts the workloads in `workloadRefs` when the value of a key in `requiredKeys` changes. If
-    /// `requiredKeys` is empty, a change to any key restarts them. Omitted: false. To set it to true, you need
-    /// `workloadRefs` and permission to patch those workloads. Does not affect Ready; the PodsCurrent condition reports the
-    /// progress.
+    /// Whether Covenant restarts the workloads in `workloadRefs` when a key changes that is in `requiredKeys`, or that a
+    /// selected container takes. If `requiredKeys` is empty, a change to any key restarts them. Omitted: false. To set it to
+    /// true, you need `workloadRefs` and permission to patch those workloads. Does not affect Ready; the PodsCurrent
+    /// condition reports the progress.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restart_on_change: Option<bool>,
     /// Maximum time since the Secret was last rotated, according to its rotation annotation. A Go duration such as `720h` or

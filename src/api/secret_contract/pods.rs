@@ -14,10 +14,16 @@ use super::limits;
 #[serde(rename_all = "camelCase", default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent fields of a stored status")]
 pub struct Content {
-    /// The keys that the fingerprint covers. Absent: all keys of the Secret.
+    /// The keys that the fingerprint covers: those that the contract lists, and those that its containers take. Absent: all
+    /// keys of the Secret.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub keys: Vec<String>,
+    /// The covered keys whose empty value blocks no restart, because it is not new to the Pods. Absent if there are more
+    /// than 256.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
+    pub empty_keys: Option<Vec<String>>,
     /// An HMAC of the Secret's content, used to detect changes. Without the controller's fingerprint key, it reveals nothing
     /// about the values. Equal values give different fingerprints in another contract or after another change.
     #[schemars(length(max = 128))]

@@ -90,7 +90,7 @@ fn line(event: &Value, condition_messages: &[&str], now: Timestamp) -> String {
 }
 
 /// When an Event was last seen. The core and events.k8s.io APIs use different fields for it.
-fn last(event: &Value) -> Option<Timestamp> {
+pub(super) fn last(event: &Value) -> Option<Timestamp> {
     let times = ["/series/lastObservedTime", "/lastTimestamp", "/eventTime", "/metadata/creationTimestamp"];
     times.iter().find_map(|field| event.pointer(field)?.as_str()?.parse().ok())
 }

@@ -12,6 +12,7 @@ mod report;
 mod requests;
 mod restarts;
 mod subject;
+mod sync_guard;
 mod text;
 mod wait;
 
@@ -146,6 +147,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     };
     managed_secrets::advise(&server, &mut subjects);
     restarts::advise(&server, &mut subjects);
+    sync_guard::advise(&server, &mut subjects);
     grants::add(&mut subjects);
     notes::add(&server, &mut subjects);
     match flags.output {

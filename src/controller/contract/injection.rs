@@ -23,10 +23,8 @@ impl Contracts {
         let others = facts.other_contracts(contract);
         // Register these objects in the index before reading them, so that a change right after the read enqueues the
         // contract.
-        let mut referents = Referent::all_of(contract);
-        referents.insert(Referent::new(WEBHOOK_CONFIGURATION, names::WEBHOOK_CONFIGURATION));
-        referents.extend(others.iter().map(|name| Referent::new(CONTRACT, name)));
-        self.references.set(key, referents);
+        self.references.add(key, [Referent::new(WEBHOOK_CONFIGURATION, names::WEBHOOK_CONFIGURATION)]);
+        self.references.add(key, others.iter().map(|name| Referent::new(CONTRACT, name)));
         facts.injection.coverage = injection::coverage(&self.client, &key.namespace).await;
         for name in others {
             let other = injection::contract(&self.client, &key.namespace, &name, &self.installation).await;

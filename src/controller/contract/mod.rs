@@ -10,4 +10,6 @@ pub(super) mod reconcile;
 mod references;
 pub mod restart;
 #[cfg(feature = "controller")]
+mod sync_guard;
+#[cfg(feature = "controller")]
 pub(super) mod watches;

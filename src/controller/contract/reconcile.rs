@@ -76,7 +76,7 @@ pub(crate) struct Cached {
 
 impl Contracts {
     /// Updates the cache from a watch event for a SecretContract. Returns the contract if it must be enqueued: it is new,
-    /// its spec changed, or its deletion began. During a relist, `listed` collects the contracts seen so far.
+    /// or its [`Version`] changed. During a relist, `listed` collects the contracts seen so far.
     pub(crate) fn follow(
         &self,
         event: &Event<Metadata>,
@@ -131,7 +131,10 @@ impl Contracts {
         // Register the referenced objects before reading them, so that a change right after the read enqueues the contract.
         self.references.set(key, Referent::all_of(&effective));
         self.references.follow_status(key, true);
-        let evaluation = self.evaluate(key, &contract, now).await?;
+        let mut evaluation = self.evaluate(key, &contract, now).await?;
+        if let Some(note) = self.sync_guard_note(key, &contract, evaluation.facts.as_ref()).await {
+            evaluation.report.add_note(ContractCondition::ExternalSecretReady, &note);
+        }
         let observed = Observation {
             key,
             object: &contract,

@@ -16,6 +16,9 @@ pub(crate) const EXTERNAL_SECRET: &str = "ExternalSecret";
 pub(crate) const CONTRACT: &str = "SecretContract";
 /// The kind of the webhook configuration for injection.
 pub(crate) const WEBHOOK_CONFIGURATION: &str = "MutatingWebhookConfiguration";
+/// The kinds of the sync guard's two objects.
+pub(crate) const POLICY: &str = "ValidatingAdmissionPolicy";
+pub(crate) const POLICY_BINDING: &str = "ValidatingAdmissionPolicyBinding";
 
 /// An object that a contract refers to, in the contract's own namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -83,6 +86,16 @@ impl References {
         }
         if !referents.is_empty() {
             maps.referents_of.insert(key.clone(), referents);
+        }
+    }
+
+    /// Adds to the objects that a contract refers to.
+    pub(crate) fn add(&self, key: &ObjectName, more: impl IntoIterator<Item = Referent>) {
+        let known = self.maps.read().referents_of.get(key).cloned();
+        // A contract without an entry was deleted during its reconcile.
+        if let Some(mut referents) = known {
+            referents.extend(more);
+            self.set(key, referents);
         }
     }
 

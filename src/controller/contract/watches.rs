@@ -1,8 +1,7 @@
 //! Watches contracts and the objects that they refer to. When one is created, changed or deleted, the affected contracts are
 //! enqueued.
 //!
-//! The watches receive only metadata. For each contract and its workloads, they cache just the UID, the generation and
-//! whether the object is being deleted.
+//! The watches receive only metadata. For each contract and its workloads, they cache just a [`Version`].
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -15,7 +14,9 @@ use kube::runtime::watcher::{self, Event};
 use kube::{Api, Client, ResourceExt as _};
 
 use super::reconcile::Contracts;
-use super::references::{CONTRACT, EXTERNAL_SECRET, References, Referent, SECRET, WEBHOOK_CONFIGURATION};
+use super::references::{
+    CONTRACT, EXTERNAL_SECRET, POLICY, POLICY_BINDING, References, Referent, SECRET, WEBHOOK_CONFIGURATION,
+};
 use crate::api::{Kind, names};
 use crate::cluster::watch;
 use crate::controller::ObjectName;
@@ -111,22 +112,25 @@ pub(crate) fn contracts(
     triggers.boxed()
 }
 
-/// Watches the MutatingWebhookConfiguration for injection, and yields the contracts that depend on it whenever it changes.
-/// The watch starts only once such a contract exists.
-pub(crate) fn injection(client: &Client, references: Arc<References>) -> BoxStream<'static, Trigger> {
-    let plural = "mutatingwebhookconfigurations";
-    let watched = Watched {
-        group: "admissionregistration.k8s.io",
-        kind: WEBHOOK_CONFIGURATION,
-        plural,
-        by_generation: false,
-    };
-    let changes = watch::changes_of(watched.api(client, "v1", None), names::WEBHOOK_CONFIGURATION, plural);
-    let start = async move {
-        references.until_referenced(watched.kind).await;
-        changes.flat_map(move |()| stream::iter(references.contracts_of_kind(watched.kind)))
-    };
-    stream::once(start).flatten().map(|contract| (contract, Priority::Urgent)).boxed()
+/// Watches the objects that install injection and the sync guard, and yields the contracts that depend on a changed one.
+/// Each watch starts only once such a contract exists.
+pub(crate) fn admission(client: &Client, references: &Arc<References>) -> BoxStream<'static, Trigger> {
+    let objects = [
+        (WEBHOOK_CONFIGURATION, "mutatingwebhookconfigurations", names::WEBHOOK_CONFIGURATION),
+        (POLICY, "validatingadmissionpolicies", names::SYNC_GUARD_POLICY),
+        (POLICY_BINDING, "validatingadmissionpolicybindings", names::SYNC_GUARD_POLICY),
+    ];
+    let watches = objects.map(|(kind, plural, name)| {
+        let watched = Watched { group: "admissionregistration.k8s.io", kind, plural, by_generation: false };
+        let changes = watch::changes_of(watched.api(client, "v1", None), name, plural);
+        let references = references.clone();
+        let start = async move {
+            references.until_referenced(kind).await;
+            changes.flat_map(move |()| stream::iter(references.contracts_of_kind(kind)))
+        };
+        stream::once(start).flatten().boxed()
+    });
+    stream::select_all(watches).map(|contract| (contract, Priority::Urgent)).boxed()
 }
 
 /// Watches a built-in kind, such as Secrets, and yields the contracts that refer to a changed object.
@@ -196,13 +200,14 @@ fn triggers(
     })
 }
 
-/// The fields of a contract or workload whose change triggers a reconcile: UID, generation, and whether it is
-/// being deleted.
-pub(crate) type Version = (Option<String>, Option<i64>, bool);
+/// The fields of a contract or workload whose change triggers a reconcile: UID, generation, whether it is being deleted, and
+/// the label of the sync guard.
+pub(crate) type Version = (Option<String>, Option<i64>, bool, Option<String>);
 
 pub(crate) fn version(object: &Metadata) -> Version {
     let metadata = &object.metadata;
-    (metadata.uid.clone(), metadata.generation, metadata.deletion_timestamp.is_some())
+    let guard = object.labels().get(names::GUARD_SYNCS_LABEL).cloned();
+    (metadata.uid.clone(), metadata.generation, metadata.deletion_timestamp.is_some(), guard)
 }
 
 pub(crate) fn key(object: &Metadata) -> ObjectName {

@@ -19,6 +19,7 @@ mod scan_kinds;
 mod scan_live;
 mod scan_pods;
 mod stored;
+mod sync_guard;
 mod workloads;
 
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! Syncs ExternalSecrets for the tests. If `COVENANT_TEST_ESO` names a folder, the real External Secrets Operator in it is
 //! used. Otherwise a fake operator runs in the test process.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -19,7 +19,7 @@ use crate::controller::external_secrets::definition;
 use crate::installation::shipped;
 use crate::support::{Cluster, admin_client, eventually};
 
-fn real() -> Option<PathBuf> {
+pub fn real() -> Option<PathBuf> {
     std::env::var_os("COVENANT_TEST_ESO").map(|folder| std::path::absolute(folder).unwrap())
 }
 
@@ -78,16 +78,20 @@ pub enum Operator {
 }
 
 impl Operator {
+    pub fn start_real(plane: &Cluster, folder: &Path) -> Self {
+        let processes = Processes::new().unwrap();
+        let mut command = Command::new(folder.join("external-secrets"));
+        command
+            .args(["--metrics-addr=0", "--store-requeue-interval=5s"])
+            .env("KUBECONFIG", plane.kubeconfig());
+        processes.start("external-secrets", command).unwrap();
+        Self::Real(processes)
+    }
+
     pub fn start(lab: &Lab, vault: &Arc<Vault>) -> Self {
         let plane = lab.plane();
         if let Some(folder) = real() {
-            let processes = Processes::new().unwrap();
-            let mut command = Command::new(folder.join("external-secrets"));
-            command
-                .args(["--metrics-addr=0", "--store-requeue-interval=5s"])
-                .env("KUBECONFIG", plane.kubeconfig());
-            processes.start("external-secrets", command).unwrap();
-            return Self::Real(processes);
+            return Self::start_real(plane, &folder);
         }
         let (running, stopped) = mpsc::channel();
         let (namespace, vault) = (lab.namespace.clone(), vault.clone());

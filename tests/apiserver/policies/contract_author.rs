@@ -351,3 +351,31 @@ fn injecting_contract_needs_patch_on_each_workload() {
     assert!(is_refused(&spec), "a change");
     assert!(is_refused(&full_spec()), "turning it off");
 }
+
+#[test]
+fn the_label_of_the_sync_guard_needs_update_on_the_secret() {
+    const LABEL: &str = "secrets.codepop.tech/guard-syncs";
+    let namespace = namespace("author-guard");
+    let mut rules = rules(None);
+    let reader = User::new("guard-reader").with_rules(&namespace, &rules);
+    rules[1]["verbs"] = json!(["get", "update"]);
+    let writer = User::new("guard-writer").with_rules(&namespace, &rules);
+    let mut labelled = contract(&namespace, "web", &full_spec());
+    labelled["metadata"]["labels"] = json!({LABEL: "true"});
+    let create = |user: &User| user.kubectl(&["create", "-f", "-"], &labelled.to_string());
+    let patch = |user: &User, patch: Value| {
+        user.kubectl(&["patch", "sctr/web", "-n", &namespace, "--type=merge", "-p", &patch.to_string()], "")
+    };
+    let refusal = "must be allowed to update secrets \"web\"";
+
+    assert!(create(&reader).stderr.contains(refusal));
+    create(&writer).success();
+    assert!(
+        patch(&reader, json!({"spec": {"policy": {"requireExternalSecretReady": true}}}))
+            .stderr
+            .contains(refusal)
+    );
+    patch(&reader, json!({"metadata": {"labels": {"team": "web"}}})).success();
+    patch(&reader, json!({"metadata": {"labels": {LABEL: null}}})).success();
+    assert!(patch(&reader, json!({"metadata": {"labels": {LABEL: "true"}}})).stderr.contains(refusal));
+}

@@ -9,7 +9,9 @@ const NAMES: &str = "src/api/names.rs";
 #[test]
 fn annotations_and_labels() {
     let source = read(NAMES);
-    let constant = Regex::new(r#"((?:///.*\n)+)pub(?:\(crate\))? const (\w+): &str =\s+"([^"]*)";"#).unwrap();
+    let constant =
+        Regex::new(r#"((?:///.*\n)+)(?:#\[cfg.*\n)?pub(?:\(crate\))? const (\w+): &str =\s+"([^"]*)";"#)
+            .unwrap();
     let constants: Vec<[&str; 3]> = constant.captures_iter(&source).map(|found| found.extract().1).collect();
     // Replace each doc link to another constant with that constant's value.
     let plain = |doc: &str| {

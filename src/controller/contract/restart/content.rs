@@ -1,14 +1,15 @@
-//! Detects changes in a Secret's data by comparing its *fingerprint*, an HMAC of the declared keys and their values, with
+//! Detects changes in a Secret's data by comparing its *fingerprint*, an HMAC of the counted keys and their values, with
 //! the one in the contract's `status.content`. If the two cannot be compared, for example because the HMAC key was lost,
 //! tracking starts again and no change is reported.
 
 use jiff::{SignedDuration, Timestamp};
 
 use super::after;
+use super::keys::Keys;
 use crate::api::names::REVOKED_AT_ANNOTATION;
 use crate::api::secret_contract::{Content, EffectiveContract, SecretContractStatus};
 use crate::format::rfc3339;
-use crate::rules::facts::SecretFacts;
+use crate::rules::facts::{Lookup, SecretFacts, WorkloadFacts};
 
 /// Computes a keyed message authentication code (MAC) for fingerprints. With a plain hash, anyone who can read a contract's
 /// status could test password guesses against it.
@@ -26,6 +27,8 @@ pub struct Reading<'a> {
     pub uid: &'a str,
     /// The Secret's metadata and data.
     pub secret: &'a SecretFacts,
+    /// The entries of `spec.workloadRefs`, with their injected variables.
+    pub workloads: &'a [Lookup<WorkloadFacts>],
     /// When the Secret was last written, according to the API server.
     pub written: Option<Timestamp>,
     /// The current time, taken after the Secret was read.
@@ -41,7 +44,8 @@ impl Reading<'_> {
         let fingerprint = |content: &Content| format!("{prefix}:{}", self.code(content, mac));
         let written = self.written.map_or(self.now, |written| written.min(self.now));
         let revoked = self.revoked_time();
-        let mut content = match stored.content.as_ref().filter(|last| last.fingerprint.starts_with(&prefix)) {
+        let last = stored.content.as_ref().filter(|last| last.fingerprint.starts_with(&prefix));
+        let mut content = match last {
             None => Content { known_since: written, ..Content::default() },
             Some(last) if last.fingerprint == fingerprint(last) => last.clone(),
             Some(last) => {
@@ -61,13 +65,13 @@ impl Reading<'_> {
                 }
             }
         };
-        let mut keys: Vec<String> =
-            self.contract.keys.iter().filter_map(|key| key.name).map(str::to_owned).collect();
-        keys.sort_unstable();
-        if !covers(&content.keys, &keys) {
+        // The comparison above used the keys of the last record, so another selection of keys is never a change.
+        let keys = Keys::counted(self.contract, self.workloads, last);
+        if !Keys::recorded(&content).covers(&keys) {
             content.known_since = content.known_since.max(written);
         }
-        content.keys = keys;
+        content.empty_keys = keys.harmlessly_empty(self.secret, last);
+        content.keys = keys.into_status();
         content.restarts &= self.contract.restart_on_change;
         content.immutable = self.secret.immutable;
         content.revoked_time = revoked.or(content.revoked_time);
@@ -88,16 +92,12 @@ impl Reading<'_> {
     fn code(&self, content: &Content, mac: &impl Mac) -> String {
         let since = content.known_since.as_second().to_be_bytes();
         let mut parts = vec![self.uid.as_bytes(), self.secret.name.as_bytes(), &since];
+        let keys = Keys::recorded(content);
         for (key, value) in &self.secret.data {
-            if covers(&content.keys, std::slice::from_ref(key)) {
+            if keys.contains(key) {
                 parts.extend([key.as_bytes(), value.expose()]);
             }
         }
         mac.of(&parts)
     }
-}
-
-/// Whether the sorted list `keys` includes all of `others`. An empty list means all keys of the Secret.
-fn covers(keys: &[String], others: &[String]) -> bool {
-    keys.is_empty() || (!others.is_empty() && others.iter().all(|key| keys.binary_search(key).is_ok()))
 }

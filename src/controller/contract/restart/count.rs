@@ -86,6 +86,17 @@ pub struct Count {
     pub expires: Option<Timestamp>,
 }
 
+/// The names of the containers that the contract's workload entry (`reference`) selects.
+pub(super) fn containers<'a>(reference: &EffectiveWorkload<'_>, template: &'a PodTemplate) -> Vec<&'a str> {
+    let mut selected = selected_containers(reference, template);
+    if selected.is_empty() {
+        // The contract's workload entry selects no container, perhaps because of a typo. Check all containers instead. With
+        // no container to check, every Pod would be reported as up to date.
+        selected.extend(&template.containers);
+    }
+    selected.into_iter().map(|container| container.name.as_str()).collect()
+}
+
 /// The names of the containers that need a restart to see a changed Secret. Only the containers selected by the contract's
 /// workload entry (`reference`) are considered.
 pub fn holders<'a>(
@@ -93,17 +104,11 @@ pub fn holders<'a>(
     reference: &EffectiveWorkload<'a>,
     template: &'a PodTemplate,
 ) -> Vec<&'a str> {
-    let mut selected = selected_containers(reference, template);
-    if selected.is_empty() {
-        // The contract's workload entry selects no container, perhaps because of a typo. Check all containers instead. With
-        // no container to check, every Pod would be reported as up to date.
-        selected.extend(&template.containers);
-    }
     let holding: HashMap<&str, bool> = template
         .taken()
         .filter_map(|(container, taken)| Some((container.name.as_str(), holds(contract, &taken)?)))
         .collect();
-    let mut names: Vec<&str> = selected.into_iter().map(|container| container.name.as_str()).collect();
+    let mut names = containers(reference, template);
     // Keep only the containers that need a restart. If none of them refers to the Secret, keep them all: they may read it
     // through the Kubernetes API.
     if names.iter().any(|name| holding.contains_key(name)) {

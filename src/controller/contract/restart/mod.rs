@@ -1,13 +1,14 @@
 //! Decides which workloads to restart after a Secret has changed. Except for `execute`, these modules do no I/O and read no
 //! clock.
 //!
-//! [`content`] detects that the Secret changed. [`count`] counts the Pods that started before the change. [`plan`] decides
-//! what to report and which workload to restart. [`progress`] tracks the rollout of a restart.
+//! `keys` decides which keys count, and [`content`] detects that they changed. [`count`] counts the Pods that started before
+//! the change. [`plan`] decides what to report and which workload to restart. [`progress`] tracks the rollout of a restart.
 
 pub mod content;
 pub mod count;
 #[cfg(feature = "controller")]
 pub(crate) mod execute;
+mod keys;
 pub mod plan;
 pub mod progress;
 #[cfg(test)]

@@ -60,6 +60,8 @@ pub struct Workload<'a> {
     pub count: Result<Count, Verdict>,
     /// Whether the Secret satisfies the contract and has every key that the Pods need to start.
     pub is_secret_usable: bool,
+    /// The unlisted keys that the workload takes and that have become empty.
+    pub emptied_keys: Vec<&'a str>,
     /// The workload's last restart, from the contract's status.
     pub restart: Option<Restart>,
     /// Set if the contract has `restartOnChange`, but the controller cannot restart this workload.
@@ -80,6 +82,7 @@ pub struct Plan {
     notes: BTreeMap<usize, (String, RestartsOff)>,
 }
 
+const KEYS_IN_MESSAGE: usize = 5;
 const REPLACING: &str = "its Pods are being replaced";
 const ALLOW_RESTARTS: &str =
     "an administrator allows restarts with manifests/restarts or the Helm value restarts.enabled";
@@ -199,6 +202,9 @@ impl Planner<'_> {
             _ if !workload.is_secret_usable => {
                 (R::RestartBlocked, "new Pods would get a faulty Secret: correct that first")
             }
+            _ if !workload.emptied_keys.is_empty() => {
+                return (R::RestartBlocked, emptied(&workload.emptied_keys));
+            }
             (_, Some(blocker)) => (R::RestartBlocked, advice(blocker)),
             _ if restarts => return self.schedule(workload, rollout, changed),
             _ if rollout.is_running => {
@@ -258,6 +264,13 @@ impl Planner<'_> {
         };
         (PodsReason::RestartPending, message)
     }
+}
+
+fn emptied(keys: &[&str]) -> String {
+    format!(
+        "new Pods would get an empty value for {}: correct the Secret, or allow that with nonEmpty: false in requiredKeys",
+        text::listed(keys.iter().copied(), KEYS_IN_MESSAGE)
+    )
 }
 
 fn stuck(restart: Restart) -> String {

@@ -62,8 +62,14 @@ impl Readings {
             data: data.iter().map(|&(key, value)| (key.into(), SecretBytes::new(value.into()))).collect(),
         };
         let (contract, now) = (&EffectiveContract::of_spec(Some(&spec)), at(self.now));
-        let reading =
-            Reading { contract, uid: "u", secret: &secret, written: Some(at(self.now - self.age)), now };
+        let reading = Reading {
+            contract,
+            uid: "u",
+            secret: &secret,
+            workloads: &[],
+            written: Some(at(self.now - self.age)),
+            now,
+        };
         let content = reading.record(&self.status, &FakeMac(self.key));
         self.status.content = Some(content.clone());
         self.status.last_checked_time = Some(now.to_string());
@@ -222,6 +228,7 @@ fn outdated(rollout: &Rollout, restart: Option<Restart>) -> Workload<'_> {
         rollout: Some(rollout),
         count,
         is_secret_usable: true,
+        emptied_keys: Vec::new(),
         restart,
         restarts_off: None,
     }

@@ -15,7 +15,7 @@ use crate::controller::database::credentials::metadata::Metadata;
 use crate::controller::database::server::Endpoint;
 
 /// The `type` field of every Secret that gives a Tenant its credentials.
-pub(super) const TYPE: &str = "servicebinding.io/postgresql";
+pub(super) const TYPE: &str = names::TENANT_SECRET_TYPE;
 
 /// The inputs for building a Tenant's Secret: the Tenant, the server's endpoint and the credential.
 #[derive(Clone, Debug)]

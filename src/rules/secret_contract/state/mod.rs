@@ -311,6 +311,15 @@ impl Report {
         self.conditions.iter().find(|(known, _)| *known == condition).map(|(_, verdict)| verdict)
     }
 
+    /// Appends a note to the whole message of `condition`, after any remedy.
+    #[cfg(feature = "controller")]
+    pub(crate) fn add_note(&mut self, condition: ContractCondition, note: &str) {
+        if let Some((_, verdict)) = self.conditions.iter_mut().find(|(known, _)| *known == condition) {
+            let summary = format!("{} {}", verdict.text.sentence(), workloads::message::note(note));
+            verdict.text = Message { summary: summary.into(), remedy: "".into() };
+        }
+    }
+
     /// Returns `APIError` or `AccessDenied` if a condition is Unknown because a read failed. The caller should then retry
     /// soon.
     pub fn unreadable(&self) -> Option<ContractReason> {

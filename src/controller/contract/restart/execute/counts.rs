@@ -3,7 +3,6 @@
 
 use jiff::Timestamp;
 use kube::Client;
-use serde_json::Value;
 
 use super::{Observation, kind_and_name};
 use crate::api::conditions::PodsReason;
@@ -73,10 +72,7 @@ impl Counts {
     ) -> Option<Count> {
         let (kind, name) = kind_and_name(reference);
         let stored = observed.stored_workload(kind, name).filter(|stored| stored.outdated_pods.is_some())?;
-        let generation = observed.object.pointer("/metadata/generation").and_then(Value::as_i64);
-        if observed.stored.content.as_ref() != Some(content)
-            || observed.stored.observed_generation != generation
-        {
+        if observed.stored.content.as_ref() != Some(content) || observed.is_edited() {
             return None;
         }
         // If all Pods were current, they still are, because new Pods read the current Secret. With injection, count again: a

@@ -28,6 +28,7 @@ use crate::cluster::workloads::{self, RestartPatch};
 use crate::controller::ObjectName;
 use crate::controller::contract::restart::content::Reading;
 use crate::controller::contract::restart::count::Count;
+use crate::controller::contract::restart::keys::{self, Keys};
 use crate::controller::contract::restart::plan::{self, Plan, RestartsOff, Settings, Verdict, Workload};
 use crate::controller::contract::restart::progress;
 use crate::controller::metrics::Metrics;
@@ -70,6 +71,8 @@ pub(crate) struct Prepared {
     pub(crate) plan: Plan,
     patch: Option<RestartPatch>,
     retry: Option<SignedDuration>,
+    /// Whether some keys count only because Pods of an earlier template may still take them.
+    has_earlier_keys: bool,
 }
 
 impl Pods {
@@ -116,7 +119,7 @@ impl Pods {
                 }
                 (Ok(_), None) => Ok(Count::default()),
             };
-            let mut workload = observed.plan_input(reference, count);
+            let mut workload = observed.plan_input(reference, count, recorded.as_ref().ok());
             workload.restarts_off = self.restarts_off(observed, &workload).await;
             if workload.restarts_off == Some(RestartsOff::NoPermission) {
                 // Check again later, because no watch reports a change of RBAC permissions.
@@ -128,6 +131,12 @@ impl Pods {
         prepared.content = recorded.ok().or_else(|| observed.stored.content.clone());
         prepared.plan =
             plan::plan(workloads, &prepared.content.clone().unwrap_or_default(), self.settings, observed.now);
+        if let (Some(content), Some(secret)) = (&mut prepared.content, observed.secret)
+            && !observed.may_have_outdated_pods(&prepared.plan.workloads)
+        {
+            // The Pods run with these empty values, so they must not block the restart for a later change.
+            content.empty_keys = Keys::recorded(content).harmlessly_empty(secret, None);
+        }
         self.start(observed, &mut prepared, waker).await;
         prepared
     }
@@ -148,10 +157,21 @@ impl Pods {
             contract: observed.contract,
             uid,
             secret,
+            workloads: &facts.workloads,
             written: facts.secret_written,
             now: observed.now,
         };
-        Ok(reading.record(observed.stored, key))
+        let mut content = reading.record(observed.stored, key);
+        prepared.has_earlier_keys =
+            Keys::recorded(&content) != Keys::counted(observed.contract, &facts.workloads, None);
+        let last_change = observed.stored.content.as_ref().and_then(|last| last.changed_time);
+        let is_rolled_out = content.changed_time == last_change
+            && !observed.may_have_outdated_pods(&observed.stored.workloads);
+        if is_rolled_out && observed.is_edited() {
+            // The edit may select more Pods. They are reported, but not restarted for a change that is over.
+            content.restarts = false;
+        }
+        Ok(content)
     }
 
     /// Returns why `restartOnChange` cannot work for this workload, if it cannot. This runs even while the Secret is
@@ -273,11 +293,12 @@ impl Prepared {
     }
 
     /// Whether a status-only update of a workload should enqueue the contract. True while some workload's Pods are not all
-    /// current.
+    /// current, or while the end of a rollout would change which keys count.
     pub(crate) fn follows_status(&self) -> bool {
-        self.plan.workloads.iter().any(|workload| {
-            workload.outdated_pods.is_some() && workload.reason != PodsReason::AllPodsCurrent.as_str()
-        })
+        self.has_earlier_keys
+            || self.plan.workloads.iter().any(|workload| {
+                workload.outdated_pods.is_some() && workload.reason != PodsReason::AllPodsCurrent.as_str()
+            })
     }
 }
 
@@ -302,10 +323,37 @@ impl<'a> Observation<'a> {
         self.stored.workloads.iter().find(|stored| stored.kind == kind && stored.name == name)
     }
 
-    fn plan_input(&self, reference: &EffectiveWorkload<'a>, count: Result<Count, Verdict>) -> Workload<'a> {
+    /// Whether the contract's spec has changed since its status was written.
+    fn is_edited(&self) -> bool {
+        self.stored.observed_generation != self.object.pointer("/metadata/generation").and_then(Value::as_i64)
+    }
+
+    fn is_gone(&self, reference: &EffectiveWorkload<'_>) -> bool {
+        matches!(self.facts.and_then(|facts| facts.workloads.get(reference.index)), Some(Lookup::Absent))
+    }
+
+    /// Whether `statuses` shows outdated or uncounted Pods for an existing workload of the contract.
+    fn may_have_outdated_pods(&self, statuses: &[WorkloadStatus]) -> bool {
+        self.restartable().filter(|reference| !self.is_gone(reference)).any(|reference| {
+            let (kind, name) = kind_and_name(reference);
+            statuses.iter().any(|it| it.kind == kind && it.name == name && it.outdated_pods != Some(0))
+        })
+    }
+
+    fn plan_input(
+        &self,
+        reference: &EffectiveWorkload<'a>,
+        count: Result<Count, Verdict>,
+        content: Option<&Content>,
+    ) -> Workload<'a> {
         let (kind, name) = kind_and_name(reference);
-        let is_gone =
-            matches!(self.facts.and_then(|facts| facts.workloads.get(reference.index)), Some(Lookup::Absent));
+        let is_gone = self.is_gone(reference);
+        let emptied_keys = match (self.workload(reference.index), self.secret, content) {
+            (Some(workload), Some(secret), Some(content)) => {
+                keys::blocking(self.contract, reference, &workload.pod, secret, content)
+            }
+            _ => Vec::new(),
+        };
         let keys = self.report.verdict(ContractCondition::KeysValid).map(|verdict| verdict.status);
         let lacks_key = self.report.workload_findings.iter().any(|finding| {
             finding.reason == WorkloadFindingReason::KeyNotInSecret
@@ -320,6 +368,7 @@ impl<'a> Observation<'a> {
             is_secret_usable: keys == Some(ConditionStatus::True)
                 && !lacks_key
                 && self.secret.is_some_and(|secret| !secret.terminating),
+            emptied_keys,
             restart: self.stored_workload(kind, name).and_then(|stored| stored.restart).filter(|_| !is_gone),
             restarts_off: None,
         }

@@ -1,6 +1,8 @@
 //! Tests the PodsCurrent condition and workload restarts on an API server without nodes. `fake_kubelet` marks Pods as
 //! running. `tests/node/restarts.rs` tests restarts with real Pods.
 
+mod keys;
+
 use std::sync::Arc;
 
 use covenant::api::names::REVOKED_AT_ANNOTATION;
@@ -91,12 +93,18 @@ impl Application {
         self.kubectl(&format!("patch secret web -p {patch} -o jsonpath={{.metadata.resourceVersion}}"))
     }
 
-    /// Changes a Secret key that the contract does not list, and waits until the controller has reconciled that change.
+    /// Changes an annotation of the Secret, and waits until the controller has reconciled that change.
     fn touch(&self, value: &str) {
-        let version = self.set("undeclared", value);
-        self.kubectl(&format!(
-            "wait sctr/web --timeout=2m --for=jsonpath={{.status.observedSecret.resourceVersion}}={version}"
-        ));
+        self.write(&json!({"metadata": {"annotations": {"touched": value}}}));
+    }
+
+    /// Patches the Secret, and returns the contract's status once it describes the result.
+    fn write(&self, patch: &Value) -> Value {
+        let secret = self.cluster.patch("secret", &self.namespace, "web", patch);
+        let is_seen = |contract: &Value| {
+            contract["status"]["observedSecret"]["resourceVersion"] == secret["metadata"]["resourceVersion"]
+        };
+        self.cluster.wait_for("sctr", &self.namespace, "web", is_seen)["status"].take()
     }
 
     #[track_caller]
