@@ -37,11 +37,19 @@ pub(super) fn check(key: &EffectiveKey<'_>, findings: &mut Findings) {
     if let Some(validity) = key.min_validity {
         let (rule, field) = (RuleId::ContractMinValidity, || path(key).child("minValidity"));
         duration::validate(validity, Zero::Allowed, rule, field, findings);
-        if matches!(key.format, Format::Json | Format::Uri) {
+        if !may_hold_certificates(key.format) {
             let detail =
                 Message::new("may be set only for a value in PEM", "remove it, or set format to PEM");
             findings.push(Finding::forbidden(rule, field(), detail));
         }
+    }
+}
+
+/// Names every format, so that a new one does not compile until it is listed here.
+const fn may_hold_certificates(format: Format<'_>) -> bool {
+    match format {
+        Format::None | Format::Pem | Format::Unknown(_) => true,
+        Format::Json | Format::Uri => false,
     }
 }
 
