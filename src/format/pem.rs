@@ -84,6 +84,11 @@ fn is_header(line: &[u8]) -> bool {
         && value.iter().all(|&byte| is_space(byte) || !byte.is_ascii_control())
 }
 
+/// Whether a PEM boundary in `value` is followed by the characters `\n` or `\r\n`, as in a value copied from JSON.
+pub(crate) fn has_escaped_line_breaks(value: &[u8]) -> bool {
+    str::from_utf8(value).is_ok_and(|text| text.contains(r"-----\n") || text.contains(r"-----\r\n"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -61,13 +61,16 @@ pub fn workload(kind: &str, name: &str, pod: Value) -> Value {
     json!({"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, "spec": spec})
 }
 
+fn mail() -> Value {
+    external("shop", "token", json!({"name": "mail"}))
+}
+
 pub fn web(pod: Value) -> Value {
     workload("Deployment", "web", pod)
 }
 
 #[test]
 fn every_kind_of_user_is_checked() {
-    let mail = || external("shop", "token", json!({"name": "mail"}));
     for kind in ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job", "CronJob", "Pod", "Rollout"] {
         assert_eq!(
             found(&[], &[mail(), workload(kind, "a", taking("mail", &["login"]))]),
@@ -266,10 +269,39 @@ fn contracts_follow_the_keys_that_containers_take_and_pass_check() {
     let login = &contracts[1]["spec"];
     assert_eq!(
         login["requiredKeys"],
-        json!([{"name": "next", "required": false}, {"name": "private"}, {"name": "public", "nonEmpty": false}])
+        json!([{"name": "next", "required": false}, {"name": "private", "envName": "private"},
+            {"name": "public", "nonEmpty": false, "envName": "public"}])
     );
     assert_eq!(login["workloadRefs"][0]["kind"], "CronJob");
     assert_eq!(login["policy"], json!({"requireWorkloadReference": true, "requirePlausibleValues": true}));
     let checked = check_input(&["-q", "-"], &(text(&objects) + &written));
     assert!(checked.code == 0 && checked.out.contains("4 Ready"), "{}", checked.out);
+}
+
+#[test]
+fn a_generated_contract_notices_a_renamed_variable() {
+    let reading = |name: &str, variable: &str| {
+        let mut pod = taking("mail", &["token"]);
+        pod["containers"][0]["env"][0]["name"] = json!(variable);
+        workload("Deployment", name, pod)
+    };
+    let written = scan(&["--contracts"], &[mail(), reading("web", "TOKEN")]).out;
+    let checked = check_input(&["-"], &(text(&[mail(), reading("web", "APP_TOKEN")]) + &written));
+    assert!(checked.code == 1 && checked.out.contains("APP_TOKEN"), "{}", checked.out);
+
+    for (first, second) in [("TOKEN", "OTHER"), ("mail.token", "mail.token")] {
+        let written = scan(&["--contracts"], &[mail(), reading("web", first), reading("job", second)]).out;
+        assert!(written.contains("name: job") && !written.contains("envName"), "{written}");
+    }
+}
+
+#[test]
+fn a_generated_contract_requires_its_sync_and_offers_a_validity() {
+    let objects = [external("shop", "tls.crt", json!({})), web(taking("shop", &["tls.crt"]))];
+    let written = scan(&["--contracts"], &objects).out;
+    let spec = |text: &str| yaml::documents(text).next().unwrap().root.ok().unwrap().value["spec"].clone();
+    assert_eq!(spec(&written)["policy"]["requireExternalSecretReady"], true);
+    assert_eq!(spec(&written)["requiredKeys"], json!([{"name": "tls.crt"}]));
+    let uncommented = spec(&written.replace("# minValidity", "minValidity"));
+    assert_eq!(uncommented["requiredKeys"], json!([{"name": "tls.crt", "minValidity": "336h"}]));
 }

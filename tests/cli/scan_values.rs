@@ -179,3 +179,15 @@ fn input_that_states_its_namespace_only_in_part_gets_the_flag_as_advice() {
     }
     assert_eq!(found(&["--complete", "-n", "shop"], &objects), "");
 }
+
+#[test]
+fn pem_with_escaped_line_breaks_is_explained() {
+    let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract", "metadata": {"name": "a"},
+        "spec": {"secretRef": {"name": "a"}, "requiredKeys": [{"name": "key", "format": "PEM"}]}});
+    for (separator, is_escaped) in [(r"\n", true), (r"\r\n", true), (" ", false)] {
+        let value = ["-----BEGIN PRIVATE KEY-----", "CANARY==", "-----END PRIVATE KEY-----"].join(separator);
+        let run = check_input(&["-"], &text(&[secret("a", json!({"key": value})), contract.clone()]));
+        assert!(run.code == 1 && !run.out.contains("CANARY"), "{}", run.out);
+        assert_eq!(run.out.contains(r"line breaks are spelled \n"), is_escaped, "{}", run.out);
+    }
+}

@@ -60,7 +60,7 @@ pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
             ));
         }
         text += "---\n";
-        text += &serde_saphyr::to_string(&manifest).map_err(Failure::internal)?;
+        text += &offer_min_validity(&serde_saphyr::to_string(&manifest).map_err(Failure::internal)?);
     }
     crate::cli::stdout::print(&text)?;
     let report = scan.report(&Config::default(), false);
@@ -90,4 +90,16 @@ pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
         tell("no Secret needs a contract");
     }
     Ok(if report.entries.iter().any(Entry::is_unreadable) { Code::Unusable } else { Code::Good })
+}
+
+/// Adds `minValidity` to the rule of `tls.crt`, as a comment: the right value depends on when the certificate is renewed.
+fn offer_min_validity(yaml: &str) -> String {
+    let mut text = String::new();
+    for line in yaml.lines() {
+        text.extend([line, "\n"]);
+        if let Some(indentation) = line.strip_suffix("- name: tls.crt") {
+            text.extend([indentation, "  # minValidity: 336h  # not Ready from 14 days before it expires\n"]);
+        }
+    }
+    text
 }

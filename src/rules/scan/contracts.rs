@@ -16,8 +16,8 @@ use crate::api::secret_contract::{
     EffectiveContract, ExternalSecretRef, Policy, RequiredKey, SecretContractSpec, SecretRef, WorkloadRef,
     limits,
 };
-use crate::format::secret_key;
-use crate::rules::facts::{ContractFacts, Lookup, WorkloadFacts};
+use crate::format::{env_name, secret_key};
+use crate::rules::facts::{Container, ContractFacts, EnvSource, Lookup, WorkloadFacts};
 use crate::rules::secret_contract::state::{Report, Settings};
 use crate::rules::{self, Installation};
 
@@ -91,11 +91,43 @@ fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
             let mut spec = base.clone();
             spec.workload_refs = part.iter().map(|(_, reference)| reference.clone()).collect();
             spec.policy.get_or_insert_default().require_workload_reference = Some(true);
+            let spec = with_env_names(spec, part);
             specs.extend(part.first().map(|(user, _)| (*user, spec, std::mem::take(&mut omitted))));
         }
         specs.extend(consumers.first().filter(|_| named.is_empty()).map(|(user, _)| (*user, base, omitted)));
     }
     specs
+}
+
+/// Sets `envName` for each required key that all listed containers read into the same variable.
+fn with_env_names(spec: SecretContractSpec, workloads: &[(&User, WorkloadRef)]) -> SecretContractSpec {
+    let mut containers = Vec::new();
+    for (user, reference) in workloads {
+        let Some(WorkloadFacts { pod, .. }) = &user.workload else { continue };
+        let all = pod.init_containers.iter().chain(&pod.containers);
+        containers.extend(all.filter(|container| reference.containers.contains(&container.name)));
+    }
+    let mut named = spec.clone();
+    for key in named.required_keys.iter_mut().filter(|key| key.required != Some(false)) {
+        let mut variables = containers.iter().map(|it| variable_of(it, &spec.secret_ref.name, &key.name));
+        let Some(Some(first)) = variables.next() else { continue };
+        if variables.all(|name| name == Some(first)) && env_name::is_portable(first) {
+            key.env_name = Some(first.to_owned());
+        }
+    }
+    // A variable may have the name of another key, which a contract does not allow.
+    if is_admitted(&SecretName::new("default", "candidate"), &named) { named } else { spec }
+}
+
+/// The variable in `env` that holds `key` of `secret`. `None` unless there is exactly one, which is certain to be set.
+fn variable_of<'a>(container: &'a Container, secret: &str, key: &str) -> Option<&'a str> {
+    // Of several entries with one name, the last wins.
+    let variables: BTreeMap<_, _> = container.env.iter().map(|it| (it.name.as_str(), &it.source)).collect();
+    let mut readers = variables.into_iter().filter(|(_, source)| {
+        matches!(source, EnvSource::SecretKey { name, key: read, optional: false } if name == secret && read == key)
+    });
+    let (variable, _) = readers.next()?;
+    readers.next().is_none().then_some(variable)
 }
 
 /// Groups the objects that use a Secret by the set of keys they use, and by whether they use it as an image pull Secret.
@@ -166,12 +198,16 @@ fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
         _ => None,
     };
     let required_keys: Vec<_> = keys.iter().take(limits::KEYS).map(rule).collect();
-    let is_plausible = implausible_keys(row, &required_keys).is_empty();
+    let policy = Policy {
+        require_external_secret_ready: external.is_some().then_some(true),
+        require_plausible_values: implausible_keys(row, &required_keys).is_empty().then_some(true),
+        ..Policy::default()
+    };
     SecretContractSpec {
         secret_ref: SecretRef { name: row.secret.name.clone(), ..SecretRef::default() },
         required_keys,
         external_secret_ref: external,
-        policy: is_plausible.then(|| Policy { require_plausible_values: Some(true), ..Policy::default() }),
+        policy: (policy != Policy::default()).then_some(policy),
         ..SecretContractSpec::default()
     }
 }

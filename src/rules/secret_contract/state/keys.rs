@@ -259,6 +259,9 @@ impl Keys<'_> {
         } else if decode_base64(value).is_some_and(|decoded| is_valid(&decoded)) {
             let problem = format!("{problem}: it would be valid after decoding base64 once more");
             self.advise(name, ViolationRule::Format, &problem, ENCODE_ONCE);
+        } else if key.format == Format::Pem && format::pem::has_escaped_line_breaks(value) {
+            let problem = format!("{problem}: its line breaks are spelled \\n");
+            self.advise(name, ViolationRule::Format, &problem, "store the value with real line breaks");
         } else {
             self.advise(name, ViolationRule::Format, problem, remedy);
         }
