@@ -115,6 +115,12 @@ impl Server {
         }
     }
 
+    /// Reads one object of any namespaced resource.
+    pub(super) fn read(&self, api_version: &str, plural: &str, namespace: &str, name: &str) -> Lookup<Value> {
+        let Some(path) = collection(api_version, plural, Some(namespace)) else { return Lookup::Absent };
+        self.wait(objects::read(&self.client, &path, name))
+    }
+
     /// The resourceVersion of a Secret.
     pub fn secret_version(&self, namespace: &str, name: &str) -> Lookup<String> {
         self.wait(stored_secret::read(&self.client, namespace, name)).map(|secret| secret.resource_version)

@@ -164,10 +164,16 @@ impl Evaluator {
         let mut facts = given.of_contract(contract, namespace);
         if let Some(server) = &self.server {
             let mut stored = server.facts(namespace, contract, installation);
-            // With `--affected`, ignore the Secret in the cluster if applying the input will remove a required key. The
-            // cluster's Secret may still have that key, which would hide the problem.
-            if self.is_preview && lacks_required_key(contract, &facts) {
+            let source = given.secret_source(contract, namespace).map(|fact| &fact.object);
+            let is_kept = source.and_then(|source| lookup::keeps_secret(server, source, namespace));
+            // The Secret in the cluster says nothing about the one that the input will make.
+            if is_kept == Some(false) || self.is_preview && lacks_required_key(contract, &facts) {
                 stored.secret = Lookup::NotInInput;
+            }
+            // A manifest has no status. That of the cluster holds as long as the spec is the same.
+            let external = contract.external_secret.and_then(|reference| reference.name);
+            if is_kept == Some(true) && source.and_then(Object::name) == external {
+                facts.external_secret = stored.external_secret.take();
             }
             lookup::complete(&mut facts, stored);
         }

@@ -5,7 +5,9 @@ use serde_json::{Value, json};
 
 use super::caller::covenant;
 use super::contracts::{contract, secret};
+use super::external_secrets::definition;
 use super::{apply, cluster, kubectl, namespace};
+use crate::support::eventually;
 use crate::support::program::Run;
 
 fn deployment(key: &str) -> String {
@@ -90,4 +92,39 @@ fn advice_for_a_missing_secret_names_its_producer() {
         "spec": {"dataFrom": [{"extract": {"key": "web"}}]}});
     let run = check(namespace, &["--affected", "-o", "json"], &external.to_string());
     assert!(run.out.contains("is expected to make it") && !run.out.contains("create it"), "{}", run.out);
+}
+
+#[test]
+fn a_changed_external_secret_counts_instead_of_the_stored_secret() {
+    let namespace = &application();
+    cluster().apply(&definition([true, true]));
+    let path = format!("/apis/external-secrets.io/v1/namespaces/{namespace}/externalsecrets");
+    eventually("the kind is served", || (cluster().get_path(&path).code == 200).then_some(()));
+    let external = |keys: &[&str], source: &str| {
+        let data: Vec<_> =
+            keys.iter().map(|key| json!({"secretKey": key, "remoteRef": {"key": source}})).collect();
+        json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret",
+            "metadata": {"name": "web", "namespace": namespace}, "spec": {"refreshInterval": "1h", "data": data}})
+        .to_string()
+    };
+    let unchanged = external(&["password"], "web");
+    let run = check(namespace, &["--affected"], &unchanged);
+    assert!(run.code == 0 && run.out.contains("1 Unknown"), "a new one replaces the values: {}", run.out);
+
+    apply(&unchanged.replace("\"1h\"", "\"1h0m0s\""));
+    let mail = contract(
+        namespace,
+        "web",
+        &json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "mail"}]}),
+    );
+    for (input, code, text) in [
+        (unchanged.clone(), 0, "contracts: 1 Ready"),
+        (external(&["password"], "elsewhere"), 0, "1 Unknown"),
+        (external(&["password", "mail"], "web") + &mail, 0, "1 Unknown"),
+        (external(&["password", "mial"], "web") + &mail, 1, "\"mail\" is missing"),
+        (unchanged + &mail, 1, "\"mail\" is missing"),
+    ] {
+        let run = check(namespace, &["--affected"], &input);
+        assert!(run.code == code && run.out.contains(text), "{input}: {}{}", run.out, run.err);
+    }
 }

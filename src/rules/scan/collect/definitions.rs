@@ -99,6 +99,17 @@ impl Definitions {
     }
 }
 
+/// Whether applying the manifest of a maker changes `stored`, its version in the cluster.
+#[cfg(feature = "cli")]
+pub(crate) fn changes_maker(manifest: &Value, stored: &Value) -> bool {
+    // A removed field looks like a default of the API server, so compare the resulting keys too.
+    let keys = |object: &Value| {
+        let makers = Maker::of_object(object, &ObjectRef::new(object, "", 0));
+        makers.into_iter().map(|maker| (maker.secret, maker.keys)).collect::<Vec<_>>()
+    };
+    !fingerprints(manifest).is_subset(&fingerprints(stored)) || keys(manifest) != keys(stored)
+}
+
 /// The keys of a Secret's manifest that have no value. An encrypted manifest has none: its text is what SOPS wrote, and not
 /// what is applied.
 fn null_keys(object: &Value) -> Vec<String> {
@@ -123,7 +134,9 @@ fn fingerprints(object: &Value) -> HashSet<u64> {
         match value {
             Value::Null => continue,
             Value::Object(fields) => {
-                pending.extend(fields.iter().map(|(name, value)| (below(name), value)));
+                // The interval does not change the Secret, and some operators store `1h` as `1h0m0s`.
+                let fields = fields.iter().filter(|(name, _)| *name != "refreshInterval");
+                pending.extend(fields.map(|(name, value)| (below(name), value)));
                 continue;
             }
             Value::Array(items) => {

@@ -4,7 +4,7 @@
 pub(crate) mod cluster;
 pub(super) mod content;
 pub(super) mod context;
-pub(super) mod definitions;
+pub(crate) mod definitions;
 pub(super) mod environment;
 pub(super) mod injection;
 pub(super) mod invalid;

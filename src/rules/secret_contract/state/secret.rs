@@ -88,7 +88,7 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         if facts.made_by.is_some() && matches!(secret, Lookup::NotInInput) {
             let summary = format!("Secret \"{name}\" is {made}, which does not list its keys");
             return Verdict::unknown(ContractReason::NotInInput, summary)
-                .advising("--server looks it up in your cluster");
+                .advising("once that is applied, --server looks it up in your cluster");
         }
         return Verdict::unread(&format!("Secret \"{name}\""), secret);
     };
