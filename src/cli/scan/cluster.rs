@@ -165,6 +165,7 @@ impl<'a> ClusterReader<'a> {
         let kind = Kind::SecretContract;
         let listed = self.server.for_each(&kind.api_version(), kind.plural(), namespace, |object| {
             let reference = self.indexer.reference(&object);
+            self.indexer.estate.facts.cluster.add_contract(&object, &reference);
             add(&mut self.indexer.estate, &object, &reference);
             self.progress.count(kind.plural());
         });

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::caller::covenant;
+use super::contracts::contract;
 use super::{apply, cluster, get, kubectl, namespace};
 use crate::support::eventually;
 
@@ -80,6 +81,18 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
     assert!(run.out.contains("rollout restart deployment/store"), "{}", run.out);
     start(&written);
     assert!(!scan().out.contains("started before"));
+
+    start(&started);
+    let advises_against = |obstacle: &str| {
+        let text = scan().out;
+        assert!(text.contains(obstacle) && !text.contains("rollout restart"), "{obstacle}: {text}");
+    };
+    apply(&contract(namespace, "login", &json!({"secretRef": {"name": "auth"}})));
+    advises_against("SecretContract \"login\" is not Ready");
+    cluster().patch("secret", namespace, "auth", &json!({"data": {"password": ""}}));
+    advises_against("an empty value for \"password\"");
+    apply(&deployment(namespace, "absent"));
+    advises_against("has the finding KeyNotMade");
 }
 
 #[test]

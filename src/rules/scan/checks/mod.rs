@@ -24,7 +24,7 @@ mod pull_secret;
 mod refused_secret;
 mod sealed_secret;
 mod secret_as_config_map;
-mod stale_pods;
+pub(super) mod stale_pods;
 mod template_field;
 mod username_not_taken;
 mod value_changes;
@@ -68,7 +68,6 @@ const CHECKS: &[Check] = &[
     Check::Root(not_injected::opt_in, &[]),
     Check::Root(implausible_value::check, &[]),
     Check::Root(file_not_mounted::missing_files, &[]),
-    Check::Root(stale_pods::check, &[]),
     Check::Missing(missing::check),
     Check::Root(apply_order::check, &[Premise::RootIsKnown]),
     Check::Root(failing_maker::check, &[]),

@@ -4,14 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use super::Scope;
 use crate::format::shell;
+use crate::rules::finding::Severity;
+use crate::rules::scan::collect::Facts;
 use crate::rules::scan::collect::cluster::CHANGE_PASSWORD_FIRST;
-use crate::rules::scan::{Finding, ObjectRef, ScanReason, SecretName};
-use crate::rules::text::counted;
+use crate::rules::scan::{Finding, ObjectRef, ScanReason, SecretName, redact};
+use crate::rules::text::{counted, listed};
 
 /// Reports the Pods that started before their Secret was last written, as one note per Secret and workload.
-pub(super) fn check(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
+/// `others` are the findings of all other checks.
+pub(in crate::rules::scan) fn check(facts: &Facts, others: &[Finding]) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (secret, readers) in &facts.cluster.running.readers {
         let mut stale: BTreeMap<&ObjectRef, (BTreeSet<usize>, Timestamp)> = BTreeMap::new();
@@ -23,13 +25,62 @@ pub(super) fn check(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
         }
         let has_password = facts.cluster.database_passwords.are_in(secret);
         for (workload, (pods, written)) in stale {
-            let remedy = remedy(workload, has_password);
+            let remedy = match obstacle(facts, others, workload, secret) {
+                Some(obstacle) => format!("do not restart yet: {obstacle}"),
+                None => remedy(workload, has_password),
+            };
             let summary = summary(secret, workload, pods.len(), written);
             let finding = Finding::note(ScanReason::StalePods, workload, summary, &remedy);
             findings.push(finding.about(secret, None));
         }
     }
     findings
+}
+
+/// Why new Pods of `workload` might be worse than the running ones. They read all their Secrets again, not only `changed`.
+fn obstacle(
+    facts: &Facts,
+    findings: &[Finding],
+    workload: &ObjectRef,
+    changed: &SecretName,
+) -> Option<String> {
+    let uses = facts.users.by_identity.get(&workload.identity()).into_iter().flat_map(|user| &user.uses);
+    let secrets: BTreeSet<_> = uses.map(|used| &used.secret).chain([changed]).collect();
+    for finding in findings.iter().filter(|finding| finding.severity != Severity::Note) {
+        let reason = finding.reason.as_str();
+        if let Some(secret) = finding.secret.as_ref().filter(|secret| secrets.contains(secret)) {
+            return Some(format!("{secret} has the finding {reason}"));
+        }
+        if finding.object == *workload {
+            return Some(format!("{workload} has the finding {reason}"));
+        }
+    }
+    secrets.into_iter().find_map(|secret| {
+        empty_variables(facts, workload, secret).or_else(|| {
+            let contract = facts.cluster.unready_contracts.get(secret)?;
+            Some(format!("{contract} is not Ready; covenant status says why"))
+        })
+    })
+}
+
+/// Describes the variables of `workload` that a write to `secret` may have emptied.
+fn empty_variables(facts: &Facts, workload: &ObjectRef, secret: &SecretName) -> Option<String> {
+    let readers = facts.cluster.running.readers.get(secret)?.iter();
+    let mut empty = BTreeSet::new();
+    for reader in readers.filter(|reader| *reader.workload == *workload && reader.outdated_by.is_some()) {
+        let Some(content) = facts.cluster.content(secret) else {
+            return Some(format!("the values of {secret} were not read"));
+        };
+        let is_taken = |key: &&String| reader.key.as_ref().is_none_or(|taken| taken == *key);
+        empty.extend(content.empty.iter().filter(is_taken).map(|key| redact::key(key)));
+    }
+    if empty.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "{secret} has an empty value for {}; check that this is intended",
+        listed(empty.into_iter(), 5)
+    ))
 }
 
 fn summary(secret: &SecretName, workload: &ObjectRef, pods: usize, written: Timestamp) -> String {

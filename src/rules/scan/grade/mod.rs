@@ -8,7 +8,7 @@ mod unknowns;
 use std::collections::BTreeSet;
 
 pub(crate) use self::ignore::Ignore;
-use super::checks::{Draft, Scope};
+use super::checks::{Draft, Scope, stale_pods};
 use super::{Finding, SecretName};
 
 /// The findings of one root.
@@ -49,6 +49,8 @@ pub(super) fn select(scope: &Scope<'_>, drafts: Vec<Draft<'_>>) -> Vec<Finding> 
         Draft::Missing(secret) => explainer.finding(secret),
     };
     let mut findings: Vec<_> = drafts.into_iter().filter_map(to_finding).collect();
+    // Whether a restart is good advice depends on all the other findings.
+    findings.extend(stale_pods::check(scope.facts, &findings));
     findings.sort_by_key(|finding| finding.object.id);
     findings
 }

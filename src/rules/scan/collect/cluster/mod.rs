@@ -21,9 +21,10 @@ use self::running::RunningPods;
 pub(crate) use self::value_changes::{CHECK_FOR_RANDOM_VALUES, ValueChange, changed_keys};
 use super::Facts;
 use super::content::Content;
+use super::user::has_condition;
 use crate::rules::facts::Lookup;
 use crate::rules::scan::makers::Maker;
-use crate::rules::scan::{ObjectRef, SecretName};
+use crate::rules::scan::{ObjectRef, SecretName, word_at};
 
 /// What was read from the cluster. Empty without `--server`.
 #[derive(Debug, Default)]
@@ -38,6 +39,8 @@ pub(crate) struct Cluster {
     pub has_unread_users: bool,
     /// The makers of the input that fail in the cluster with the same spec, by `ObjectRef::id`.
     pub failed_makers: BTreeSet<usize>,
+    /// For each Secret, one of its contracts that is not Ready.
+    pub unready_contracts: BTreeMap<SecretName, ObjectRef>,
     pub failures: Failures,
     pub running: RunningPods,
     pub database_passwords: DatabasePasswords,
@@ -51,6 +54,15 @@ impl Cluster {
         match self.secrets.get(secret)? {
             Lookup::Found(content) => Some(content),
             _ => None,
+        }
+    }
+
+    /// Records the status of a SecretContract.
+    pub fn add_contract(&mut self, object: &Value, reference: &ObjectRef) {
+        if let Some(secret) = word_at(object, "/spec/secretRef/name")
+            && !has_condition(object, &["Ready"], "True")
+        {
+            self.unready_contracts.insert(SecretName::new(&reference.namespace, secret), reference.clone());
         }
     }
 
