@@ -44,11 +44,13 @@ impl Effect {
     ///
     /// Unsupported kustomize features are always just skipped. With `is_strict`, every other problem is `Unreadable`.
     pub fn of(problem: &Problem, root: Option<&Root>, is_strict: bool) -> Self {
-        use ProblemKind::{Chart, ChartInput, Plugin, Remote, Render, Replacements, Syntax};
+        use ProblemKind::{
+            Chart, ChartInput, Plugin, Remote, Render, ReplacedNamespaces, Replacements, Syntax,
+        };
         match (problem.kind, root) {
             (ChartInput | Render, _) if is_strict => Self::Unreadable,
             (kind, _) if kind.is_of_chart() => Self::NotRendered,
-            (Remote | Chart | Plugin | Replacements, _) => Self::NotFollowed,
+            (Remote | Chart | Plugin | Replacements | ReplacedNamespaces, _) => Self::NotFollowed,
             _ if is_strict => Self::Unreadable,
             (_, None) => Self::Skipped,
             (Syntax, _) => Self::Unreadable,

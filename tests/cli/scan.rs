@@ -81,7 +81,7 @@ fn every_kind_of_user_is_checked() {
     assert_eq!(found(&[], &[mail(), web(taking("mail", &["token", "login?"]))]), "");
     let ingress = json!({"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "a"},
         "spec": {"tls": [{"secretName": "mail"}]}});
-    assert_eq!(found(&[], &[mail(), ingress]), "error KeyNotMade, note NoPodTemplate");
+    assert_eq!(found(&[], &[mail(), ingress]), "error KeyNotMade");
     let pulling = web(json!({"containers": [], "imagePullSecrets": [{"name": "mail"}]}));
     assert_eq!(found(&[], &[mail(), pulling]), "error PullSecretIgnored");
 }
@@ -304,4 +304,31 @@ fn a_generated_contract_requires_its_sync_and_offers_a_validity() {
     assert_eq!(spec(&written)["requiredKeys"], json!([{"name": "tls.crt"}]));
     let uncommented = spec(&written.replace("# minValidity", "minValidity"));
     assert_eq!(uncommented["requiredKeys"], json!([{"name": "tls.crt", "minValidity": "336h"}]));
+}
+
+#[test]
+fn a_reference_without_a_name_is_invalid() {
+    for (source, findings) in [
+        (json!({"secretKeyRef": null}), "warning InvalidReference"),
+        (json!({"secretKeyRef": {"key": "token"}}), "warning InvalidReference"),
+        (json!({"secretKeyRef": null, "name": "mail", "key": "token"}), "error InvalidReference"),
+        (json!({"secretKeyRef": null, "fieldRef": {"fieldPath": "metadata.name"}}), ""),
+    ] {
+        let pod = json!({"containers": [{"name": "app", "env": [{"name": "A", "valueFrom": source}]}]});
+        assert_eq!(found(&[], &[mail(), web(pod)]), findings, "{source}");
+    }
+}
+
+#[test]
+fn releases_alone_are_complete_input_and_a_field_needs_its_dot() {
+    let release = json!({"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "metadata": {"name": "web"},
+        "spec": {"values": {"envFrom": [{"secretRef": {"name": "mail"}}]}}});
+    for (template, findings) in [
+        ("{{ .TOKEN }} {{ now }} {{ `{{ LITERAL }}` }}", ""),
+        ("{{ TOKEN }}", "error TemplateFieldMissing"),
+        ("{{- TOKEN | b64enc -}}", "error TemplateFieldMissing"),
+    ] {
+        let maker = external("mail", "TOKEN", json!({"template": {"data": {"token": template}}}));
+        assert_eq!(found(&["--complete"], &[maker, release.clone()]), findings, "{template}");
+    }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::deployment::{Deployment, Origin, Origins, Reader, describe, sibling};
 use super::kustomize::Build;
 use super::loader::Loader;
-use super::problem::{Problem, ProblemKind};
+use super::problem::Problem;
 use super::resource::Resource;
 use super::{argo, flux};
 
@@ -43,7 +43,7 @@ pub fn deployers(
 impl Deployer {
     /// Whether skipped `replacements` in `holder` may change the object, or the ConfigMaps and Secrets with its settings.
     pub fn is_replaceable(&self, holder: &Build) -> bool {
-        if !holder.problems.iter().any(|problem| problem.kind == ProblemKind::Replacements) {
+        if !holder.problems.iter().any(|problem| problem.kind.is_of_replacements()) {
             return false;
         }
         let node = &self.object.node;

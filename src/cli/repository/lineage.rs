@@ -3,17 +3,17 @@
 use std::collections::{BTreeSet, HashMap};
 
 use super::graph::sources_first;
-use super::problem::ProblemKind::{self, Replacements};
+use super::problem::ProblemKind;
 use super::root::{Lineage, Root};
 use crate::rules::scan::unknown::Unknowns;
 
 /// Fills in `unknowns` and `entries` of each root.
 pub fn inherit(roots: &mut [Root]) {
     let mut unknowns: Vec<_> =
-        roots.iter().map(|root| own_unknowns(root, |kind| kind != Replacements)).collect();
+        roots.iter().map(|root| own_unknowns(root, |kind| !kind.is_of_replacements())).collect();
     // `replacements` change only the objects of their own kustomization, so they pass only to what those objects deploy.
     let replacements: Vec<_> =
-        roots.iter().map(|root| own_unknowns(root, |kind| kind == Replacements)).collect();
+        roots.iter().map(|root| own_unknowns(root, ProblemKind::is_of_replacements)).collect();
     for (children, replacements) in children(roots, |lineage| &lineage.replaceable).iter().zip(&replacements)
     {
         for child in children {
@@ -49,7 +49,7 @@ pub fn inherit(roots: &mut [Root]) {
         }
     }
     for (root, (unknowns, entries)) in roots.iter_mut().zip(unknowns.into_iter().zip(entries)) {
-        root.unknowns = own_unknowns(root, |kind| kind == Replacements);
+        root.unknowns = own_unknowns(root, ProblemKind::is_of_replacements);
         root.unknowns.extend(&unknowns);
         root.entries = entries.into_iter().collect();
     }

@@ -20,6 +20,8 @@ pub enum ProblemKind {
     Plugin,
     /// A kustomization's `replacements`, which Covenant does not apply.
     Replacements,
+    /// Like `Replacements`, if they set nothing but namespaces.
+    ReplacedNamespaces,
     /// The content of a file is not available here: git-crypt has encrypted it, or it is not checked out.
     Encrypted,
     /// A patch does not apply. Kustomize would fail, but Covenant skips the patch and continues.
@@ -69,6 +71,7 @@ impl ProblemKind {
             Self::Plugin => &[Unknown::Objects, Unknown::Fields],
             Self::Patch => &[Unknown::Fields],
             Self::Replacements => &[Unknown::Names],
+            Self::ReplacedNamespaces => &[Unknown::Namespaces],
             Self::Encrypted | Self::Template | Self::Syntax if is_broken => &[Unknown::File, Unknown::Names],
             // In a kustomization, the file may be a patch.
             Self::Encrypted if is_kustomized => &[Unknown::File, Unknown::Fields],
@@ -92,8 +95,13 @@ impl ProblemKind {
 
     /// Whether the step is valid, but Covenant cannot run it. The build may then lack objects that the real tools produce.
     pub(super) fn is_unsupported(self) -> bool {
-        matches!(self, Self::Remote | Self::Chart | Self::Plugin | Self::Replacements | Self::Encrypted)
+        matches!(self, Self::Remote | Self::Chart | Self::Plugin | Self::Encrypted)
+            || self.is_of_replacements()
             || self.is_of_chart()
+    }
+
+    pub(super) const fn is_of_replacements(self) -> bool {
+        matches!(self, Self::Replacements | Self::ReplacedNamespaces)
     }
 
     /// Whether a chart of the repository is not fully rendered.

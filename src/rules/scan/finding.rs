@@ -23,7 +23,7 @@ closed_words! {
         /// With --base: the change removes the object that creates a Secret, but the Secret is still used.
         MakerRemoved,
         /// An ExternalSecret's template uses a field that spec.data does not fetch. The template then fails or renders an
-        /// incomplete value. This is also reported for a field with a hyphen, which Go cannot parse.
+        /// incomplete value. This is also reported for a field with a hyphen or without its dot, which Go cannot parse.
         TemplateFieldMissing,
         /// An object that creates a Secret is defined twice with different content. Only one definition reaches the cluster.
         MakerDefinedTwice,
@@ -56,7 +56,7 @@ closed_words! {
         MakerUnknown,
         /// You lack permission to read some objects in the cluster, so they are not checked.
         NotReadable,
-        /// The input has no Pod template, so no workload was checked. With --complete, this is an error.
+        /// The input has neither a Pod template nor a reference to a Secret, so nothing was checked. With --complete, this is an error.
         NoPodTemplate,
         /// A Helm chart in the input is not rendered, or only in part: --helm is not given, the render fails, or it depends on
         /// the cluster or on something that is not in the repository.

@@ -58,6 +58,25 @@ pub(super) fn hyphenated_fields(external_secret: &Value) -> Vec<(&str, &str)> {
     found
 }
 
+/// Finds the fields that lack their dot, as in `{{ TOKEN }}`. Go takes that for a function, and none has a name in capitals.
+/// Returns (template key, field) pairs.
+pub(super) fn undotted_fields(external_secret: &Value) -> BTreeSet<(&str, &str)> {
+    let mut found = BTreeSet::new();
+    for (key, text) in value_at(external_secret, TEMPLATE).and_then(Value::as_object).into_iter().flatten() {
+        let mut rest = text.as_str().unwrap_or_default();
+        while let Some((_, action)) = rest.split_once("{{") {
+            let word = action.split(['}', '|']).next().unwrap_or_default().trim_matches('-').trim();
+            if word.starts_with(|first: char| first.is_ascii_uppercase())
+                && word.chars().all(|letter| matches!(letter, 'A'..='Z' | '0'..='9' | '_'))
+            {
+                found.insert((key.as_str(), word));
+            }
+            rest = read_action(action, &mut BTreeSet::new());
+        }
+    }
+    found
+}
+
 /// Collects the top-level fields that a Go template reads, such as `user` in `{{ .user }}`. Stops at the first action that
 /// rebinds `.`. A field that a condition looks up by name is left out, because the template expects that it may be missing.
 fn fields(template: &str) -> BTreeSet<&str> {

@@ -82,6 +82,8 @@ pub enum Unknown {
     Fields,
     /// The fields of the objects that were read, including their names and namespaces.
     Names,
+    /// The namespaces of the objects that were read.
+    Namespaces,
     /// The makers that a rendered chart may have besides, and the names of its Secrets. Their keys are not affected.
     Secrets,
     /// The objects of a chart's dependency. The Secrets that it probably makes are presumed, so this matters only if one
@@ -93,7 +95,7 @@ impl Unknown {
     /// Whether this also holds for the roots that the root deploys. A step that can change a Flux Kustomization or an Argo
     /// CD Application changes what that object deploys. A step that only adds other objects does not.
     const fn is_inherited(self) -> bool {
-        matches!(self, Self::File | Self::Fields | Self::Names)
+        matches!(self, Self::File | Self::Fields | Self::Names | Self::Namespaces)
     }
 }
 
@@ -141,7 +143,7 @@ impl Unknowns {
 
     /// Whether an object that was read may be applied with other fields.
     pub fn may_change_objects(&self) -> bool {
-        self.has(&[Unknown::Fields, Unknown::Names])
+        self.has(&[Unknown::Fields, Unknown::Names, Unknown::Namespaces])
     }
 
     /// Whether a Secret that the root defines may get other keys or values.
@@ -151,6 +153,11 @@ impl Unknowns {
 
     /// Whether the root may make a Secret although no maker was seen.
     pub(super) fn may_hide_makers(&self) -> bool {
+        self.may_add_makers() || self.has(&[Unknown::Namespaces])
+    }
+
+    /// Whether the root may make a Secret although no maker of that name was seen in any namespace.
+    pub(super) fn may_add_makers(&self) -> bool {
         self.has(&[Unknown::Objects, Unknown::Templates, Unknown::File, Unknown::Names, Unknown::Secrets])
     }
 }

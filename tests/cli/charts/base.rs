@@ -93,3 +93,11 @@ fn a_changed_values_file_that_no_release_has_is_named() {
     repository.deploy("{}").commit().file("web/values-prod.yaml", "auth: {key: bearer}\n");
     assert_eq!(repository.scan(BASE).assert(0, &[]).json["summary"]["changedNotRead"], 1);
 }
+
+#[test]
+fn a_plugin_may_supply_a_value_that_the_chart_newly_requires() {
+    let repository = Repository::with_chart("plugin-values");
+    repository.deploy("null\n    plugin: {name: vault-helm}").commit();
+    repository.file("web/templates/pod.yaml", &super::pod("mail", "{{ required \"set key\" .Values.key }}"));
+    repository.scan(&["--base", "HEAD"]).assert(0, &[]).assert_note("cannot be rendered");
+}

@@ -141,10 +141,7 @@ fn a_helm_release_takes_values_from_a_config_map() {
         &[("release.yaml", &release), ("mail.yaml", &external("mail", "token"))],
     );
     repository.file("web/values.yaml", VALUES);
-    assert_eq!(
-        repository.scan(&[]),
-        expected(0, "warning KeyNotMade web/values.yaml:4 [web]; note NoPodTemplate")
-    );
+    assert_eq!(repository.scan(&[]), expected(0, "warning KeyNotMade web/values.yaml:4 [web]"));
     repository.file("web/release.yaml", &format!("{release}  values: {{env: []}}\n"));
     assert_eq!(repository.scan(&[]), expected(0, "note NoPodTemplate"));
 }
@@ -160,9 +157,9 @@ fn an_application_takes_values_from_files_and_parameters() {
             format!("sources: [{{repoURL: own, path: secrets}}, {{repoURL: own, ref: own}}, {chart}]");
         repository.file("argo/web.yaml", &application("web", &sources)).scan(&[])
     };
-    assert_eq!(scan(""), expected(0, "warning KeyNotMade web/values.yaml:4 [argo]; note NoPodTemplate"));
+    assert_eq!(scan(""), expected(0, "warning KeyNotMade web/values.yaml:4 [argo]"));
     assert_eq!(
         scan("parameters: [{name: 'env[0].valueFrom.secretKeyRef.key', value: token}]"),
-        expected(0, "note NoPodTemplate")
+        expected(0, "")
     );
 }

@@ -106,14 +106,14 @@ fn tls_acme_is_a_boolean() {
 #[test]
 fn a_key_in_helm_values_belongs_to_the_secret_with_the_same_stem() {
     for (field, findings) in
-        [("existingSecretSecretKey", ""), ("existingSecretAdminKey", "warning KeyNotMade; ")]
+        [("existingSecretSecretKey", ""), ("existingSecretAdminKey", "warning KeyNotMade")]
     {
         let release = format!(
             "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {{name: shop}}\n\
              spec: {{values: {{existingSecretAdmin: mail, {field}: cipher}}}}"
         );
         let found = scan("stem", &[&release, &external("mail", "token")], &[]).1;
-        assert_eq!(found, format!("{findings}note NoPodTemplate"));
+        assert_eq!(found, findings);
     }
 }
 

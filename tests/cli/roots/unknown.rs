@@ -151,3 +151,31 @@ fn a_finding_that_a_missing_namespace_hid_at_the_base_is_not_called_new() {
     repository.file("app/web.yaml", &in_namespace("shop", &web));
     assert_eq!(repository.scan(&BASE), expected(0, "note KeyNotMade app/web.yaml:10 [app]"));
 }
+
+#[test]
+fn a_replaced_namespace_brings_no_maker_into_an_environment() {
+    let repository = Repository::new("replaced-left-out");
+    repository.kustomization("web", "", &[("web.yaml", &deployment("web", "mail", "token"))]);
+    repository.kustomization("mail", "", &[("mail.yaml", &external("mail", "token"))]);
+    let web = flux("web", "web", "");
+    let scan = |entry: &str| {
+        let more = format!("replacements: [{entry}]\n");
+        repository.kustomization(
+            "north",
+            &more,
+            &[("web.yaml", &web), ("mail.yaml", &flux("mail", "mail", ""))],
+        );
+        repository.kustomization("south", &more, &[("web.yaml", &web)]).run(&["scan", "."]).out
+    };
+    let setting = |field| {
+        format!("{{source: {{kind: Namespace}}, targets: [{{select: {{}}, fieldPaths: [{field}]}}]}}")
+    };
+    let text = scan(&setting("spec.path"));
+    assert!(!text.contains("MakerLeftOut") && text.contains("in at least one environment"), "{text}");
+    let namespace = setting("spec.targetNamespace");
+    repository.file("one.yaml", &namespace).file("list.yaml", &format!("- {namespace}"));
+    for entry in [namespace.as_str(), "{path: ../one.yaml}", "{path: ../list.yaml}"] {
+        let text = scan(entry);
+        assert!(text.contains("MakerLeftOut"), "{entry}: {text}");
+    }
+}

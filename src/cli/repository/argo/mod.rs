@@ -132,6 +132,7 @@ fn read_source(reader: &mut Reader<'_, '_>, application: &Resource, written: &No
     // An empty `plugin` counts too: it tells Argo CD to find a plugin that fits the folder.
     if let Some(plugin) = source.get("plugin").filter(|plugin| !plugin.is_null()) {
         reader.deployment.skipped.insert(fields::not_followed(plugin, "source.plugin"));
+        reader.deployment.has_plugin = true;
     }
     let method = method(reader, application, &source, &folder);
     let is_chart = matches!(method, Method::Chart(_));

@@ -35,6 +35,9 @@ impl Deployment {
         output.installer = Some(self.installer);
         let build = &mut output.build;
         build.problems.extend(self.skipped.iter().cloned());
+        if self.has_plugin {
+            build.reclassify(ProblemKind::Render, ProblemKind::ChartInput);
+        }
         // Flux and Argo CD have only what is in Git, unless a plugin provides more.
         if !build.problems.iter().any(|problem| problem.kind == ProblemKind::Plugin) {
             build.problems.append(&mut build.kept_out);

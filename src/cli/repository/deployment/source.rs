@@ -22,6 +22,8 @@ pub struct Deployment {
     pub skipped: BTreeSet<Problem>,
     /// The sources that the scan cannot read, such as a path in another repository.
     pub unfollowed: BTreeSet<Problem>,
+    /// Whether an Argo CD plugin builds a source. It may give a chart any values.
+    pub has_plugin: bool,
     /// Whether skipped `replacements` may change the deployer.
     pub is_replaceable: bool,
 }

@@ -17,6 +17,7 @@ mod merge;
 mod names;
 mod patch;
 mod plugins;
+mod replacements;
 mod select;
 mod transform;
 
@@ -60,7 +61,6 @@ const NO_COMPONENT: Message =
 const IS_COMPONENT: Message =
     Message::new("the folder on this line is a Component", "list it under components");
 const NO_OBJECT: Message = Message::new("a resource must have a kind and a metadata.name", "");
-const REPLACEMENTS: Message = Message::new("replacements are not applied", "");
 const OPENAPI: Message = Message::new("a custom OpenAPI schema is not used for patches", "");
 
 pub struct Builder<'a> {
@@ -177,12 +177,7 @@ impl<'a> Builder<'a> {
         self.apply_patches(build, kustomization, "patches")?;
         transform::apply(build, fields)?;
         self.apply_patches(build, kustomization, "patchesJson6902")?;
-        if let Some(first) = kustomization.list("replacements").first() {
-            build.report(ProblemKind::Replacements, first, REPLACEMENTS);
-            for resource in &mut build.resources {
-                resource.is_replaceable = true;
-            }
-        }
+        self.skip_replacements(build, kustomization);
         self.run_transformers(build, kustomization)?;
         build.record_input(fields);
         build.check_weight(fields)

@@ -80,7 +80,7 @@ impl Builder<'_> {
         Ok(is_emulated && generator.get("files").is_some())
     }
 
-    fn parse_if_file(&mut self, folder: &str, entry: &Node) -> Option<Rc<Parsed>> {
+    pub(super) fn parse_if_file(&mut self, folder: &str, entry: &Node) -> Option<Rc<Parsed>> {
         match self.loader.paths.resolve(folder, entry.text()?) {
             Ok((file, FileKind::File)) => Some(self.loader.parse(&file)),
             _ => None,

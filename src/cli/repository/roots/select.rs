@@ -10,7 +10,7 @@ use crate::cli::repository::chart::DEFAULTS;
 use crate::cli::repository::deployment::Output;
 use crate::cli::repository::graph::sources_first;
 use crate::cli::repository::kustomize::Build;
-use crate::cli::repository::problem::{Problem, ProblemKind};
+use crate::cli::repository::problem::ProblemKind;
 use crate::cli::repository::root::{Lineage, Repository, Root};
 use crate::cli::repository::segments::{join, parent};
 use crate::cli::repository::survey::is_in_kustomization;
@@ -96,12 +96,7 @@ impl Finder<'_> {
         let excused: Vec<_> = excused.map(|(index, _)| index).collect();
         for index in excused {
             let Some(unit) = self.units.get_mut(index) else { continue };
-            let as_note = |problem: Problem| match problem.kind {
-                ProblemKind::Render => Problem { kind: ProblemKind::NotRendered, ..problem },
-                _ => problem,
-            };
-            let problems = &mut unit.output.build.problems;
-            *problems = std::mem::take(problems).into_iter().map(as_note).collect();
+            unit.output.build.reclassify(ProblemKind::Render, ProblemKind::NotRendered);
         }
     }
 

@@ -111,6 +111,7 @@ impl Scan {
         // Skip the "no Pod template" finding if some input is unreadable. The Pod templates may be in that input, which
         // already has an error.
         if pod_templates == 0
+            && references == Tally::default()
             && (self.is_complete || self.base.is_none())
             && !entries.iter().any(Entry::is_unreadable)
         {

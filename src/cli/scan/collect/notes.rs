@@ -40,9 +40,12 @@ pub fn unchecked(secrets: &[Secret], has_base: bool) -> Vec<Finding> {
             more => format!("Secret {first} and {more} more"),
         })
     };
-    let no_maker = named(Outcome::NoMaker).filter(|_| !has_base).map(|secrets| {
+    let no_maker = named(Outcome::NoMaker).filter(|_| !has_base).map(|names| {
         let remedy = "--made-elsewhere declares what something else makes; --server looks in your cluster";
-        note(ScanReason::MakerUnknown, &format!("nothing in the input makes {secrets}"), remedy)
+        let is_made_in_part =
+            secrets.iter().any(|it| it.result == Outcome::NoMaker && !it.made_by.is_empty());
+        let scope = if is_made_in_part { ", in at least one environment" } else { "" };
+        note(ScanReason::MakerUnknown, &format!("nothing in the input makes {names}{scope}"), remedy)
     });
     let unread = named(Outcome::NotReadable).map(|secrets| {
         note(

@@ -109,7 +109,8 @@ impl<'a> UnknownsDiff<'a> {
             own.is_some() || rests_on_any_root || others.any(|other| root.borrows_from(other.root));
         // The scan of the base revision missed a root altogether if it could not read the object that deploys it.
         let is_new_root = base.inventory.is_empty();
-        let was_unread = |it: &Resolved<'_>| it.unknowns.has(&[Unknown::File, Unknown::Names]);
+        let was_unread =
+            |it: &Resolved<'_>| it.unknowns.has(&[Unknown::File, Unknown::Names, Unknown::Namespaces]);
         let was_unseen = own
             .is_some_and(|own| own.may_have_hidden(finding.secret.as_ref(), finding.key.as_deref()))
             || is_new_root && self.resolved.values().any(was_unread);

@@ -10,13 +10,12 @@ use crate::format::dns_subdomain;
 use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
 use crate::rules::scan::collect::invalid::InvalidText;
-use crate::rules::scan::collect::syntax::{ENV, Level, PULL_SECRETS, SYNTAXES, Syntax, has_standard_pod};
+use crate::rules::scan::collect::syntax::{
+    ENV, Level, PULL_SECRETS, SYNTAXES, Syntax, has_standard_pod, wrong_field,
+};
 use crate::rules::scan::pointer::{find_in_pod, step};
 use crate::rules::scan::unknown::is_unknown;
 use crate::rules::scan::{Finding, ScanReason, SecretName, word, word_at};
-
-/// The fields with which people refer to a Secret. Each is right in some places only.
-const FIELDS: [&str; 4] = ["secretKeyRef", "secretRef", "secret", "secretName"];
 
 /// Reports the names and keys that no Secret can have, without quoting them.
 pub(super) fn names_and_keys(&Manifest { reference, collected, .. }: &Manifest<'_>) -> Vec<Finding> {
@@ -66,39 +65,6 @@ pub(super) fn fields(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<
         }
     }
     findings
-}
-
-/// Follows `path` in `item`. If it ends early at a field that stands in for the rest, returns that field's path and value.
-fn wrong_field<'a>(
-    item: &'a Value,
-    list: &str,
-    path: &[&'static str],
-) -> Option<(Vec<&'static str>, &'a Value)> {
-    let mut parent = item;
-    for (depth, right) in path.iter().enumerate() {
-        if let Some(child) = raw::field(Some(parent), right) {
-            parent = child;
-            continue;
-        }
-        // Variables and volumes have a name of their own. Elsewhere, a name beside an empty field is indented too little.
-        let has_own_name = depth == 0 && list != "envFrom";
-        let is_name_misplaced = !has_own_name && (depth + 1 == path.len() || parent.get(right).is_some());
-        let mut candidates = FIELDS.into_iter().chain(is_name_misplaced.then_some("name"));
-        let (wrong, value) = candidates
-            .find_map(|field| Some((field, parent.get(field).filter(|it| may_name_secret(it))?)))?;
-        return Some((path.iter().copied().take(depth).chain([wrong]).collect(), value));
-    }
-    None
-}
-
-/// Charts pass on settings of their own, such as `secret: false` or `secretName: ""`, which refer to nothing.
-fn may_name_secret(value: &Value) -> bool {
-    match value {
-        Value::String(text) => !text.is_empty(),
-        Value::Object(fields) => fields.values().any(may_name_secret),
-        Value::Array(items) => items.iter().any(may_name_secret),
-        _ => false,
-    }
 }
 
 /// Reports a name in place of the map that should hold it, as in `secretRef: mail`.
@@ -204,7 +170,7 @@ pub(super) fn empty_names(scope: &Scope<'_>) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (user, pod) in scope.facts.users.with_pod_details() {
         for field in &pod.empty_names {
-            let summary = format!("{} refers to a Secret by an empty name", user.object);
+            let summary = format!("{} refers to a Secret by an empty or missing name", user.object);
             let remedy =
                 "write the name of the Secret; in a Helm template, check the value that should supply it";
             findings.push(

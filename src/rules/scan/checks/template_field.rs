@@ -13,15 +13,19 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
     }
     let Some(secret) = manifest.secret() else { return Vec::new() };
     let error = |key: &str, field: &str, flaw: &str, remedy: &str| {
-        let (quoted, shown) = (quote_bounded(redact::key(key)), quote_bounded(&format!(".{field}")));
+        let quoted = quote_bounded(redact::key(key));
+        let shown = quote_bounded(field);
         let summary = format!("the template of {reference} reads {shown} for the key {quoted}, but {flaw}");
         Finding::error(ScanReason::TemplateFieldMissing, reference, summary, remedy).about(&secret, Some(key))
     };
     let mut findings = Vec::new();
+    for (key, field) in template::undotted_fields(object) {
+        findings.push(error(key, field, "Go takes that for a function", "write a dot before the name"));
+    }
     let hyphenated = template::hyphenated_fields(object);
     for (key, field) in &hyphenated {
         let remedy = format!("write {{{{ index . {} }}}}", quote_bounded(field));
-        findings.push(error(key, field, "a field cannot have a hyphen", &remedy));
+        findings.push(error(key, &format!(".{field}"), "a field cannot have a hyphen", &remedy));
     }
     let fetched = template::fetched(object);
     for (key, field) in template::unknown_fields(object).into_iter().filter(|it| !hyphenated.contains(it)) {
@@ -32,7 +36,7 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
             Some(meant) => format!("is {meant} meant? Write {{{{ index . {meant} }}}}"),
             None => "add it to spec.data, or correct the template".to_owned(),
         };
-        findings.push(error(key, field, "spec.data does not fetch it", &remedy));
+        findings.push(error(key, &format!(".{field}"), "spec.data does not fetch it", &remedy));
     }
     findings
 }

@@ -191,7 +191,8 @@ impl Roots {
     /// Whether the repository may make or use any Secret in the environment of `root` without the scan seeing it. If so, it
     /// cannot be said that a name is wrong.
     pub(super) fn may_hide_names(&self, root: &Root) -> bool {
-        root.unknowns.has(&[Unknown::Templates, Unknown::Secrets]) || self.has_unread_input(root)
+        root.unknowns.has(&[Unknown::Templates, Unknown::Secrets, Unknown::Namespaces])
+            || self.has_unread_input(root)
     }
 
     /// Whether a file or a name in the environment of `root` is unknown.

@@ -122,7 +122,8 @@ impl Root {
         let is_assumed = self.assumes_namespace && !states_namespace;
         // A tool must replace a text such as `NAMESPACE`, because no namespace can have that name.
         let is_replaced = !is_unknown(&secret.namespace) && !dns_label(&secret.namespace).is_empty();
-        let may_be_set = self.unknowns.has(&[Unknown::Names]) || self.may_be_deployed_unseen;
+        let may_be_set =
+            self.unknowns.has(&[Unknown::Names, Unknown::Namespaces]) || self.may_be_deployed_unseen;
         if is_assumed || is_replaced || may_be_set {
             SecretName::new(&placeholder("namespace"), &secret.name)
         } else {
