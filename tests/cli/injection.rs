@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::check::harness::run;
 
-const PAYMENTS: &str = include_str!("../../src/cli/demo/payments.yaml");
+const PAYMENTS: &str = include_str!("payments.yaml");
 
 /// Splits `payments.yaml` into its three documents: the Secret, the SecretContract and the Deployment.
 fn parts() -> [&'static str; 3] {

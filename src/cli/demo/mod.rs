@@ -1,16 +1,14 @@
 //! `covenant demo`: starts a local control plane with Covenant, runs a scripted tour, and keeps running so that the user can
 //! try it.
 //!
-//! `install` applies the manifests. `scenes`, `rotation`, `sharing` and `injection` contain the script of the tour. `scene` defines
-//! one step, and `text` prints it.
+//! `install` applies the manifests. `tour` is the script, `scene` defines one step of it, `scenes` runs the steps, and `text`
+//! prints them.
 
-mod injection;
 mod install;
-mod rotation;
 mod scene;
 mod scenes;
-mod sharing;
 mod text;
+mod tour;
 
 use std::io::{self, Write as _};
 use std::path::Path;

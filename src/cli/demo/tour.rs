@@ -1,0 +1,47 @@
+//! The demo's script: a refusal, a contract, a database, a rotation and a scan. It leaves every object Ready.
+
+use super::scene::{Scene, refuses, shows};
+
+pub(super) const SCENES: &[Scene] = &[
+    refuses(
+        "kubectl apply --dry-run=server -f samples/refused/contract-five-faults.yaml",
+        &[
+            "The SecretContract \"five-faults\" is invalid:",
+            "\n* spec.requiredKeys[0].envName: Invalid value: \"9-USERNAME\": ",
+            "\n* spec.requiredKeys[2].envName: Duplicate value: \"DB_PASSWORD\"",
+            "\n* spec.requiredKeys[3].maxLength: Invalid value: 32: ",
+            "\n* spec.requiredKeys[4].pattern: Invalid value: \"(https\": ",
+            "\n* spec.externalSecretRef: Required value: ",
+        ],
+    )
+    .under(
+        "A contract says what a Secret must contain. The webhook refuses this one, and names all five errors",
+    ),
+    shows("kubectl apply -f samples/accepted/contract.yaml", &["secrets.codepop.tech/web created"])
+        .under("This one is valid, and its Secret has all that it asks for"),
+    shows("kubectl wait --for=condition=Ready secretcontract/web", &["condition met"]),
+    shows("kubectl patch secret web -p '{\"stringData\":{\"password\":\"short\"}}'", &["patched"])
+        .under("A change breaks the Secret. Covenant says what is wrong, and shows no value"),
+    shows("kubectl wait --for=condition=Ready=False secretcontract/web", &["condition met"]),
+    refuses("covenant status secretcontract/web", &["KeysInvalid", "password"]),
+    shows("kubectl apply -f samples/accepted/contract.yaml", &["secret/web configured"])
+        .under("The team restores the Secret"),
+    shows("kubectl apply -f postgresql-server.yaml -f billing.yaml", &["/main created", "/billing created"])
+        .under("An administrator registers a PostgreSQL server, and a team asks for a database"),
+    shows("kubectl wait --for=condition=Ready pgt/billing --timeout=2m", &["condition met"]),
+    shows("kubectl get secret main-billing-postgresql -o jsonpath='{.data.uri}' | base64 -d >first-uri", &[]),
+    shows("psql \"$(cat first-uri)\" -Atc 'SELECT current_database()'", &["billing"]),
+    shows("covenant rotate pgt/billing 2>/dev/null", &["main-billing-postgresql"])
+        .under("The team rotates the password. The old one works while a Pod may need it"),
+    shows("psql \"$(cat first-uri)\" -Atc 'SELECT current_database()'", &["billing"]),
+    shows("kubectl delete pod/billing", &["deleted"])
+        .under("The last such Pod ends, and Covenant closes the old login"),
+    shows("kubectl wait --for=condition=RotationComplete pgt/billing --timeout=2m", &["condition met"]),
+    refuses(
+        "psql \"$(cat first-uri)\" -Atc 'SELECT current_database()'",
+        &["password authentication failed"],
+    ),
+    refuses("covenant scan shop.yaml", &["takes the key \"login\" of Secret \"mail\"", "1 error"])
+        .under("A scan needs no cluster. It finds a key that a Pod needs and nothing makes"),
+    shows("covenant status -A", &["4 Ready"]).under("In the cluster, everything is Ready"),
+];
