@@ -91,7 +91,8 @@ impl ClientCas {
             roots.add(certificate).map_err(|_| Error::malformed(file.display()))?;
         }
         // `build` fails if the file contained no CA certificate.
-        let verifier = WebPkiClientVerifier::builder(Arc::new(roots))
+        let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+        let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider)
             .build()
             .map_err(|_| Error::no_certificate(file.display()))?;
         Ok(Self { pem, verifier })
@@ -101,6 +102,7 @@ impl ClientCas {
 /// Builds the server's TLS configuration, for TLS 1.2 and 1.3. It offers only HTTP/1.1, which all API servers accept. If
 /// `clients` is set, the handshake requires a client certificate that this verifier accepts.
 pub fn tls_config(pair: &ServingPair, clients: Option<Arc<dyn ClientCertVerifier>>) -> ServerConfig {
+    #[expect(deprecated, reason = "its successor returns a Result, and this public function does not")]
     let builder = ServerConfig::builder();
     let builder = match clients {
         Some(verifier) => builder.with_client_cert_verifier(verifier),

@@ -96,7 +96,12 @@ impl Endpoint {
 }
 
 fn tls(rig: &Rig) -> ClientConfig {
-    let mut config = ClientConfig::builder().with_root_certificates(rig.roots()).with_no_client_auth();
+    let mut config =
+        ClientConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into())
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_root_certificates(rig.roots())
+            .with_no_client_auth();
     config.alpn_protocols = vec![b"http/1.1".to_vec()];
     config.resumption = Resumption::disabled();
     config
