@@ -11,6 +11,7 @@ use std::time::Duration;
 use clap::error::ErrorKind;
 
 use super::exit::{StartError, one_line};
+use super::listener;
 use super::telemetry::{LogFormat, LogLevel};
 use crate::api::names;
 use crate::format;
@@ -32,8 +33,9 @@ pub struct SharedFlags {
     #[arg(long, env = "COVENANT_NAMESPACE", value_name = "NAME", default_value = names::NAMESPACE, value_parser = dns_label)]
     pub namespace: String,
 
-    /// Address and port on which /livez, /readyz and /metrics are served, over plain HTTP.
-    #[arg(long, env = "COVENANT_METRICS_LISTEN", value_name = "ADDRESS:PORT", default_value = "0.0.0.0:8080", value_parser = socket_address)]
+    /// Address and port on which /livez, /readyz and /metrics are served, over plain HTTP. Without an address, all IPv4 and
+    /// IPv6 addresses.
+    #[arg(long, env = "COVENANT_METRICS_LISTEN", value_name = "ADDRESS:PORT", default_value = ":8080", value_parser = socket_address)]
     pub metrics_listen: SocketAddr,
 
     /// Log level.
@@ -129,8 +131,11 @@ pub fn dns_label(text: &str) -> Result<String, String> {
     }
 }
 
-/// A clap `value_parser` for an IP address with a port.
+/// A clap `value_parser` for an IP address with a port, or for `:PORT`, which means all addresses of both families.
 pub fn socket_address(text: &str) -> Result<SocketAddr, String> {
+    if let Some(Ok(port)) = text.strip_prefix(':').map(str::parse) {
+        return Ok(listener::both_families(port));
+    }
     text.parse().map_err(|_| "must be an IP address and a port, such as 0.0.0.0:8080 or [::]:8080".to_owned())
 }
 
@@ -169,7 +174,7 @@ mod tests {
     fn defaults_are_those_of_the_documentation() {
         let flags = read(&[]).unwrap();
         assert_eq!(flags.shared.namespace, "covenant-system");
-        assert_eq!(flags.shared.metrics_listen.to_string(), "0.0.0.0:8080");
+        assert_eq!(flags.shared.metrics_listen, listener::both_families(8080));
         assert_eq!(flags.shared.rules.external_secret_api_versions.len(), 2);
         assert_eq!(flags.recheck_interval, Duration::from_mins(5));
     }

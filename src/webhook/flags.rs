@@ -23,8 +23,8 @@ pub struct Arguments {
     #[command(flatten)]
     pub(super) shared: SharedFlags,
 
-    /// Address and port on which to serve admission requests over TLS.
-    #[arg(long, env = "COVENANT_LISTEN", value_name = "ADDRESS:PORT", default_value = "0.0.0.0:8443", value_parser = socket_address)]
+    /// Address and port on which to serve admission requests over TLS. Without an address, all IPv4 and IPv6 addresses.
+    #[arg(long, env = "COVENANT_LISTEN", value_name = "ADDRESS:PORT", default_value = ":8443", value_parser = socket_address)]
     pub(super) listen: SocketAddr,
 
     /// PEM file with the serving certificate and its chain. It is reloaded when it changes.

@@ -61,7 +61,8 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let health = health::router(liveness, readiness, registry);
     tokio::spawn(listener::serve(health_listener, health));
 
-    tracing::info!(listen = %arguments.listen, version = env!("CARGO_PKG_VERSION"), "serving admission reviews");
+    let listen = admission_listener.local_addr().unwrap_or(arguments.listen);
+    tracing::info!(%listen, version = env!("CARGO_PKG_VERSION"), "serving admission reviews");
     serving.pass();
     let stop = signals.stop.clone();
     tokio::spawn(async move {
