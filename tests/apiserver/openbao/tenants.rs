@@ -154,6 +154,8 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
     let allowed = external_secret("own", &json!({"secretStoreRef": theirs, "data": data}));
     eventually("the team may use a store of its own", || create(&allowed).is_success().then_some(()));
     patch(json!({"metadata": {"annotations": {"force-sync": "1"}, "labels": {"team": "shop"}}})).success();
+    // The operator's versions 0.20 to 1.1.0 send the interval back as Go prints it, and do not have the verb either.
+    patch(json!({"spec": {"refreshInterval": "1h0m0s"}})).success();
     let plain = external_secret("own", &json!({"secretStoreRef": ours, "data": data}));
     let by_item = json!({"secretStoreRef": theirs, "data": [{"secretKey": "a", "remoteRef": entry, "sourceRef": source}]});
     for output in [

@@ -184,6 +184,9 @@ impl ExternalSecret<'_> {
             "metadata": {"name": self.name, "labels": delivery.own_labels(), "ownerReferences": [delivery.owner()]},
             "spec": {
                 "secretStoreRef": {"kind": "ClusterSecretStore", "name": STORE},
+                // The default, as Go prints it. The operator's versions 0.20 to 1.1.0 send this spelling back when they add
+                // their finalizer, and the admission policy denies them any change of the spec.
+                "refreshInterval": "1h0m0s",
                 // Pin the KV version. A new password then changes the spec, so the operator syncs at once. Also, an
                 // ExternalSecret that outlives its Tenant never receives the next Tenant's password.
                 "data": [{
