@@ -22,6 +22,10 @@ pub const DELIVERED_NAME: &str = "must have at most 241 characters together with
 /// Reported for an invalid locale name.
 pub const LOCALE_NAME: &str =
     "must be the name of a locale: letters, digits, '_', '.', '@' and '-' (e.g. 'C', 'en_US.UTF-8')";
+/// The message for a write that the API server or the client has given up.
+pub(crate) const WRITE_TIMED_OUT: &str =
+    "the write timed out, probably because an admission webhook is slow or down";
+
 /// Reported when an imported Database sets `locale`, `encoding` or `connectionLimit`.
 pub const IMPORT_FORBIDS_SETTINGS: Message = Message::new(
     "may not be set with source Import, because Covenant does not change an imported database",

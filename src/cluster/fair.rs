@@ -6,6 +6,8 @@ use std::sync::{Arc, Weak};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
+use super::slow::if_slow;
+
 /// A semaphore that keeps a busy namespace from starving the others.
 ///
 /// A task first acquires its namespace's semaphore, then the common one. So at most `permits` tasks per namespace compete
@@ -18,9 +20,21 @@ pub(crate) struct FairSemaphore {
 
 /// A permit of a [`FairSemaphore`]. Dropping it releases it.
 pub(crate) struct Permit<'a> {
-    // Both fields are always `Some`: acquiring fails only on a closed semaphore, and these are never closed.
-    _common: Option<SemaphorePermit<'a>>,
+    // Both fields start as `Some`: acquiring fails only on a closed semaphore, and these are never closed.
+    common: Option<SemaphorePermit<'a>>,
     _namespace: Option<OwnedSemaphorePermit>,
+}
+
+impl Permit<'_> {
+    /// Runs `write`. If it is slow, gives the common permit back, so that only the same namespace waits for it.
+    pub(crate) async fn during_write<F: Future + Unpin>(&mut self, write: F) -> F::Output {
+        if_slow(write, || self.common = None).await
+    }
+
+    /// Whether a slow write has given the common permit back.
+    pub(crate) const fn has_lapsed(&self) -> bool {
+        self.common.is_none()
+    }
 }
 
 impl FairSemaphore {
@@ -30,7 +44,7 @@ impl FairSemaphore {
 
     pub(crate) async fn acquire(&self, namespace: &str) -> Permit<'_> {
         let namespace = self.queue_of(namespace).acquire_owned().await.ok();
-        Permit { _common: self.common.acquire().await.ok(), _namespace: namespace }
+        Permit { common: self.common.acquire().await.ok(), _namespace: namespace }
     }
 
     fn queue_of(&self, namespace: &str) -> Arc<Semaphore> {

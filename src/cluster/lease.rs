@@ -5,6 +5,7 @@
 
 use std::time::{Duration, Instant};
 
+use http::Method;
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::Client;
@@ -13,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::fence::Fence;
 use super::objects;
-use super::request::{FailureClass, RequestError};
+use super::request::{FailureClass, OBJECT, RequestError, request};
 use crate::api::names;
 use crate::process::clock;
 use crate::process::health::Check;
@@ -173,11 +174,13 @@ impl Election {
 
     /// Updates the Lease with the resourceVersion that was last read, or creates the Lease if it did not exist.
     async fn write(&mut self, lease: Lease) -> Result<(), RequestError> {
-        let (client, lease) = (&self.client, json!(lease));
-        let stored = match self.observed {
-            Some(_) => objects::replace(client, &self.path, names::ELECTION_LEASE, None, &lease, false).await,
-            None => objects::create(client, &self.path, &lease, false).await,
+        let (method, path) = match self.observed {
+            Some(_) => (Method::PUT, format!("{}/{}", self.path, names::ELECTION_LEASE)),
+            None => (Method::POST, self.path.clone()),
         };
+        // This keeps the short timeout, so that a renewal that hangs can be repeated before the deadline.
+        let target = objects::with_query(&path, false);
+        let stored = request(&self.client, method, &target, OBJECT, Some(&json!(lease))).await;
         self.observe(stored?)
     }
 
@@ -229,7 +232,7 @@ mod tests {
     use std::convert::Infallible;
     use std::sync::{Arc, Mutex};
 
-    use http::{Method, Response};
+    use http::Response;
     use http_body_util::BodyExt as _;
     use kube::client::Body;
 

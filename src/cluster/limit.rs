@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use super::fair::FairSemaphore;
+use super::slow;
 
 tokio::task_local! {
     /// The limit that applies to the running future, and the namespace that it works for.
@@ -35,4 +36,17 @@ pub(super) async fn when_permitted<F: Future>(request: F) -> F::Output {
         Err(_) => None,
     };
     request.await
+}
+
+/// Like [`when_permitted`], for a write to the URL path `target` that may wait for admission.
+///
+/// Writes queue by the namespace that they go to, apart from the reads. Otherwise a call that holds a PostgreSQL connection
+/// would wait behind the slow deliveries of its namespace, and all other namespaces would wait for that connection.
+pub(super) async fn write_when_permitted<F: Future + Unpin>(target: &str, write: F) -> F::Output {
+    let Ok((permits, namespace)) = SCOPE.try_with(Clone::clone) else {
+        return slow::counted(write).await;
+    };
+    let destination = target.split('/').skip_while(|segment| *segment != "namespaces").nth(1);
+    let queue = format!("{namespace}/{}", destination.unwrap_or_default());
+    permits.acquire(&queue).await.during_write(write).await
 }

@@ -18,11 +18,14 @@ mod kubeconfig;
 pub mod lease;
 #[cfg(feature = "controller")]
 pub(crate) mod limit;
+mod long_write;
 pub mod objects;
 pub mod pages;
 mod proxy;
 pub mod request;
 pub mod retry;
+#[cfg(feature = "controller")]
+pub(crate) mod slow;
 pub mod stored_secret;
 pub mod view;
 pub mod watch;

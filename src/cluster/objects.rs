@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Value, json};
 
+use super::long_write;
 use super::request::{self, MERGE, OBJECT, RequestError, request};
 use crate::api::{Kind, names, raw};
 use crate::format::uri::escape;
@@ -96,14 +97,15 @@ pub(super) async fn page<T: DeserializeOwned>(
     request(client, Method::GET, &target, OBJECT, None).await.map_err(|error| error.failure)
 }
 
-/// Creates `object` in the collection at `path`, and returns the stored object.
+/// Creates `object` in the collection at `path`, and returns the stored object. The object must do no harm if it is
+/// created late, after another replica has become the leader.
 pub async fn create(
     client: &Client,
     path: &str,
     object: &Value,
     dry_run: bool,
 ) -> Result<Value, RequestError> {
-    request(client, Method::POST, &with_query(path, dry_run), OBJECT, Some(object)).await
+    long_write::json(client, Method::POST, &with_query(path, dry_run), OBJECT, object).await
 }
 
 /// Replaces the object `name`, or its `subresource`, and returns the stored object. `object` must carry the
@@ -120,7 +122,7 @@ pub async fn replace(
         Some(subresource) => format!("{}/{subresource}", object_path(path, name)?),
         None => object_path(path, name)?,
     };
-    request(client, Method::PUT, &with_query(&target, dry_run), OBJECT, Some(object)).await
+    long_write::json(client, Method::PUT, &with_query(&target, dry_run), OBJECT, object).await
 }
 
 /// Replaces the status of the object passed as `read`, and returns the stored object. Fails if the object has changed in the
@@ -178,7 +180,7 @@ pub async fn delete(
         "preconditions": {"uid": uid, "resourceVersion": resource_version},
     });
     // The response may be a Secret, so do not deserialize it.
-    request::<IgnoredAny>(client, Method::DELETE, &object_path(path, name)?, OBJECT, Some(&options))
+    long_write::json::<IgnoredAny>(client, Method::DELETE, &object_path(path, name)?, OBJECT, &options)
         .await
         .map(drop)
 }

@@ -1,4 +1,4 @@
-//! Sends all API requests other than watches, with one timeout and one error type.
+//! Sends all API requests other than watches and long writes, with one timeout and one error type.
 
 use std::fmt;
 use std::time::Duration;
@@ -78,6 +78,12 @@ impl RequestError {
             ReadFailure::Status(code) => Some(code),
             _ => None,
         }
+    }
+
+    /// Whether the client or the API server has given up waiting.
+    #[cfg(feature = "controller")]
+    pub(crate) const fn is_timeout(&self) -> bool {
+        matches!(self.failure, ReadFailure::Timeout | ReadFailure::Status(504))
     }
 
     /// Classifies the error, so that the caller can decide how to retry.
@@ -165,10 +171,15 @@ pub(super) async fn request<T: DeserializeOwned>(
 ) -> Result<T, RequestError> {
     let body = body.map(|body| Zeroizing::new(body.to_string().into_bytes()));
     let (code, answer) = send(client, method, target, media_type, body).await?;
+    parse(code, &answer)
+}
+
+/// Parses the body of a successful response, and converts any other response to an error.
+pub(super) fn parse<T: DeserializeOwned>(code: u16, answer: &[u8]) -> Result<T, RequestError> {
     if !(200..300).contains(&code) {
-        return Err(RequestError::of_response(code, &serde_json::from_slice(&answer).unwrap_or_default()));
+        return Err(RequestError::of_response(code, &serde_json::from_slice(answer).unwrap_or_default()));
     }
-    serde_json::from_slice(&answer).map_err(|_| RequestError::malformed())
+    serde_json::from_slice(answer).map_err(|_| RequestError::malformed())
 }
 
 /// Sends a request, and returns the HTTP status and the response body. Either body may hold a Secret, so both
@@ -212,10 +223,10 @@ pub(super) async fn exchange(
 pub(super) struct Reply {
     pub(super) code: u16,
     pub(super) retry_after: Option<Duration>,
-    body: Zeroizing<Vec<u8>>,
+    pub(super) body: Zeroizing<Vec<u8>>,
 }
 
-async fn send_once(
+pub(super) async fn send_once(
     client: &Client,
     method: Method,
     target: &str,

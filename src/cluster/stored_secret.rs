@@ -20,6 +20,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use zeroize::Zeroizing;
 
+use super::long_write;
 use super::objects::{is_segment, with_query};
 use super::request::{MERGE, OBJECT, RequestError, send};
 use crate::rules::facts::{Lookup, OwnerReference, ReadFailure, SecretBytes, SecretFacts};
@@ -278,7 +279,8 @@ async fn write(
     let path = if method == Method::POST { collection(namespace) } else { path(namespace, name) };
     let media_type = if method == Method::PATCH { MERGE } else { OBJECT };
     let body = encode(metadata, type_, data).map_err(|_| RequestError::malformed())?;
-    let (code, answer) = send(client, method, &with_query(&path, dry_run), media_type, Some(body)).await?;
+    let (code, answer) =
+        long_write::send(client, method, &with_query(&path, dry_run), media_type, body).await?;
     if !(200..300).contains(&code) {
         return Err(refused(code, &answer, data, stored));
     }

@@ -9,6 +9,7 @@ use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Value, json};
 
+use super::long_write;
 use super::objects::{self, with_query};
 use super::request::{MERGE, OBJECT, RequestError, request};
 use crate::api::names;
@@ -88,6 +89,6 @@ impl RestartPatch {
     /// Sends the patch.
     pub async fn send(&self, client: &Client, dry_run: bool) -> Result<(), RequestError> {
         let target = with_query(&self.target, dry_run);
-        request::<IgnoredAny>(client, Method::PATCH, &target, MERGE, Some(&self.body)).await.map(drop)
+        long_write::json::<IgnoredAny>(client, Method::PATCH, &target, MERGE, &self.body).await.map(drop)
     }
 }

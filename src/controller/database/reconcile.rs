@@ -200,12 +200,22 @@ impl<'a> Reconcile<'a> {
 
     async fn write(&mut self, write: &Write) {
         self.steps += 1;
-        match self.api.write(write).await {
+        let request = Box::pin(self.api.write(write));
+        let result = match &mut self.permit {
+            Some(permit) => permit.during_write(request).await,
+            None => request.await,
+        };
+        // After a slow write, the earlier reads are too old to base another write on.
+        let was_slow = self.permit.take_if(|permit| permit.has_lapsed()).is_some();
+        match result {
             Ok(()) if write.is_dry_run => {
                 self.context.tried = Some(Tried { step: write.name, outcome: Outcome::Admitted });
             }
             Ok(()) => self.write_succeeded(write),
             Err(error) => self.write_failed(write, error),
+        }
+        if was_slow {
+            self.reads.expire();
         }
     }
 
@@ -227,7 +237,11 @@ impl<'a> Reconcile<'a> {
     fn write_failed(&mut self, write: &Write, error: RequestError) {
         self.reads.invalidate();
         let failures = self.shared.store.lock().failures(&self.key);
-        let outcome = Outcome::of(error.code(), &error.message, &error.causes, failures);
+        let outcome = if error.is_timeout() {
+            Outcome::TimedOut
+        } else {
+            Outcome::of(error.code(), &error.message, &error.causes, failures)
+        };
         self.shared.controller.metrics.step(write.name, outcome.label());
         let ObjectName { namespace, name } = &self.key.1;
         tracing::debug!(kind = self.kind.as_str(), namespace, name, %error, "{} not done", write.name);
@@ -296,7 +310,6 @@ impl<'a> Reconcile<'a> {
                 };
             }
             (Act::Withdraw, Some(Snapshot::Tenant { tenant, .. })) => {
-                self.acquire_permit().await;
                 let withdrawn = backend.withdraw(&tenant.metadata).await;
                 for result in withdrawn.deletions {
                     shared.controller.metrics.step(StepName::RemoveDelivery, result);

@@ -16,6 +16,7 @@ use super::queue::{Dequeued, Priority, Queue};
 use super::retry;
 use crate::api::Kind;
 use crate::cluster::request::{FailureClass, RequestError};
+use crate::cluster::slow::SlowWrites;
 use crate::controller::ObjectName;
 use crate::controller::metrics::Metrics;
 use crate::rules::facts::ReadFailure;
@@ -41,7 +42,7 @@ pub(crate) enum Next {
 
 /// Reconciles the objects of one kind.
 pub(crate) trait Reconciler: Send + Sync {
-    /// How many objects are reconciled concurrently.
+    /// How many objects are reconciled concurrently, not counting those that wait for a slow write.
     const CONCURRENCY: usize;
 
     /// Reconciles the named object, and returns when to requeue it.
@@ -66,10 +67,12 @@ pub(crate) async fn run<R: Reconciler>(
     let mut queue = Queue::default();
     let mut failures = HashMap::new();
     let mut running = FuturesUnordered::new();
+    let slow_writes = SlowWrites::new();
     loop {
+        let working = running.len().saturating_sub(slow_writes.count());
         // Start low-priority reconciles only while fewer than a quarter of the workers are busy. More would load the API
         // server and delay urgent reconciles.
-        let is_busy = running.len() >= R::CONCURRENCY.div_ceil(4);
+        let is_busy = working >= R::CONCURRENCY.div_ceil(4);
         tokio::select! {
             // Drain the triggers before dequeuing, so that several changes of one object cause one reconcile.
             biased;
@@ -93,12 +96,13 @@ pub(crate) async fn run<R: Reconciler>(
                 }
             }
             Some((object, priority)) = due.next() => queue.add(object, Instant::now(), priority),
-            Dequeued { object, waited } = queue.next(is_busy), if running.len() < R::CONCURRENCY => {
+            Dequeued { object, waited } = queue.next(is_busy), if working < R::CONCURRENCY => {
                 if let Some(waited) = waited {
                     metrics.dequeued(kind, waited);
                 }
-                running.push(reconcile(kind, reconciler, object, metrics));
+                running.push(slow_writes.clone().scope(reconcile(kind, reconciler, object, metrics)));
             }
+            () = slow_writes.grown() => {}
         }
     }
     running.for_each(|_| std::future::ready(())).await;

@@ -18,6 +18,7 @@ mod scan;
 mod scan_kinds;
 mod scan_live;
 mod scan_pods;
+mod slow_writes;
 mod stored;
 mod sync_guard;
 mod workloads;

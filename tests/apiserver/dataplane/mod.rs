@@ -14,6 +14,7 @@ pub mod crashes;
 mod drops;
 mod foreign_tables;
 mod grants;
+mod late_writes;
 mod model;
 mod neighbours;
 mod observability;

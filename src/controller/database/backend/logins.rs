@@ -1,5 +1,7 @@
 //! Changes login roles in a transaction that commits only if the facts behind the decision still hold.
 
+use std::time::Duration;
+
 use futures::future::BoxFuture;
 
 use super::job::Worker;
@@ -10,6 +12,10 @@ use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind, Session};
 use crate::controller::database::rotation::Method;
 use crate::format::sql::identifier;
+
+/// How long a transaction waits for the credential store. The server ends a transaction that is idle for 30 s, and the roles
+/// would then stay open.
+const RECORD_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// What must be recorded before roles are closed. Only such a record lets Covenant open the owner again.
 #[derive(Clone, Copy)]
@@ -60,9 +66,15 @@ impl Worker<'_> {
     async fn record_last_login(&self, stored: &Stored) -> Result<(), Stop> {
         let mut credential = stored.credential.clone();
         credential.rotation.has_closed_last_login = true;
-        match self.store(stored, credential).await {
-            Err(Stop::Failed(..)) => Ok(()),
-            written => written.map(drop),
+        self.try_record(stored, credential).await.map(drop)
+    }
+
+    /// Returns false if the store fails or is too slow.
+    async fn try_record(&self, stored: &Stored, credential: Credential) -> Result<bool, Stop> {
+        match tokio::time::timeout(RECORD_TIMEOUT, self.store(stored, credential)).await {
+            Ok(Ok(_)) => Ok(true),
+            Ok(Err(Stop::Failed(..))) | Err(_) => Ok(false),
+            Ok(Err(stop)) => Err(stop),
         }
     }
 
@@ -71,9 +83,8 @@ impl Worker<'_> {
         if let Some(stored) = stored.filter(|stored| is_revoking(&stored.credential)) {
             let mut credential = stored.credential.clone();
             credential.rotation.method = Method::Reset { ends_sessions: true, opens_owner: true };
-            match self.store(stored, credential).await {
-                Err(Stop::Failed(..)) => {}
-                written => return written.map(drop),
+            if self.try_record(stored, credential).await? {
+                return Ok(());
             }
         }
         self.write_status(PostgreSQLDatabaseStatus { login_was_open: true, ..self.database.status.clone() })

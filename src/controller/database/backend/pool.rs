@@ -58,7 +58,7 @@ pub(super) struct Connection<'a> {
     administrator: Option<AdminSession>,
     other: Option<Session>,
     // Keep this field last, so that the permit is released after the sessions are dropped.
-    _permit: Permit<'a>,
+    permit: Option<Permit<'a>>,
 }
 
 impl Default for Pool {
@@ -93,7 +93,7 @@ impl Pool {
 
     fn with_permit<'a>(&'a self, permit: Permit<'a>, access: Arc<Access>) -> Connection<'a> {
         let administrator = self.state.lock().idle.pop();
-        Connection { pool: self, access, administrator, other: None, _permit: permit }
+        Connection { pool: self, access, administrator, other: None, permit: Some(permit) }
     }
 
     /// Records the result of an inspection.
@@ -168,6 +168,16 @@ impl Connection<'_> {
     /// The session that [`Self::log_in`] opened, if it is still open.
     pub(super) const fn login_session(&self) -> Option<&Session> {
         self.other.as_ref()
+    }
+
+    /// Lets others use this connection while `work` runs, and then waits for it again in the queue of `namespace`.
+    pub(super) async fn lend_during<T>(&mut self, namespace: &str, work: impl Future<Output = T>) -> T {
+        self.close().await;
+        self.permit = None;
+        let output = work.await;
+        let pool = self.pool;
+        *self = pool.with_permit(pool.permits.acquire(namespace).await, self.access.clone());
+        output
     }
 
     /// Closes the open session.

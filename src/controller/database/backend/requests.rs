@@ -8,6 +8,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_database::Release;
 use crate::controller::database::credentials::{Credential, StoreKind};
 use crate::controller::database::delivery;
+use crate::controller::database::server::Endpoint;
 use crate::format::rfc3339;
 
 fn tenant_uid(release: &Release) -> Option<&str> {
@@ -34,7 +35,12 @@ impl Worker<'_> {
         connection: &mut Connection<'_>,
         current: Option<&Credential>,
     ) -> Result<(), Stop> {
-        let Err(stop) = self.check_delivery(connection).await else { return Ok(()) };
+        // The dry run may wait for a slow admission webhook in the Tenant's namespace.
+        let access = connection.access.clone();
+        let check = Box::pin(self.check_delivery(&access.endpoint));
+        let Err(stop) = connection.lend_during(self.database.tenant_namespace(), check).await else {
+            return Ok(());
+        };
         match current.filter(|current| current.next.is_some()) {
             Some(current) if self.is_refused(connection, &current.username, &current.password).await => {
                 Ok(())
@@ -43,7 +49,7 @@ impl Worker<'_> {
         }
     }
 
-    async fn check_delivery(&self, connection: &Connection<'_>) -> Result<(), Stop> {
+    async fn check_delivery(&self, endpoint: &Endpoint) -> Result<(), Stop> {
         let (backend, Some(tenant)) = (self.backend, self.tenant) else { return Ok(()) };
         backend.credentials.check_delivery().await?;
         let waits = |cause: String| {
@@ -59,7 +65,7 @@ impl Worker<'_> {
         let mut credential = self.new_credential(None)?;
         credential.rotation.is_reset = true;
         let secret = secret_name(tenant, self.instance);
-        let delivery = delivery_to(tenant, &secret, self.database, &connection.access.endpoint, &credential);
+        let delivery = delivery_to(tenant, &secret, self.database, endpoint, &credential);
         delivery.check().map_err(|error| waits(format!("in the PostgreSQLTenant, {error}")))?;
         if backend.credentials.place() == StoreKind::OpenBao {
             return Ok(());

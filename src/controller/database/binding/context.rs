@@ -3,6 +3,7 @@
 use super::observation::{Crds, Delivery, Observation, SecretName, Withdrawal};
 use super::outcome::{Outcome, Tried};
 use super::step::StepName;
+use crate::api::texts::WRITE_TIMED_OUT;
 use crate::controller::database::grants::GrantReport;
 
 /// The results that one reconcile of a Tenant or Database has gathered so far.
@@ -30,6 +31,14 @@ impl Context {
     /// The outcome of the last failed write or dry run.
     pub(super) fn outcome(&self) -> Option<&Outcome> {
         self.tried.as_ref().map(|tried| &tried.outcome)
+    }
+
+    /// The cause to report if this step was refused or has timed out.
+    pub(super) fn failure(&self, step: StepName) -> Option<&str> {
+        if self.tried == Some(Tried { step, outcome: Outcome::TimedOut }) {
+            return Some(WRITE_TIMED_OUT);
+        }
+        self.refusal(step)
     }
 
     /// The API server's message, if it has refused this step.

@@ -22,6 +22,8 @@ pub enum Outcome {
     },
     /// No response, or a transient error. The write may or may not have been applied.
     Unavailable,
+    /// Like `Unavailable`, after the longest time that a write may take.
+    TimedOut,
 }
 
 /// A write that this reconcile has tried, with its outcome.
@@ -60,7 +62,7 @@ impl Outcome {
             Self::Changed => "overtaken",
             Self::Refused { .. } => "refused",
             Self::NotSeenYet { .. } => "not-seen-yet",
-            Self::Unavailable => "unavailable",
+            Self::Unavailable | Self::TimedOut => "unavailable",
         }
     }
 }

@@ -244,6 +244,9 @@ pub(super) fn refused(what: &str, message: &str) -> String {
     format!("{what} was refused: {}. It is tried again.", foreign(message))
 }
 
+pub(super) const TIMED_OUT: &str = "A write timed out, probably because an admission webhook is slow or down. It is retried \
+    automatically.";
+
 pub(super) const UNAVAILABLE: &str = "Admission is unavailable: could not determine whether the binding is allowed. It is \
     retried automatically.";
 

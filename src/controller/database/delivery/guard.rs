@@ -51,5 +51,6 @@ pub(super) async fn check_policy(
     }
     let text =
         format!("cannot determine whether the admission policy {policy} is in force: {}", refusal.message);
-    Err(if is_transient(&refusal) { DeliveryError::Unavailable(text) } else { DeliveryError::Refused(text) })
+    let is_passing = is_transient(&refusal) && !refusal.is_timeout();
+    Err(if is_passing { DeliveryError::Unavailable(text) } else { DeliveryError::Refused(text) })
 }

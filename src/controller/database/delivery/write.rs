@@ -23,7 +23,7 @@ pub enum DeliveryError {
     /// The Secret has another login, and the stored one must be tested before it replaces that.
     #[error("the stored login is not tested yet")]
     Untested,
-    /// A permanent error that a user must fix.
+    /// An error that lasts until a user fixes it.
     #[error("{0}")]
     Refused(String),
     /// A transient error.
@@ -154,6 +154,10 @@ async fn delete(client: &Client, delivery: &Delivery<'_>, found: &StoredSecret) 
 }
 
 pub(super) fn to_error(place: &str, refusal: &RequestError) -> DeliveryError {
+    // The status does not show transient errors, and a slow or dead webhook can last until somebody repairs it.
+    if refusal.is_timeout() || refusal.message.contains("failed calling webhook") {
+        return DeliveryError::Refused(format!("{place} cannot be written: {}", refusal.message));
+    }
     match refusal.code() {
         Some(404 | 409) => DeliveryError::Unavailable(format!("{place} was changed meanwhile")),
         _ if is_transient(refusal) => {

@@ -3,4 +3,5 @@
 
 mod passwords;
 mod released;
+mod slow_admission;
 mod user;

@@ -157,7 +157,7 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     let deletes = release.policy.as_deref() == Some(ReclaimPolicy::Delete.as_str());
     let policy = if deletes { ReclaimPolicy::Delete } else { ReclaimPolicy::Retain }.as_str();
     if deletes && database.reclaim_policy == ReclaimPolicy::Delete {
-        if let Some(message) = planner.context.refusal(StepName::DeleteDatabase) {
+        if let Some(message) = planner.context.failure(StepName::DeleteDatabase) {
             let ready = Ready::no(DatabaseReason::Releasing, texts::deletion_refused(tenant, message));
             return Break(planner.stay(DatabasePhase::Releasing, ready).or_wait());
         }

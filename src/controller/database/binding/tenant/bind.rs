@@ -86,6 +86,7 @@ fn refusals(planner: &Planner<'_>) -> ControlFlow<Step> {
             let text = texts::refused("A step of the binding", message);
             Break(planner.stay(phase, TenantReason::AdmissionDenied, text).or_wait())
         }
+        Some(Outcome::TimedOut) => Break(planner.timed_out()),
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => Break(Step::Wait),
         Some(Outcome::Admitted | Outcome::Changed) | None => Continue(()),
     }

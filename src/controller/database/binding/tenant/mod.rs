@@ -131,6 +131,12 @@ impl<'a> Planner<'a> {
         self.report(StepName::ReportStatus, phase, self.tenant.status.clone(), ready)
     }
 
+    /// Reports a write that has timed out. The phase stays, because the write may have been applied.
+    fn timed_out(&self) -> Step {
+        let phase = self.tenant.phase().unwrap_or(TenantPhase::Pending);
+        self.stay(phase, TenantReason::AdmissionUnavailable, texts::TIMED_OUT).or_wait()
+    }
+
     /// Sets the phase Pending and reports why the Tenant cannot be bound yet. In Pending, the spec can be edited again, and
     /// the Tenant's Database can be deleted without waiting for the Tenant.
     fn pending(&self, reason: TenantReason, message: impl Into<String>) -> Step {

@@ -32,7 +32,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     if !tenant.metadata.has_finalizer(names::TENANT_FINALIZER) {
         return Step::Idle;
     }
-    if let Some(message) = REQUIRED_STEPS.into_iter().find_map(|step| context.refusal(step)) {
+    if let Some(message) = REQUIRED_STEPS.into_iter().find_map(|step| context.failure(step)) {
         let message = texts::refused("The tenant is being deleted, and a step of that", message);
         return report_releasing(planner, message).or_wait();
     }

@@ -184,6 +184,7 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
             let step = planner.pending(TenantReason::AdmissionDenied, texts::refused("The binding", message));
             return Break(step.or_wait());
         }
+        Some(Outcome::TimedOut) => return Break(planner.timed_out()),
         Some(Outcome::NotSeenYet { times }) if *times < 3 => return Break(Step::Wait),
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) if has_begun => {
             let step =
