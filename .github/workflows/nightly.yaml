@@ -1,4 +1,4 @@
-# Runs the parts of `.ci/run nightly` side by side, every night.
+# Runs the parts of `.ci/run nightly` and `cargo deny` side by side, every night.
 name: nightly
 on:
   schedule:
@@ -25,3 +25,15 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       # Installing packages and the tests on a node need root.
       - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run nightly ${{ matrix.part }}
+
+  # A new advisory can concern a lock file that has not changed.
+  dependencies:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: |
+          tools=$(PATH=$PATH:$CONDA/bin tests/fetch cargo-deny)
+          PATH=$tools:$PATH cargo deny --locked check
