@@ -32,10 +32,8 @@ controller/deployment.yaml: |
         enableServiceLinks: false
         terminationGracePeriodSeconds: 30
         securityContext:
+          # The user is the image's, or the one that the platform assigns. OpenShift refuses a fixed one.
           runAsNonRoot: true
-          runAsUser: 65532
-          runAsGroup: 65532
-          fsGroup: 65532
           seccompProfile:
             type: RuntimeDefault
         containers:
@@ -98,6 +96,7 @@ controller/network-policy.yaml: |
         app.kubernetes.io/name: covenant
         app.kubernetes.io/component: controller
     policyTypes: [Ingress, Egress]
+    # Ports are numbers, because OVN-Kubernetes reads a name as all ports.
     ingress:
       # Health and metrics: the monitoring namespace. The kubelet's probes come from the node itself and need no rule.
       - from:
@@ -105,7 +104,7 @@ controller/network-policy.yaml: |
               matchLabels:
                 kubernetes.io/metadata.name: monitoring
         ports:
-          - port: health
+          - port: 8080
             protocol: TCP
     egress:
       # The API server, on the Service's port or, after translation, on its own.
@@ -129,6 +128,11 @@ controller/network-policy.yaml: |
           - port: 53
             protocol: UDP
           - port: 53
+            protocol: TCP
+          # OpenShift's DNS Pods, after translation.
+          - port: 5353
+            protocol: UDP
+          - port: 5353
             protocol: TCP
 crds/kustomization.yaml: |
   # The files here are printed by `covenant crds`.
@@ -2683,6 +2687,34 @@ crds/secretcontracts.yaml: |
       storage: true
       subresources:
         status: {}
+host-network/deployment.yaml: |
+  apiVersion: apps/v1
+  kind: Deployment
+  metadata:
+    name: covenant-webhook
+    namespace: covenant-system
+  spec:
+    # A new Pod cannot start beside the old one, which has the node's ports. Without a spare node, a surge would wait for ever.
+    strategy:
+      type: RollingUpdate
+      rollingUpdate:
+        maxUnavailable: 1
+        maxSurge: 0
+    template:
+      spec:
+        hostNetwork: true
+        dnsPolicy: ClusterFirstWithHostNet
+host-network/kustomization.yaml: |
+  # Runs the webhook on its node's network, for an API server that cannot reach Pods: docs/install.md.
+  apiVersion: kustomize.config.k8s.io/v1alpha1
+  kind: Component
+  patches:
+    - path: deployment.yaml
+    # The Pod Security levels restricted and baseline both forbid hostNetwork.
+    - target: {kind: Namespace, name: covenant-system}
+      patch: |-
+        - {op: add, path: /metadata/labels/pod-security.kubernetes.io~1enforce, value: privileged}
+        - {op: add, path: /metadata/labels/pod-security.kubernetes.io~1warn, value: privileged}
 injection/kustomization.yaml: |
   # Gives Pods the variables of contracts with injection.mode EnvVars: kubectl apply -k manifests/injection
   # It works with every certificate variant. Read docs/injection.md before you remove it.
@@ -3480,6 +3512,9 @@ policies/contract-author.yaml: |
   # A contract with injection.mode EnvVars decides the variables of Pods, and without it they are refused. So the author of any change
   # of such a contract, also of one that turns it on or off, is asked for `patch` on all workloads, CronJobs and Jobs included.
   #
+  # A contract with the label guard-syncs can hold back a rotation. So adding the label, or changing the spec of a labelled contract,
+  # needs `update` on the Secret. This applies without manifests/sync-guard too, because that may be installed later.
+  #
   # The form follows from measured limits of the API server: an expression may hold one or two calls of the authorizer before
   # its cost limit ends it, so there is one validation, with one call, for each object that a contract can name; a
   # messageExpression cannot use the authorizer, so all share one text, which lists what was asked; and only the first
@@ -3502,8 +3537,11 @@ policies/contract-author.yaml: |
           scope: Namespaced
     # `.?` throughout: an object stored without an optional part, or under an older schema, is never an error.
     matchConditions:
-      - name: spec-changes
-        expression: request.operation != 'UPDATE' || object.?spec != oldObject.?spec
+      - name: spec-changes-or-guard-is-turned-on
+        expression: >-
+          request.operation != 'UPDATE' || object.?spec != oldObject.?spec
+          || object.metadata.?labels[?'secrets.codepop.tech/guard-syncs'].orValue('') == 'true'
+          && oldObject.metadata.?labels[?'secrets.codepop.tech/guard-syncs'].orValue('') != 'true'
     variables:
       # Everything on CREATE, what the edit touches on UPDATE.
       - name: secretsAsked
@@ -3654,6 +3692,14 @@ policies/contract-author.yaml: |
           || authorizer.group(variables.workloadsAsked[15].group).resource(variables.workloadsAsked[15].resource).namespace(request.namespace).name(variables.workloadsAsked[15].name).check(variables.workloadsAsked[15].verb).allowed()
         messageExpression: variables.refusal
         message: the author of a contract must be allowed to get the Secret, the ExternalSecret and each workload that it names
+        reason: Forbidden
+      - expression: >-
+          object.metadata.?labels[?'secrets.codepop.tech/guard-syncs'].orValue('') != 'true'
+          || authorizer.group('').resource('secrets').namespace(request.namespace).name(object.spec.secretRef.name).check('update').allowed()
+        messageExpression: >-
+          'user "' + request.userInfo.username + '" must be allowed to update secrets "' + object.spec.secretRef.name
+          + '", because a contract with the label secrets.codepop.tech/guard-syncs can hold back its syncs'
+        message: the author of a contract with the label secrets.codepop.tech/guard-syncs must be allowed to update the Secret
         reason: Forbidden
 policies/database-bind-binding.yaml: |
   apiVersion: admissionregistration.k8s.io/v1
@@ -4298,6 +4344,11 @@ rbac/controller.yaml: |
       resources: [mutatingwebhookconfigurations]
       resourceNames: [covenant]
       verbs: [get, list, watch]
+    # To tell whether the sync guard is installed.
+    - apiGroups: [admissionregistration.k8s.io]
+      resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
+      resourceNames: [covenant-sync-guard]
+      verbs: [get, list, watch]
   ---
   apiVersion: rbac.authorization.k8s.io/v1
   kind: ClusterRoleBinding
@@ -4662,6 +4713,103 @@ restarts/role.yaml: |
     - apiGroups: [apps]
       resources: [deployments, statefulsets, daemonsets]
       verbs: [patch]
+sync-guard/kustomization.yaml: |
+  # Refuses syncs of the External Secrets Operator that would break a labelled contract: kubectl apply -k manifests/sync-guard
+  apiVersion: kustomize.config.k8s.io/v1beta1
+  kind: Kustomization
+  resources:
+    - policy.yaml
+sync-guard/policy.yaml: |
+  # Refuses a sync of the External Secrets Operator that spoils a good value. The API server evaluates it once for each labelled
+  # contract of the Secret's namespace; no webhook is called, and no value leaves the API server.
+  #
+  # Do not extend it to other writers. After a refusal, `kubectl apply` prints the manifest's values, and Helm can never rename a
+  # key. The operator prints no value and retries. Do not extend it to CREATE either: that would leave no Secret at all.
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicy
+  metadata:
+    name: covenant-sync-guard
+    labels:
+      app.kubernetes.io/name: covenant
+  spec:
+    failurePolicy: Ignore
+    paramKind:
+      apiVersion: secrets.codepop.tech/v1alpha1
+      kind: SecretContract
+    matchConstraints:
+      matchPolicy: Equivalent
+      # Helm writes its large release records several times in each upgrade.
+      objectSelector:
+        matchExpressions:
+          - {key: owner, operator: NotIn, values: [helm]}
+      resourceRules:
+        - apiGroups: [""]
+          apiVersions: [v1]
+          operations: [UPDATE]
+          resources: [secrets]
+          scope: Namespaced
+    matchConditions:
+      # One expression, because the API server evaluates every condition even if an earlier one is false.
+      #
+      # A refusal must end the contract's Ready, so only the contract's own ExternalSecret is guarded. Its name is in the field
+      # manager, where the operator may replace a name of more than 27 characters with a hash.
+      # A Tenant's Secret must always get its new password.
+      - name: the-external-secret-of-the-contract-syncs
+        expression: >-
+          params.spec.secretRef.name == object.metadata.name
+          && params.spec.?policy.?requireExternalSecretReady.orValue(false) && has(params.spec.externalSecretRef)
+          && [request.options.?fieldManager.orValue('')].exists(manager,
+          manager == 'externalsecrets.external-secrets.io/' + params.spec.externalSecretRef.name
+          || size(params.spec.externalSecretRef.name) > 27 && manager.startsWith('externalsecrets.external-secrets.io/sha3/'))
+          && object.type != 'servicebinding.io/postgresql'
+    variables:
+      - name: keys
+        expression: params.spec.?requiredKeys.orValue([])
+      # The controller reports an invalid spec that got past the webhook. Its status need not be for the current generation:
+      # otherwise a refused sync could get through after each edit of the contract.
+      - name: isInvalid
+        expression: >-
+          params.?status.?conditions.orValue([]).exists(it, it.type == 'Ready' && it.reason in ['InvalidSpec', 'NotSupported'])
+          || variables.keys.exists(key, has(key.maxLength)
+          && (key.maxLength < key.?minLength.orValue(0) || key.maxLength == 0 && key.?nonEmpty.orValue(true)))
+      # The keys with a good value, in the old and in the new Secret. Values are base64 here, and an empty one can be null.
+      # The constant is "<no value>", which a Go template prints for a missing field.
+      - name: good
+        expression: >-
+          [oldObject, object].map(secret, variables.keys.filter(key, has(secret.data) && key.name in secret.data
+          && [dyn(secret.data[key.name])].map(value, value == null ? '' : string(value)).all(text, text != 'PG5vIHZhbHVlPg=='
+          && [size(text) / 4 * 3 - (text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0)].all(length,
+          (length > 0 || !key.?nonEmpty.orValue(true))
+          && length >= key.?minLength.orValue(0) && length <= key.?maxLength.orValue(length)))).map(key, key.name))
+      - name: spoiled
+        expression: >-
+          variables.keys.filter(key, key.name in variables.good[0] && !(key.name in variables.good[1])
+          && (key.?required.orValue(true) || has(object.data) && key.name in object.data))
+          .map(key, '"' + key.name + '"').join(', ')
+    validations:
+      - expression: variables.spoiled == '' || variables.isInvalid
+        # `covenant status` finds this message in the ExternalSecret's Events. The API server discards a message above 5 KiB.
+        messageExpression: >-
+          'the sync would break these keys of SecretContract "' + params.metadata.name + '": '
+          + (size(variables.spoiled) > 500 ? variables.spoiled.substring(0, 500) + '...' : variables.spoiled)
+        message: the sync would break keys of a SecretContract
+        # Some tools answer the default reason, Invalid, by deleting the object.
+        reason: Forbidden
+  ---
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicyBinding
+  metadata:
+    name: covenant-sync-guard
+    labels:
+      app.kubernetes.io/name: covenant
+  spec:
+    policyName: covenant-sync-guard
+    paramRef:
+      selector:
+        matchLabels:
+          secrets.codepop.tech/guard-syncs: "true"
+      parameterNotFoundAction: Allow
+    validationActions: [Deny]
 use-policy/kustomization.yaml: |
   # Lets a namespace use only the Instances and Databases that it was granted: kubectl apply -k manifests/use-policy
   apiVersion: kustomize.config.k8s.io/v1beta1
@@ -4831,10 +4979,8 @@ webhook/deployment.yaml: |
         # 15 s of serving on after the signal (--drain-delay), up to 30 s for what is under way (--drain-timeout), and some to end.
         terminationGracePeriodSeconds: 50
         securityContext:
+          # The user is the image's, or the one that the platform assigns. OpenShift refuses a fixed one.
           runAsNonRoot: true
-          runAsUser: 65532
-          runAsGroup: 65532
-          fsGroup: 65532
           seccompProfile:
             type: RuntimeDefault
         containers:
@@ -4892,8 +5038,8 @@ webhook/deployment.yaml: |
           - name: tls
             secret:
               secretName: covenant-webhook-tls
-              # Readable by the group that fsGroup sets, by nobody else. The Pod waits until the Secret exists.
-              defaultMode: 0440
+              # Without fsGroup the files belong to root, so all may read them. The Pod waits until the Secret exists.
+              defaultMode: 0444
               items:
                 - key: tls.crt
                   path: tls.crt
@@ -4923,11 +5069,12 @@ webhook/network-policy.yaml: |
         app.kubernetes.io/name: covenant
         app.kubernetes.io/component: webhook
     policyTypes: [Ingress, Egress]
+    # Ports are numbers, because OVN-Kubernetes reads a name as all ports.
     ingress:
       # The API server has no Pod identity, so the TLS port is open. Narrow it with `from: [{ipBlock: {cidr: …}}]` where
       # your control plane's addresses are known.
       - ports:
-          - port: https
+          - port: 8443
             protocol: TCP
       # Health and metrics: the monitoring namespace. The kubelet's probes come from the node itself and need no rule.
       - from:
@@ -4935,7 +5082,7 @@ webhook/network-policy.yaml: |
               matchLabels:
                 kubernetes.io/metadata.name: monitoring
         ports:
-          - port: health
+          - port: 8080
             protocol: TCP
     egress:
       # The API server alone, on the Service's port or, after translation, on its own. Its address comes in the environment,

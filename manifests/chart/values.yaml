@@ -1,5 +1,5 @@
 image:
-  # The image, without its tag.
+  # The image, without its tag. Set it: no registry has the default.
   repository: covenant
   # Empty for the chart's appVersion.
   tag: ""
@@ -20,6 +20,12 @@ flags: {}
 webhook:
   # The number of Pods.
   replicas: 2
+  # The port at which the API server calls the Pods. Private GKE clusters allow 10250.
+  port: 8443
+  # The port for probes and metrics.
+  metricsPort: 8080
+  # Runs the Pods on their nodes' network. Needs the Pod Security level `privileged`, and a node for each replica.
+  hostNetwork: false
   # Flags for the webhook alone. `covenant-webhook --help` lists them.
   flags: {}
   # CPU and memory of the container.
@@ -28,8 +34,8 @@ webhook:
   podAnnotations: {}
   # More labels for the Pods.
   podLabels: {}
-  # Merged into the default. On OpenShift, which chooses the user itself, set runAsUser, runAsGroup and fsGroup to null.
-  podSecurityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+  # Merged into the default. With null, the image or the platform chooses the user and the groups.
+  podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
   # The Pods' nodeSelector.
   nodeSelector: {}
   # The Pods' tolerations.
@@ -53,7 +59,7 @@ controller:
   # More labels for the Pods.
   podLabels: {}
   # As for the webhook.
-  podSecurityContext: {runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+  podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
   # The Pods' nodeSelector.
   nodeSelector: {}
   # The Pods' tolerations.

@@ -12,6 +12,7 @@ spec:
       app.kubernetes.io/name: covenant
       app.kubernetes.io/component: controller
   policyTypes: [Ingress, Egress]
+  # Ports are numbers, because OVN-Kubernetes reads a name as all ports.
   ingress:
     # Health and metrics: the monitoring namespace. The kubelet's probes come from the node itself and need no rule.
     - from:
@@ -19,7 +20,7 @@ spec:
             matchLabels:
               kubernetes.io/metadata.name: monitoring
       ports:
-        - port: health
+        - port: 8080
           protocol: TCP
   egress:
     # The API server, on the Service's port or, after translation, on its own.
@@ -43,4 +44,9 @@ spec:
         - port: 53
           protocol: UDP
         - port: 53
+          protocol: TCP
+        # OpenShift's DNS Pods, after translation.
+        - port: 5353
+          protocol: UDP
+        - port: 5353
           protocol: TCP

@@ -49,10 +49,8 @@ spec:
       # 15 s of serving on after the signal (--drain-delay), up to 30 s for what is under way (--drain-timeout), and some to end.
       terminationGracePeriodSeconds: 50
       securityContext:
+        # The user is the image's, or the one that the platform assigns. OpenShift refuses a fixed one.
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
       containers:
@@ -110,8 +108,8 @@ spec:
         - name: tls
           secret:
             secretName: covenant-webhook-tls
-            # Readable by the group that fsGroup sets, by nobody else. The Pod waits until the Secret exists.
-            defaultMode: 0440
+            # Without fsGroup the files belong to root, so all may read them. The Pod waits until the Secret exists.
+            defaultMode: 0444
             items:
               - key: tls.crt
                 path: tls.crt

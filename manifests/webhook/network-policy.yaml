@@ -12,11 +12,12 @@ spec:
       app.kubernetes.io/name: covenant
       app.kubernetes.io/component: webhook
   policyTypes: [Ingress, Egress]
+  # Ports are numbers, because OVN-Kubernetes reads a name as all ports.
   ingress:
     # The API server has no Pod identity, so the TLS port is open. Narrow it with `from: [{ipBlock: {cidr: …}}]` where
     # your control plane's addresses are known.
     - ports:
-        - port: https
+        - port: 8443
           protocol: TCP
     # Health and metrics: the monitoring namespace. The kubelet's probes come from the node itself and need no rule.
     - from:
@@ -24,7 +25,7 @@ spec:
             matchLabels:
               kubernetes.io/metadata.name: monitoring
       ports:
-        - port: health
+        - port: 8080
           protocol: TCP
   egress:
     # The API server alone, on the Service's port or, after translation, on its own. Its address comes in the environment,

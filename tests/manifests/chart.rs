@@ -15,9 +15,10 @@ use crate::support::{list, repository, strings, text};
 type Objects = BTreeMap<String, Value>;
 
 /// The folders of `manifests/` that are copied into `chart/base.generated.yaml` for the chart's templates to read.
-const BUNDLED: [&str; 14] = [
+const BUNDLED: &[&str] = &[
     "controller",
     "crds",
+    "host-network",
     "injection",
     "monitoring",
     "openbao",
@@ -78,7 +79,7 @@ fn render(chart: &str, namespace: &str, values: &Value) -> Result<Objects, Strin
     helm(&arguments, &values.to_string()).map(|yaml| objects(&yaml))
 }
 
-fn chart(values: Value) -> Result<Objects, String> {
+pub(crate) fn chart(values: Value) -> Result<Objects, String> {
     render("manifests/chart", "covenant-system", &values)
 }
 
@@ -157,7 +158,7 @@ fn each_certificate_variant_matches_its_overlay() {
 
 #[test]
 fn each_optional_feature_matches_its_kustomization() {
-    let expected = kustomize(&[
+    let mut expected = kustomize(&[
         "overlays/openbao",
         "injection",
         "restarts",
@@ -166,7 +167,8 @@ fn each_optional_feature_matches_its_kustomization() {
         "warnings",
         "monitoring",
     ]);
-    let server = &expected["ConfigMap/covenant-openbao"]["data"];
+    let server = &mut expected.get_mut("ConfigMap/covenant-openbao").unwrap()["data"];
+    server["ca.crt"] = json!("-----BEGIN CERTIFICATE-----");
     let values = json!({
         "openbao": {"enabled": true, "address": server["address"], "ca": server["ca.crt"]},
         "injection": {"enabled": true},
@@ -179,6 +181,40 @@ fn each_optional_feature_matches_its_kustomization() {
     let elsewhere = render("manifests/chart", "platform", &values).unwrap();
     assert!(!json!(elsewhere).to_string().contains("covenant-system"));
     assert_same(expected, values);
+}
+
+#[test]
+fn other_ports_and_the_host_network_match_their_components() {
+    let work = Processes::new().unwrap();
+    let copy = work.folder().join("manifests");
+    run("cp", &["-R", "manifests", copy.to_str().unwrap()], "").unwrap();
+    let overlay = copy.join("overlays/self-managed");
+    let file = overlay.join("kustomization.yaml");
+    let components = "components: [../../webhook-ports, ../../host-network]\n";
+    std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + components).unwrap();
+    let built =
+        run(binaries::kubectl().unwrap().to_str().unwrap(), &["kustomize", overlay.to_str().unwrap()], "");
+    let expected = objects(&built.unwrap());
+    assert_eq!(
+        expected["Namespace/covenant-system"]["metadata"]["labels"]["pod-security.kubernetes.io/enforce"],
+        "privileged"
+    );
+    assert_same(expected, json!({"webhook": {"port": 9443, "metricsPort": 9080, "hostNetwork": true}}));
+}
+
+#[test]
+fn the_ports_follow_the_flags() {
+    let values =
+        json!({"flags": {"metrics-listen": "[::]:9080"}, "webhook": {"flags": {"listen": "0.0.0.0:10250"}}});
+    let found = chart(values).unwrap();
+    for (program, index, port) in [("webhook", 0, 10250), ("webhook", 1, 9080), ("controller", 0, 9080)] {
+        let spec = |kind: &str| &found[&format!("{kind}/covenant-{program}")]["spec"];
+        assert_eq!(
+            spec("Deployment")["template"]["spec"]["containers"][0]["ports"][index]["containerPort"],
+            port
+        );
+        assert_eq!(spec("NetworkPolicy")["ingress"][index]["ports"][0]["port"], port);
+    }
 }
 
 #[test]

@@ -6,8 +6,9 @@ use std::path::Path;
 use crate::support::{files_below, installed, kustomization, manifests, strings};
 
 /// Folders that are applied separately, so the top-level kustomization does not list them.
-const APPLIED_SEPARATELY: [&str; 14] = [
+const APPLIED_SEPARATELY: &[&str] = &[
     "gitops",
+    "host-network",
     "injection",
     "monitoring",
     "openbao",
@@ -21,6 +22,7 @@ const APPLIED_SEPARATELY: [&str; 14] = [
     "sync-guard",
     "use-policy",
     "warnings",
+    "webhook-ports",
 ];
 
 /// The overlays, one for each way to provide the webhook's certificate.

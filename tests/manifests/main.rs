@@ -9,6 +9,7 @@
 mod certificates;
 #[cfg(feature = "demo")]
 mod chart;
+mod chart_flags;
 mod flux;
 mod image;
 mod kustomize;

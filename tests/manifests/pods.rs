@@ -15,13 +15,16 @@ fn errors(template: &Value) -> Vec<String> {
     }
     for (pointer, expected) in [
         ("/securityContext/runAsNonRoot", json!(true)),
-        ("/securityContext/runAsUser", json!(65532)),
-        ("/securityContext/runAsGroup", json!(65532)),
         ("/securityContext/seccompProfile/type", json!("RuntimeDefault")),
         ("/enableServiceLinks", json!(false)),
     ] {
         if spec.pointer(pointer) != Some(&expected) {
             errors.push(format!("{pointer} is not {expected}"));
+        }
+    }
+    for field in ["runAsUser", "runAsGroup", "fsGroup"] {
+        if spec["securityContext"].get(field).is_some() {
+            errors.push(format!("{field} is set, which OpenShift refuses"));
         }
     }
     for volume in list(spec, "/volumes") {
@@ -194,8 +197,8 @@ fn a_network_policy_isolates_each_process() {
             "{name}"
         );
         for rule in list(policy, "/spec/ingress") {
-            let ports: Vec<&str> = list(rule, "/ports").iter().map(|port| text(port, "/port")).collect();
-            let expected = if rule.get("from").is_some() { ["health"] } else { ["https"] };
+            let ports: Vec<Value> = list(rule, "/ports").iter().map(|port| port["port"].clone()).collect();
+            let expected = if rule.get("from").is_some() { [8080] } else { [8443] };
             assert_eq!(ports, expected, "{name}: only TLS is open to everybody");
         }
     }

@@ -43,8 +43,9 @@ Helm reads nothing outside the chart, so these files are bundled in base.generat
 {{- range $field := list "nodeSelector" "tolerations" "affinity" "priorityClassName" -}}
   {{- with get $values $field }}{{ $_ = set $pod.spec $field . }}{{ end -}}
 {{- end -}}
-{{- $security := omit $pod.spec.securityContext "runAsUser" "runAsGroup" "fsGroup" -}}
-{{- $_ = set $pod.spec "securityContext" (mergeOverwrite $security ($values.podSecurityContext | default dict)) -}}
+{{- range $field, $value := $values.podSecurityContext -}}
+  {{- if not (kindIs "invalid" $value) }}{{ $_ = mergeOverwrite $pod.spec.securityContext (dict $field $value) }}{{ end -}}
+{{- end -}}
 
 {{- $container := first $pod.spec.containers -}}
 {{- $image := $root.Values.image -}}
@@ -59,5 +60,6 @@ Helm reads nothing outside the chart, so these files are bundled in base.generat
     {{- $_ = set $container "args" (append ($container.args | default list) $argument) -}}
   {{- end -}}
 {{- end -}}
+{{- include "covenant.movePorts" (list (last .) $values $container) -}}
 {{- toYaml $deployment -}}
 {{- end -}}

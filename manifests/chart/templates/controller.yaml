@@ -4,6 +4,7 @@
 {{- if eq .Values.certificates.variant "self-managed" -}}
   {{- $_ := set $container "args" (prepend ($container.args | default list) "--certificates=self-managed") -}}
 {{- end -}}
+{{- $flags := .Values.controller.flags | default dict -}}
 {{- if .Values.openbao.enabled -}}
   {{- $patch := (include "covenant.read" (list $ "openbao/controller.yaml") | fromYaml).spec.template.spec -}}
   {{- $added := first $patch.containers -}}
@@ -13,5 +14,8 @@
   {{- $_ := set $container "env" (concat $added.env $container.env) -}}
   {{- $_ = set $container "volumeMounts" $added.volumeMounts -}}
   {{- $_ = set $pod "volumes" $patch.volumes -}}
+{{- else if and (has (get $flags "credential-store") (list "openbao" "vault")) (not (get $flags "openbao-address")) -}}
+  {{- fail "the flag credential-store needs a server: set openbao.enabled, openbao.address and openbao.ca" -}}
 {{- end -}}
+{{- include "covenant.checkFlags" (list $ "controller" $container.args) -}}
 {{- include "covenant.write" (list $ $deployment) -}}

@@ -1,8 +1,8 @@
 {{- $deployment := include "covenant.deployment" (list $ "webhook") | fromYaml -}}
+{{- $pod := $deployment.spec.template.spec -}}
+{{- $container := first $pod.containers -}}
 {{- if eq .Values.certificates.variant "self-managed" -}}
   {{- /* The certificate comes through the API instead of a volume. */ -}}
-  {{- $pod := $deployment.spec.template.spec -}}
-  {{- $container := first $pod.containers -}}
   {{- $args := list (printf "--tls-secret=%s/covenant-webhook-tls" .Release.Namespace) -}}
   {{- range $container.args -}}
     {{- if not (regexMatch "^--tls-(cert|key)-file=" .) }}{{ $args = append $args . }}{{ end -}}
@@ -10,6 +10,14 @@
   {{- $_ := set $container "args" $args -}}
   {{- $_ = set $container "volumeMounts" list -}}
   {{- $_ = set $pod "volumes" list -}}
+{{- else if get (.Values.webhook.flags | default dict) "tls-secret" -}}
+  {{- fail "remove the flag tls-secret: this certificates.variant mounts the certificate as files" -}}
+{{- end -}}
+{{- include "covenant.checkFlags" (list $ "webhook" $container.args) -}}
+{{- if .Values.webhook.hostNetwork -}}
+  {{- $patch := (include "covenant.read" (list $ "host-network/deployment.yaml") | fromYaml).spec -}}
+  {{- $_ := set $deployment.spec "strategy" $patch.strategy -}}
+  {{- $_ = merge $pod $patch.template.spec -}}
 {{- end -}}
 {{- include "covenant.write" (list $ $deployment) -}}
 
