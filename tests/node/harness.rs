@@ -9,7 +9,9 @@ use std::{env, panic, thread};
 use covenant::controlplane::postgresql::{self, Options, PostgreSql};
 
 /// The IP address at which Pods reach servers that the test process starts.
-pub const ADDRESS: &str = "10.88.78.1";
+pub fn address() -> String {
+    env::var("COVENANT_NODE_ADDRESS").unwrap()
+}
 
 /// The timeout for commands and polling. It only guards against hangs.
 const TIMEOUT: Duration = Duration::from_mins(4);
@@ -21,6 +23,11 @@ const TIMEOUT: Duration = Duration::from_mins(4);
 ///
 /// To reuse a cluster, run the tests from the shell that `tests/node/cluster bash` opens.
 pub fn on_node(test: fn()) {
+    on_node_with(&[], test);
+}
+
+/// Like [`on_node`], with variables that configure `tests/node/cluster`.
+pub fn on_node_with(variables: &[(&str, &str)], test: fn()) {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _guard = ONE_AT_A_TIME.lock();
     if env::var_os("COVENANT_NODE").is_some() {
@@ -34,6 +41,7 @@ pub fn on_node(test: fn()) {
     postgresql::obtain(postgresql::newest()).unwrap();
     let status = Command::new("tests/node/cluster")
         .env("COVENANT_TEST_BINARIES", binaries())
+        .envs(variables.iter().copied())
         .arg(env::current_exe().unwrap())
         .args(["--exact", thread::current().name().unwrap(), "--include-ignored", "--nocapture", "--quiet"])
         .status();
@@ -136,6 +144,7 @@ pub fn start_postgresql() -> PostgreSql {
 /// controller's.
 pub fn register(server: &PostgreSql, namespace: &str) {
     let PostgreSql { port, authority, administrator, administrator_password, .. } = server;
+    let address = address();
     apply(&format!(
         "
 apiVersion: v1
@@ -147,7 +156,7 @@ apiVersion: database.ayatori.ddupan.top/v1alpha1
 kind: PostgreSQLInstance
 metadata: {{name: main}}
 spec:
-  endpoint: {{host: localhost, hostaddr: {ADDRESS}, port: {port}, sslMode: verify-ca}}
+  endpoint: {{host: localhost, hostaddr: {address:?}, port: {port}, sslMode: verify-ca}}
   adminCredentialRef: {{name: main-admin}}"
     ));
 }

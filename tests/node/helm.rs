@@ -91,6 +91,7 @@ fn a_release_with_your_own_certificate_takes_over_what_an_earlier_one_left() {
             COVENANT_NAMESPACE=platform webhook-certs/make-certificate.sh $TMPDIR/own
             kubectl -n platform create secret tls covenant-webhook-tls --cert $TMPDIR/own/tls.crt --key $TMPDIR/own/tls.key");
         install("--set certificates.variant=files --set-file certificates.ca=$TMPDIR/own/ca.crt");
+        assert_eq!(sh("kubectl -n platform get pods -o jsonpath={..runAsUser}{..fsGroup}"), "");
         team::break_and_fix_secret();
         team::logs_in(&server);
 

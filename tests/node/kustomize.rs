@@ -8,16 +8,32 @@ use crate::{team, uninstall};
 
 pub const OVERLAY: &str = "manifests/overlays/self-managed";
 
+/// Installs the manifests of an earlier commit, with the current image.
+fn install_earlier(commit: &str) {
+    let version = env!("CARGO_PKG_VERSION");
+    sh(&format!(
+        "sed s/covenant:0.1.0/covenant:{version}/ tests/node/objects/{commit}.jsonl | kubectl apply -f -"
+    ));
+    wait_until_enforced();
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_upgrade_removes_the_fixed_user_and_refuses_no_request() {
+    on_node(|| {
+        install_earlier("a247e15");
+        none_fails_during("upgrade", || {
+            install(OVERLAY);
+            wait_for_rollout("covenant-system");
+        });
+        eventually("test -z \"$(kubectl -n covenant-system get pods -o jsonpath={..runAsUser}{..fsGroup})\"");
+    });
+}
+
 #[test]
 fn an_earlier_installation_is_upgraded_restarted_and_removed() {
     on_node(|| {
-        // Start from an older installation: the manifests of commit 597d864, with the current image.
-        sh(concat!(
-            "sed s/covenant:0.1.0/covenant:",
-            env!("CARGO_PKG_VERSION"),
-            "/ tests/node/objects/597d864.jsonl | kubectl apply -f -"
-        ));
-        wait_until_enforced();
+        install_earlier("597d864");
         none_fails_during("upgrade and restart", || {
             install(OVERLAY);
             sh("kubectl -n covenant-system rollout restart deployment");

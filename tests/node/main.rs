@@ -14,6 +14,7 @@ mod harness;
 mod helm;
 mod injection;
 mod kustomize;
+mod platforms;
 mod restarts;
 mod rotation;
 mod team;

@@ -5,7 +5,7 @@ use std::{env, fs};
 use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::{Value, json};
 
-use crate::harness::{ADDRESS, apply, eventually, on_node, register, sh, start_postgresql};
+use crate::harness::{address, apply, eventually, on_node, register, sh, start_postgresql};
 use crate::helm;
 
 const SECRET: &str = "main-orders-postgresql";
@@ -65,7 +65,7 @@ impl Application {
             "name": "app", "image": "busybox:test", "command": ["sh", "-c", PROGRAM],
             "env": [
                 {"name": "NAME", "value": name},
-                {"name": "PGHOSTADDR", "value": ADDRESS},
+                {"name": "PGHOSTADDR", "value": address()},
                 {"name": "PGSSLROOTCERT", "value": "/ca/ca.crt"},
                 {"name": "DATABASE_URL", "valueFrom": {"secretKeyRef": {"name": SECRET, "key": "uri"}}},
             ],

@@ -9,7 +9,7 @@ failSwapOn: false
 maxPods: 240
 resolvConf: ""
 # Nothing answers there.
-clusterDNS: [10.96.0.10]
+clusterDNS: ["@DNS@"]
 volumePluginDir: "@FOLDER@/volume-plugins"
 # A full disk must cost neither Pods nor images, which cannot be pulled again.
 localStorageCapacityIsolation: false
