@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::world::{World, majors, new_database};
-use crate::binding::lab::{DATABASE, TENANT};
+use crate::binding::lab::{DATABASE, INSTANCE, TENANT};
 use crate::fault::Write;
 use crate::support::eventually;
 use crate::support::rest::MERGE;
@@ -52,6 +52,7 @@ fn land_late(world: &World, writes: &[Write]) -> BTreeSet<String> {
 fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
     let world = World::new("late", *majors().last().unwrap());
     let lab = &world.lab;
+    lab.patch(INSTANCE, "main", &json!({"spec": {"defaults": {"reclaimPolicy": "Delete"}}})).unwrap();
     let first = world.tenant("shop", &new_database());
     world.rotate("shop", "1");
     // The controller deletes an immutable Secret, and creates it again.
@@ -79,7 +80,6 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
 
     // The new leader drops the database, and gives its names to another Tenant. Now the creations find their names free.
     let database = world.database_of("shop");
-    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);
     let writes = change_leader(&world);
@@ -97,8 +97,9 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
     lab.until_reason(TENANT, "successor", "Ready");
     assert!(world.logs_in(&successor) && !world.logs_in(&first));
 
-    // Even deleting the late Database with the policy Delete leaves the successor's data alone.
-    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
-    lab.kubectl(&["delete", "pgdb", &database, "--ignore-not-found", "--timeout=2m"], None);
+    // The late Database is left to an administrator. Despite its policy, deleting it must leave the successor's data alone.
+    lab.until(DATABASE, &database, "released", |late| late["status"]["phase"] == "Released");
+    lab.delete(DATABASE, &database);
+    lab.until_gone(DATABASE, &database);
     assert!(world.logs_in(&successor));
 }

@@ -116,7 +116,7 @@ fn writes_that_time_out_are_reported_and_hold_up_no_other_namespace() {
             database["status"]["identity"].is_object()
         });
     }
-    provision("other/beside-secrets");
+    provision("other/during");
     let until_reported = |reason: &str| {
         let reports = |tenant: &Value| has_timed_out(tenant) && ready(tenant).unwrap().1 == reason;
         println!("{}", message(&eventually(reason, || lab.all(TENANT).into_iter().find(reports))));
@@ -128,7 +128,7 @@ fn writes_that_time_out_are_reported_and_hold_up_no_other_namespace() {
     for number in 0..30 {
         lab.create(TENANT, &format!("stuck{number}"), &new_database());
     }
-    provision("other/beside-finalizers");
+    provision("other/later");
     until_reported("AdmissionUnavailable");
 
     drop(webhook);
