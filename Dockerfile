@@ -1,7 +1,7 @@
 # The image of the webhook, the controller and the CLI: three static binaries, with no shell, libraries or
 # user database. Deployments choose one with `command`; the default is the webhook.
 #
-#   docker build --tag covenant:0.1.0 .
+#   docker build --platform linux/amd64 --tag covenant:0.1.0 .
 #
 # There is no system CA bundle: the API server's CA is mounted with the service account's token, and the
 # controller has the public roots compiled in.

@@ -1,7 +1,7 @@
 //! The work queue for the objects of one kind. An object is queued at most once. Urgent reconciles run before routine ones,
 //! and within each priority the earliest due time goes first.
 //!
-//! kube's scheduler is not used: it returns overdue objects in hash order, which starves some of them under load.
+//! kube's scheduler is not used, because it has no priorities.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
