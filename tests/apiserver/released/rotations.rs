@@ -180,6 +180,29 @@ fn state_stored_by_703a365_keeps_its_reader_and_its_pending_request() {
     assert!(reads(&main, &cluster.delivered("reader"), "plain"));
 }
 
+/// This release's state is that of 703a365, and a Tenant `shared` with grants to `viewer`, `writer` and a missing Tenant.
+#[test]
+#[ignore = "slow"]
+fn state_stored_by_a247e15_keeps_its_grants() {
+    let (cluster, main) = upgraded(include_str!("a247e15.jsonl"), include_str!("a247e15.sql"));
+    let objects = cluster.objects();
+    assert_pending_request_is_carried_out(&cluster, &main);
+    let _controller =
+        Controller::start_as(cluster.plane(), "covenant-controller", "sharing", &["--leader-elect=false"]);
+    for tenant in ["shared", "viewer", "writer"] {
+        let (stored, _) = objects.iter().find(|(stored, _)| stored["metadata"]["name"] == tenant).unwrap();
+        cluster.until_tenant(tenant, "it has the grants that it had", |now| {
+            ["grants", "grantedAccess"].iter().all(|field| now["status"][*field] == stored["status"][*field])
+        });
+    }
+    for (guest, may_write) in [("viewer", false), ("writer", true)] {
+        let login = cluster.delivered(guest);
+        assert!(reads(&main, &login, "shared"), "{guest}");
+        let write = main.psql_as(&login[0], &login[1], "shared", "DELETE FROM marker WHERE false");
+        assert_eq!(write.is_success(), may_write, "{guest}");
+    }
+}
+
 fn assert_pending_request_is_carried_out(cluster: &StoredRelease, main: &PostgreSql) {
     let before = TENANTS.map(|tenant| cluster.delivered(tenant));
     let _controller =
