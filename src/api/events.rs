@@ -122,5 +122,7 @@ closed_words! {
         SecretDelivered,
         /// Someone had edited the data of a Tenant's Secret, and it was put back.
         SecretEditUndone,
+        /// A database's comment was given the namespace and name of its Tenant.
+        TenantRecorded,
     }
 }

@@ -339,7 +339,11 @@ fn former_uid_cannot_take_over_an_existing_database() {
     lab.until_reason(INSTANCE, "twin", "Ready");
     let spec = json!({"instanceRef": {"name": "twin"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
     lab.create(DATABASE, "copy", &spec);
+    let first = message(&lab.until_reason(DATABASE, "copy", "Conflict"));
+    assert!(first.contains("still exists") && first.contains("choose other names"), "{first}");
+    assert!(!first.contains("former-uid"), "{first}");
     lab.kubectl(&["annotate", "pgdb", "copy", &format!("{GROUP}/former-uid={owner}")], None);
+    lab.quiet();
     eventually("a refusal", || message(&lab.get(DATABASE, "copy")).contains("still exists").then_some(()));
     let marker = world.sql("postgres", "SELECT shobj_description('shop'::regrole, 'pg_authid')");
     assert!(marker.contains(&owner), "{marker}");

@@ -36,6 +36,7 @@ mod settings;
 mod slips;
 mod standby;
 mod states;
+pub mod successors;
 pub mod team;
 mod tested_secret;
 mod upgrade;

@@ -17,7 +17,7 @@ use crate::fault::Fault;
 use crate::support::eventually;
 
 /// Everything about the server's roles and databases that Covenant could change.
-fn catalog(world: &World) -> String {
+pub(super) fn catalog(world: &World) -> String {
     let roles = "SELECT a, shobj_description(oid, 'pg_authid') FROM pg_authid a ORDER BY oid";
     world.sql(
         "postgres",
@@ -38,7 +38,7 @@ fn switch_to_twin(world: &World, request: &str) -> Value {
     secret
 }
 
-fn replace_cluster(world: &World, backup: &[Value], with_status: bool) {
+pub(super) fn replace_cluster(world: &World, backup: &[Value], with_status: bool) {
     lose_cluster(world);
     restore(world, backup);
     if with_status {
@@ -104,7 +104,7 @@ fn a_hand_back_with_status_leaves_another_teams_database_alone() {
 
 #[test]
 #[ignore = "slow"]
-fn a_hand_back_warns_of_a_reopening_after_the_backup() {
+fn a_hand_back_warns_of_a_reopening_that_the_server_has_no_record_of() {
     let world = world("handed-on");
     let lab = &world.lab;
     let former = on_twin(&world, "shop", &rotating_database());
@@ -114,6 +114,8 @@ fn a_hand_back_warns_of_a_reopening_after_the_backup() {
     lab.run_command(&format!("covenant reopen pgdb/{database}"));
     lab.until_reason(DATABASE, &database, "Available");
     let others = world.tenant("other", &json!({"databaseRef": {"name": database}}));
+    world.kill();
+    world.sql("postgres", "COMMENT ON DATABASE shop IS NULL");
 
     replace_cluster(&world, &backup, false);
     hand_back(&world, &["shop"]);

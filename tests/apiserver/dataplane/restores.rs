@@ -2,6 +2,7 @@
 //! A restore must bring back the same data and passwords, and must never put an empty database in the place of a lost one.
 
 use covenant::api::names::CREDENTIAL_UID_ANNOTATION;
+use regex::Regex;
 use serde_json::{Value, json};
 
 use super::accidents::{as_tenant, tenant_with_row, world};
@@ -11,11 +12,16 @@ use super::world::{World, majors, new_database, server};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, uid};
 
 const MANUAL: &str = include_str!("../../../docs/postgresql-repair.md");
+const ALL_READY: &str = "kubectl wait pgi,pgt --all --all-namespaces --for=condition=Ready --timeout=5m";
 
 /// The one command of the manual's section "Restore a cluster" that starts with `start`.
 fn from_manual(start: &str) -> &'static str {
     let (_, section) = MANUAL.split_once("# Restore a cluster\n").expect("the section");
-    section.lines().map(str::trim).find(|line| line.starts_with(start)).expect("the command")
+    section
+        .lines()
+        .map(|line| line.trim_start_matches([' ', '$']))
+        .find(|line| line.starts_with(start))
+        .expect("the command")
 }
 
 /// Waits until these Tenants and all Databases ask for a hand-back, and requests it as the manual does.
@@ -62,6 +68,50 @@ pub(super) fn delete_with_secret(world: &World, tenant: &str) {
 
 #[test]
 #[ignore = "slow"]
+fn the_manual_shows_what_each_step_of_a_restore_prints() {
+    let world = world("manual");
+    let lab = &world.lab;
+    // UIDs, ages and the widths of columns vary.
+    let varying = Regex::new(r"tenant-[0-9a-f…-]+|\b(\d+[ms])+\b|\s").unwrap();
+    let page =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/postgresql-repair.md")).unwrap();
+    let page = varying.replace_all(&page, "");
+    let mut missing = Vec::new();
+    let mut run = |command: &str| {
+        let shown = format!("$ {command}\n{}", lab.run_command(command)).replace(&*lab.namespace, "shop");
+        if !page.contains(&*varying.replace_all(&shown, "")) {
+            missing.push(shown);
+        }
+    };
+    tenant_with_row(&world, "orders", &new_database(), "Retain");
+    let database = world.database_of("orders");
+    let backup = back_up(&world);
+    let until_offered = || {
+        world.until_says(TENANT, "orders", "covenant hand-back");
+        world.until_says(DATABASE, &database, "covenant hand-back");
+    };
+
+    lose_cluster(&world);
+    restore(&world, &backup);
+    world.start();
+    until_offered();
+    run("kubectl get pgdb");
+    run("covenant hand-back --all");
+    run("kubectl get pgt --all-namespaces");
+
+    delete_with_secret(&world, "orders");
+    lab.until_reason(DATABASE, &database, "Released");
+    run("kubectl get pgdb");
+    restore(&world, &of_namespace(&world, &backup));
+    until_offered();
+    run(&format!("kubectl get pgt -n {}", lab.namespace));
+    run(&format!("covenant hand-back pgdb/{database}"));
+    assert_eq!(as_tenant(&world, "orders", "TABLE rows"), "orders");
+    assert!(missing.is_empty(), "the manual lacks:\n{}", missing.join("\n"));
+}
+
+#[test]
+#[ignore = "slow"]
 fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
     let world = world("twice");
     let tenants = ["plain", "rotated", "reset", "revoked"];
@@ -85,7 +135,7 @@ fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
         world.start();
         restore(&world, &backup);
         hand_back(&world, &tenants);
-        world.lab.run_command(from_manual("kubectl wait"));
+        world.lab.run_command(ALL_READY);
         world.lab.quiet();
         assert!(verifiers(&world) == passwords, "a password was changed");
         for (tenant, secret) in tenants.iter().zip(&secrets) {
@@ -143,7 +193,7 @@ fn a_second_restore_takes_no_foreign_or_outdated_credential() {
     world.start();
     restore(&world, &backup);
     hand_back(&world, &tenants);
-    world.lab.run_command(from_manual("kubectl wait"));
+    world.lab.run_command(ALL_READY);
     world.rotate("changed", "1");
 
     let other_uid = uid(backup.iter().find(|object| name(object) == shop).unwrap());

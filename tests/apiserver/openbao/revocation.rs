@@ -1,9 +1,10 @@
-//! Tests password revocation while Vault is sealed.
+//! Tests password revocation while Vault is sealed, and before a restore.
 
 use serde_json::json;
 
 use super::Platform;
 use crate::binding::lab::{DATABASE, TENANT, ready};
+use crate::dataplane::successors::assert_successor_is_left_alone;
 use crate::dataplane::team::rotating_database;
 use crate::dataplane::world::new_database;
 
@@ -72,4 +73,13 @@ fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
     let bound =
         world.lab.until(DATABASE, &database, "answered", |found| found["status"]["revocation"] == "leak");
     assert!(ready(&bound).unwrap().0 == "True" && world.logs_in(&current));
+}
+
+/// Vault is not restored with the cluster, so the restored Database finds the successor's working password there.
+#[test]
+#[ignore = "slow"]
+fn a_successors_password_in_the_store_proves_nothing_for_a_hand_back() {
+    let platform = Platform::new("bao-successor");
+    let _operator = platform.operator();
+    assert_successor_is_left_alone(&platform.world);
 }

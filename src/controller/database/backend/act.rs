@@ -42,7 +42,7 @@ impl RunState {
         self.stored().ok_or(Stop::Outdated)
     }
 
-    fn login(&self) -> Option<StoredLogin<'_>> {
+    pub(super) fn login(&self) -> Option<StoredLogin<'_>> {
         self.credential().map(|credential| StoredLogin {
             username: &credential.username,
             has_next: credential.next.is_some(),
@@ -122,6 +122,7 @@ impl Worker<'_> {
                     Some(Verification { shared_database: self.shared_access(trial), ..verification });
                 state.results.has_logged_in = true;
             }
+            Action::RecordTenant(tenant) => self.record_tenant(connection, ownership, &tenant).await?,
             Action::ReadSecret { tries_other } => {
                 state.results.secret =
                     Some(self.read_secret(connection, state.credential(), tries_other).await);

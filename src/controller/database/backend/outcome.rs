@@ -60,7 +60,7 @@ impl Worker<'_> {
         Some(Verification {
             answered: credential.rotation.database.clone(),
             tenant_revocation: credential.rotation.tenant.revoke.clone(),
-            is_password_inherited: self.is_password_inherited(credential),
+            is_password_inherited: self.cluster().is_password_inherited(state.login()?),
             twin_role: self.ownership(&state).twin.ours().map(|_| twin_name(&self.database.login_role)),
             credential_url: stored.url(),
             recheck_at: rotation_waits.as_ref().map(|waiting| waiting.until).or_else(due),

@@ -1,33 +1,15 @@
-//! The checks around a new password: whether it could be delivered, and whether a former Tenant still knows the old one.
+//! Checks whether a new password could be delivered.
 
 use super::deliver::{delivery_to, secret_name};
 use super::job::Worker;
 use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
-use crate::api::postgresql_database::Release;
 use crate::controller::database::credentials::{Credential, StoreKind};
 use crate::controller::database::delivery;
 use crate::controller::database::server::Endpoint;
-use crate::format::rfc3339;
-
-fn tenant_uid(release: &Release) -> Option<&str> {
-    Some(&release.tenant_ref.as_ref()?.uid)
-}
 
 impl Worker<'_> {
-    /// Whether a former Tenant still knows the password of a Database that an administrator has made available again. False
-    /// if the new Tenant has the former Tenant's namespace and name, because that is the same team.
-    pub(super) fn is_password_inherited(&self, credential: &Credential) -> bool {
-        let status = &self.database.status;
-        let Some(release) = &status.last_release else { return false };
-        // Compare whole seconds, because `releasedAt` is stored without fractions.
-        let released_at = release.released_at.as_deref().and_then(rfc3339::parse);
-        let is_newer = released_at.is_some_and(|at| credential.changed_at.as_second() > at.as_second());
-        let is_replaced = is_newer || credential.rotation.locked_out.as_deref() == tenant_uid(release);
-        !is_replaced && status.release.is_none() && self.database.former_tenant_uid().is_none()
-    }
-
     /// Fails if a new password could not be written to the Tenant's Secret now, because changing the password would then
     /// lock the application out. Passes if an interrupted attempt has changed it already.
     pub(super) async fn try_delivery(

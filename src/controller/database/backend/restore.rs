@@ -10,6 +10,7 @@ use super::job::Worker;
 use super::namespace::is_refusal;
 use super::pool::Connection;
 use super::stop::Stop;
+use crate::api::conditions::DatabaseReason;
 use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;
@@ -83,6 +84,30 @@ impl Worker<'_> {
             Err(error) if is_refusal(error.kind) => Ok(false),
             Err(error) => Err(Stop::login(error, self.database)),
         }
+    }
+
+    /// Records on the server that `tenant` has the database, so that an older backup cannot hand it back to another.
+    pub(super) async fn record_tenant(
+        &self,
+        connection: &mut Connection<'_>,
+        ownership: &Ownership,
+        tenant: &str,
+    ) -> Result<(), Stop> {
+        let name = &self.database.database;
+        let found = ownership.database.ours().ok_or(Stop::Outdated)?;
+        connection.session().ok_or(Stop::Outdated)?.record_tenant(name, found, tenant).await?;
+        let recorded = self.find(connection).await?.database.and_then(|found| found.tenant);
+        if recorded.as_deref() != Some(tenant) {
+            let message = format!(
+                "cannot record the tenant in the comment on database {name:?}: shorten that comment to less than 60 KiB"
+            );
+            return Err(Stop::Failed(DatabaseReason::Provisioning, message));
+        }
+        self.changed(
+            ChangeKind::TenantRecorded,
+            format!("Recorded {tenant} as the tenant of database {name:?}"),
+        );
+        Ok(())
     }
 
     /// Prepares a verified Database for its next restore, by pointing `credential-uid` at its own credential. Deletes the

@@ -23,6 +23,8 @@ pub(crate) enum Action {
     Create(Creation),
     /// Log in with the stored credential.
     Verify,
+    /// Record this Tenant, given as `namespace/name`, in the database's comment.
+    RecordTenant(String),
     /// Read the login in the Tenant's Secret. With `tries_other`, also test that login if it is for the other role.
     ReadSecret { tries_other: bool },
     /// Find the Pods that use the Tenant's Secret, and the clients that are connected as this role.
@@ -88,6 +90,7 @@ impl Action {
             | Self::Grant(GrantAction::ReadMembers | GrantAction::Survey | GrantAction::Prepare)
             | Self::RecordDelivery(_) => false,
             Self::StoreState(_)
+            | Self::RecordTenant(_)
             | Self::StoreNext(_)
             | Self::CloseLogins { .. }
             | Self::SetPassword { .. }

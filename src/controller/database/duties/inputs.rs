@@ -151,6 +151,7 @@ impl<'a> ClusterView<'a> {
             uid: &database.metadata.uid,
             database: &database.database,
             owner: &database.login_role,
+            tenant: database.tenant_ref.as_ref(),
             is_import: database.is_import(),
             is_free: self.is_free(),
             has_credential: login.is_some(),

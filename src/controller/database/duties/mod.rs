@@ -32,6 +32,7 @@ mod inputs;
 mod overlap;
 mod password;
 mod provision;
+mod successor;
 #[cfg(test)]
 mod tests;
 
@@ -57,7 +58,7 @@ pub(crate) enum Duty {
     Revoke,
     /// End the access of guests that no grant covers any more.
     EndGrants,
-    /// Create what is missing, and verify the login.
+    /// Create what is missing, verify the login, and record the Tenant.
     Provision,
     /// Close the login that the Tenant's Secret no longer holds.
     Retire,
@@ -139,6 +140,8 @@ pub(crate) struct Duties {
     pub(crate) answered: Option<Requests>,
     /// The state of the grants from and to the Database. `None` if it has none, or if that is unknown.
     pub(crate) grants: Option<GrantReport>,
+    /// The Tenant whose record on the server blocks the duties. No other Tenant may learn its name.
+    pub(crate) other_tenant: Option<String>,
 }
 
 impl Duties {
@@ -187,14 +190,22 @@ pub(crate) fn list(cluster: &ClusterView<'_>, server: Server<'_>) -> Duties {
         Server::Checked(last) => last.answered.clone(),
         Server::Due | Server::Unusable(_) => None,
     };
-    let duties =
-        Duties { open: states.filter(|(_, state)| *state != State::Done).collect(), answered, grants: None };
+    let duties = Duties {
+        open: states.filter(|(_, state)| *state != State::Done).collect(),
+        answered,
+        ..Duties::default()
+    };
     let grants = match server {
         Server::Seen(server) => grants::report(cluster, server, &duties),
         Server::Checked(last) => last.grants.clone(),
         Server::Due | Server::Unusable(_) => None,
     };
-    Duties { grants, ..duties }
+    let other_tenant = match server {
+        Server::Seen(server) => server.ownership.other_tenant().map(str::to_owned),
+        Server::Checked(last) => last.other_tenant.clone(),
+        Server::Due | Server::Unusable(_) => None,
+    };
+    Duties { grants, other_tenant, ..duties }
 }
 
 fn decide(duty: Duty, cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {

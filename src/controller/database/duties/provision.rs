@@ -1,6 +1,6 @@
 //! Decides when a missing part of the database is created, and when the stored login is verified.
 
-use super::{Action, Cause, ClusterView, Duty, Scope, ServerView, State, password};
+use super::{Action, Cause, ClusterView, Duty, Scope, ServerView, State, password, successor};
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::objects::Database;
@@ -60,7 +60,10 @@ pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
         Ok(Some(_)) if lacks_attempt(cluster, server) => State::Blocked(Cause::NoAttempt),
         Ok(Some(step)) => State::Runnable(Action::Create(step)),
         Ok(None) if !server.results.has_logged_in => State::Runnable(Action::Verify),
-        Ok(None) => compared_with_secret(cluster, server),
+        Ok(None) => match successor::unrecorded_tenant(cluster, server) {
+            Some(tenant) => State::Runnable(Action::RecordTenant(tenant)),
+            None => compared_with_secret(cluster, server),
+        },
     }
 }
 
@@ -85,6 +88,9 @@ fn outdated_state(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<
     let requests = cluster.requests(&rotation, Some(login));
     if requests.uses_twin || rotation.overlap.is_some() {
         rotation.limits = requests.limits();
+    }
+    if let Some(uid) = successor::rotated_out(cluster, server) {
+        rotation.locked_out = Some(uid.to_owned());
     }
     (rotation != *login.rotation).then_some(rotation)
 }

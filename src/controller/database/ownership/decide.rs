@@ -37,7 +37,7 @@ pub(crate) fn decide(evidence: &Evidence<'_>) -> Ownership {
     });
     let identity = catalog.identity();
     Ownership {
-        inquiry: lookup.or_else(|| inherited.clone().err()),
+        inquiry: lookup.or_else(|| inherited.clone().err()).or_else(|| evidence.namesake(&owner)),
         inherits_from: inherited.ok().flatten(),
         is_recorded_database: claimant
             .recorded
@@ -127,20 +127,60 @@ impl Evidence<'_> {
             return Verdict::Ours;
         }
         if !claimant.is_handed_back && claimant.former_uid != Some(uid) && !follows_owner {
-            let oids = self.compare(uid, claimant.recorded);
-            return Verdict::Undecided(UndecidedReason::NotRequested { uid: uid.to_owned(), oids });
+            return self.not_requested(uid);
         }
         self.succession(uid, follows_owner)
             .unwrap_or_else(|inquiry| Verdict::Undecided(UndecidedReason::NeedsLookup(inquiry)))
+    }
+
+    /// The verdict on a role of the Database with `uid`, which nobody has asked to take over.
+    fn not_requested(&self, uid: &str) -> Verdict {
+        if let Ok(Predecessor { existing: Some(name), .. }) = self.predecessor(uid) {
+            return Verdict::Foreign(Some(name.clone()));
+        }
+        self.changed_hands(uid).unwrap_or_else(|| {
+            let oids = self.compare(uid, self.claimant.recorded);
+            Verdict::Undecided(UndecidedReason::NotRequested { uid: uid.to_owned(), oids })
+        })
+    }
+
+    /// Asks whether a new Database has chosen the names of one that still exists, as through a second Instance for the same
+    /// server. Its message must then not offer a take-over.
+    fn namesake(&self, owner: &Role) -> Option<Inquiry> {
+        if owner.is_ours()
+            || self.claimant.is_import
+            || self.claimant.has_existed()
+            || self.claimant.backed_up_uid.is_some()
+        {
+            return None;
+        }
+        self.predecessor(marker_of(owner.found.as_ref()?)?).err()
+    }
+
+    /// The verdict on a predecessor's role, if the server records that the database was last given to another Tenant.
+    fn changed_hands(&self, uid: &str) -> Option<Verdict> {
+        let tenant = self.catalog.database.as_ref()?.tenant.clone()?;
+        if self.claimant.tenant_name().as_ref() == Some(&tenant) {
+            return None;
+        }
+        Some(Verdict::Undecided(UndecidedReason::ChangedHands { uid: uid.to_owned(), tenant }))
     }
 
     /// Whether the Database may succeed the one with `uid`, now that an administrator has asked for a take-over.
     fn succession(&self, uid: &str, follows_owner: bool) -> Result<Verdict, Inquiry> {
         let (claimant, predecessor) = (&self.claimant, self.predecessor(uid)?);
         let stored_for = predecessor.credential.as_ref().and_then(|stored| stored.stored_for.as_deref());
+        if predecessor.existing.is_some() {
+            return Ok(Verdict::Foreign(predecessor.existing.clone()));
+        }
+        if claimant.former_uid == Some(uid) {
+            return Ok(Verdict::AfterTakeOver);
+        }
+        // A re-opening keeps the UID, the name and the OIDs, and may keep the password. So each proof below would pass.
+        if !follows_owner && let Some(verdict) = self.changed_hands(uid) {
+            return Ok(verdict);
+        }
         Ok(match stored_for {
-            _ if predecessor.existing.is_some() => Verdict::Foreign(predecessor.existing.clone()),
-            _ if claimant.former_uid == Some(uid) => Verdict::AfterTakeOver,
             Some(name) if name == claimant.name => Verdict::AfterTakeOver,
             Some(name) => Verdict::Undecided(UndecidedReason::StoredForAnother {
                 uid: uid.to_owned(),

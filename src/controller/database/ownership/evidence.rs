@@ -1,6 +1,7 @@
 //! Everything from which ownership is decided.
 
 use crate::api::postgresql_database::ServerIdentity;
+use crate::api::refs::TenantRef;
 use crate::controller::database::server::Catalog;
 
 /// What a PostgreSQLDatabase and its own credential say, and what an administrator has asked for.
@@ -13,6 +14,8 @@ pub(crate) struct Claimant<'a> {
     pub(crate) database: &'a str,
     /// The name of the role that owns it.
     pub(crate) owner: &'a str,
+    /// `spec.tenantRef`.
+    pub(crate) tenant: Option<&'a TenantRef>,
     pub(crate) is_import: bool,
     /// Whether any Tenant may bind it.
     pub(crate) is_free: bool,
@@ -35,6 +38,11 @@ pub(crate) struct Claimant<'a> {
 }
 
 impl Claimant<'_> {
+    /// The Database's Tenant, in the form in which the server records it.
+    pub(crate) fn tenant_name(&self) -> Option<String> {
+        self.tenant.map(|tenant| format!("{}/{}", tenant.namespace, tenant.name))
+    }
+
     /// Whether the database has existed. One that is handed back has, even if a restore has lost the record.
     pub(crate) const fn has_existed(&self) -> bool {
         self.recorded.is_some() || self.is_handed_back

@@ -25,9 +25,13 @@ impl Ownership {
                 ));
             }
             Verdict::Foreign(Some(other)) => {
+                let advice = if claimant.has_existed() {
+                    "Covenant does not know which of the two should have the data. Check which one its team uses".to_owned()
+                } else {
+                    format!("All PostgreSQLInstances for one server share its names, so {OTHER_NAMES}")
+                };
                 return Some(format!(
-                    "the role {name} belongs to the PostgreSQLDatabase {other}, which still exists, so it is not taken over. \
-                     Covenant does not know which of the two should have the data. Check which one its team uses"
+                    "the role {name} belongs to the PostgreSQLDatabase {other}, which still exists, so it is not taken over. {advice}"
                 ));
             }
             Verdict::Undecided(reason @ (UndecidedReason::MarkerLost | UndecidedReason::Recreated)) => {
@@ -47,6 +51,11 @@ impl Ownership {
             Verdict::Undecided(UndecidedReason::StoredForAnother { uid, name }) => {
                 (uid, format!("which was named {name}"))
             }
+            // A Tenant repeats this message, so only the Database's planner adds the other Tenant's name.
+            Verdict::Undecided(UndecidedReason::ChangedHands { uid, .. }) => match claimant.tenant_name() {
+                Some(own) => (uid, format!("which last served another PostgreSQLTenant than {own}")),
+                None => (uid, "which has served a PostgreSQLTenant".to_owned()),
+            },
             Verdict::Undecided(UndecidedReason::Unproven { uid, oids }) => {
                 let refusal =
                     if *oids == Comparison::Same { ", but the backed-up login is refused" } else { "" };

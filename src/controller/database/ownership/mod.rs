@@ -11,7 +11,8 @@
 //! - The predecessor's credential was stored for a Database of this name.
 //! - The backed-up credential has the server's system identifier and OIDs, and logs in.
 //!
-//! None counts if the predecessor's credential was stored for another name.
+//! None counts if the predecessor's credential was stored for another name, or if the database's comment records another
+//! Tenant. A team can edit that comment, so it proves nothing, and never disputes a role that is ours.
 #![cfg_attr(
     not(feature = "controller"),
     allow(dead_code, unused_imports, reason = "the backend uses the rest")

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::api::postgresql_database::ServerIdentity;
+use crate::api::refs::TenantRef;
 use crate::controller::database::server::{Catalog, CatalogDatabase, CatalogRole, marker};
 
 /// The kinds of evidence about the owner, each with its values.
@@ -72,6 +73,7 @@ const fn word(verdict: &Verdict) -> &'static str {
         Verdict::Foreign(_) => "foreign",
         Verdict::Absent => "absent",
         Verdict::Undecided(UndecidedReason::NeedsLookup(_)) => "unread",
+        Verdict::Undecided(UndecidedReason::ChangedHands { .. }) => "changed-hands",
         Verdict::Undecided(UndecidedReason::MarkerLost) => "marker-lost",
         Verdict::Undecided(UndecidedReason::Recreated) => "recreated",
         Verdict::Undecided(UndecidedReason::NotRequested { .. }) => "not-requested",
@@ -130,8 +132,8 @@ fn settle(claimant: Claimant<'_>, catalog: &Catalog, stored: &[Predecessor], log
         let ownership = decide(&Evidence { claimant, catalog, predecessors: &predecessors });
         let Some(Inquiry { uid, tries_login }) = &ownership.inquiry else { return ownership };
         assert!(
-            claimant.is_handed_back || claimant.former_uid.is_some(),
-            "nothing is read without a request"
+            claimant.is_handed_back || claimant.former_uid.is_some() || claimant.backed_up_uid.is_none(),
+            "nothing is read for a restored Database without a request"
         );
         assert!(predecessors.len() < 3, "the inquiries do not end");
         let mut answer = stored.iter().find(|stored| stored.uid == *uid).unwrap().clone();
@@ -186,6 +188,38 @@ fn every_combination_of_evidence_gives_the_owner_its_verdict() {
         assert_eq!(ownership.inherits_from.as_deref().unwrap_or_default(), inherited, "{case:?}");
         let conflict = ownership.conflict(&ownership.owner, &claimant);
         assert_eq!(conflict.is_none(), is_granted || verdict == "absent", "{case:?}");
+    }
+}
+
+#[test]
+fn the_record_of_another_tenant_yields_only_to_former_uid() {
+    // The marker, the request, the recorded Tenant, and the marked Database.
+    let columns = ["own backup", "none hand-back misnamed named", "none a/shop a/blog b/shop", "gone exists"];
+    let table = [
+        ("own", "ours"),
+        ("* *     * exists", "foreign"),
+        ("* named", "take-over"),
+        ("* *     a/blog|b/shop", "changed-hands"),
+        ("* none", "not-requested"),
+        ("*", "take-over"),
+    ];
+    let tenant = TenantRef { namespace: "a".to_owned(), name: "shop".to_owned(), uid: "t1".to_owned() };
+    for case in combinations(&columns) {
+        let [marked, request, recorded, life] = case[..] else { panic!() };
+        let mut catalog = catalog(marked);
+        catalog.database.as_mut().unwrap().tenant = (recorded != "none").then(|| recorded.to_owned());
+        let former_uid = match request {
+            "named" => Some(marked),
+            "misnamed" => Some("unknown"),
+            _ => None,
+        };
+        let claimant =
+            Claimant { tenant: Some(&tenant), is_handed_back: request != "none", former_uid, ..orders() };
+        let ownership = settle(claimant, &catalog, &[predecessor(marked, life == "exists", "this")], true);
+        let verdict = expected(&table, &case);
+        let verdicts = [&ownership.owner.verdict, &ownership.twin.verdict, &ownership.database.verdict];
+        assert_eq!(verdicts.map(word), [verdict; 3], "{case:?}");
+        assert_eq!(ownership.inherits_from.is_some(), verdict == "take-over", "{case:?}");
     }
 }
 
@@ -269,6 +303,6 @@ fn names_and_comments_stay_text_in_the_advice() {
         unmarked.marking(&claimant),
         r#"COMMENT ON ROLE "a""\b" IS 'covenant:own'; COMMENT ON ROLE "_a""\b" IS 'covenant:own';"#
     );
-    let odd = settle(orders(), &catalog("$(id) x"), &[], false);
+    let odd = settle(orders(), &catalog("$(id) x"), &[predecessor("$(id) x", false, "none")], false);
     assert!(odd.conflict(&odd.owner, &orders()).unwrap().contains("/former-uid='$(id) x'. "));
 }

@@ -33,6 +33,8 @@ pub(crate) enum UndecidedReason {
     NotRequested { uid: String, oids: Comparison },
     /// The credential of the marked UID was stored for the Database `name`.
     StoredForAnother { uid: String, name: String },
+    /// The marker has another UID, and the server records a `tenant` that is not this Database's.
+    ChangedHands { uid: String, tenant: String },
     /// A hand-back has no proof for the marked UID. If the OIDs are the same, the password was refused.
     Unproven { uid: String, oids: Comparison },
 }
@@ -143,6 +145,14 @@ impl Ownership {
     /// Whether the owner or the twin has become ours.
     pub(crate) fn has_gained_role_since(&self, before: &Self) -> bool {
         (self.owner.is_ours() && !before.owner.is_ours()) || (self.twin.is_ours() && !before.twin.is_ours())
+    }
+
+    /// The Tenant whose record on the server keeps this Database from its roles.
+    pub(crate) fn other_tenant(&self) -> Option<&str> {
+        match &self.owner.verdict {
+            Verdict::Undecided(UndecidedReason::ChangedHands { tenant, .. }) => Some(tenant),
+            _ => None,
+        }
     }
 
     /// Whether one of our roles has LOGIN.

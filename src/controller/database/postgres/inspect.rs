@@ -194,5 +194,6 @@ fn found_database(row: &Row) -> Result<Option<CatalogDatabase>, tokio_postgres::
         is_template: row.try_get(10)?,
         is_half_dropped: row.try_get(11)?,
         has_connection_limit: row.try_get("has_connection_limit")?,
+        tenant: row.try_get("tenant")?,
     }))
 }

@@ -17,6 +17,7 @@ mod settings;
 mod statements;
 mod stream;
 mod tables;
+mod tenant_record;
 mod x509;
 
 pub use error::{PgError, PgErrorKind};

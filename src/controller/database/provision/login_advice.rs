@@ -9,8 +9,8 @@ use crate::controller::database::server::CatalogRole;
 use crate::format::sql::identifier;
 use crate::rules::conditions::time;
 
-/// What to check before a new password completes a hand-back. A re-opening after the backup leaves no other trace on the
-/// server than a changed password.
+/// What to check before a new password completes a hand-back. If the server lacks the record of the Tenant, a changed
+/// password is the only trace of a re-opening after the backup.
 pub(crate) fn hand_back_warning(database: &Database) -> Option<&'static str> {
     database
         .is_being_handed_back()

@@ -48,6 +48,8 @@ pub struct CatalogDatabase {
     pub is_half_dropped: bool,
     /// Whether the database has a connection limit.
     pub has_connection_limit: bool,
+    /// The Tenant to which the database was last given, as `namespace/name`, if its comment records one.
+    pub tenant: Option<String>,
 }
 
 /// The roles and databases that exist on a server under the names that one PostgreSQLDatabase uses.

@@ -37,17 +37,22 @@ impl Store {
             }
             Object::Tenant(tenant) => {
                 let database = self.graph.database_of(tenant);
-                let observation = database.map(|database| self.last_observation(database));
                 Snapshot::Tenant {
                     tenant: Tenant::clone(tenant),
                     job: database.and_then(|database| self.job(database)),
                     wanted: self.graph.wanted_secret(tenant),
-                    is_verified: matches!(observation, Some(Observation::Verified { .. })),
+                    is_verified: database.is_some_and(|database| self.is_verified_for(tenant, database)),
                     epoch: database.map_or(0, |database| self.delivery_epoch(database)),
                 }
             }
             Object::Lease(_) => return None,
         })
+    }
+
+    /// A check from before the binding has not recorded the Tenant on the server, so it does not allow the first Secret.
+    fn is_verified_for(&self, tenant: &Tenant, database: &Database) -> bool {
+        let Observation::Verified { generation, .. } = self.last_observation(database) else { return false };
+        generation >= database.metadata.generation || tenant.status.binding.is_some() || database.is_import()
     }
 
     pub(super) fn job(&self, database: &Database) -> Option<Job> {

@@ -36,8 +36,9 @@ use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::postgresql_database::{Attempt, PostgreSQLDatabaseStatus, Release};
+use crate::api::postgresql_tenant::requests::Request;
 use crate::api::refs::{TenantIdentity, TenantRef};
-use crate::controller::database::duties::Server;
+use crate::controller::database::duties::{Duties, Server};
 use crate::controller::database::objects::{Database, INHERITED, Instance, Tenant};
 use crate::rules::conditions::time;
 
@@ -229,7 +230,12 @@ impl<'a> Planner<'a> {
     /// The Ready condition of an unverified database. `unobserved` is the message to use if there is no error to report.
     fn unverified(&self, unobserved: &str) -> Ready<DatabaseReason> {
         match &self.context.observation {
-            Observation::Failed { reason, message } => Ready::no(*reason, texts::from_server(message)),
+            Observation::Failed { reason, message } => match self.server {
+                Server::Checked(Duties { other_tenant: Some(tenant), .. }) => {
+                    Ready::no(*reason, texts::changed_hands(tenant, message))
+                }
+                _ => Ready::no(*reason, texts::from_server(message)),
+            },
             Observation::Unreachable { message } => {
                 Ready::no(DatabaseReason::ServerUnreachable, texts::from_server(message))
             }
@@ -257,7 +263,8 @@ impl<'a> Planner<'a> {
         let message = self.context.observation.with_note(message);
         match &self.context.observation {
             Observation::Verified { verification, .. } if verification.is_password_inherited => {
-                format!("{message} Note: {}", texts::password_is_inherited(&self.database.metadata.name))
+                let command = Request::Revoke.on_database(&self.database.metadata.name);
+                format!("{message} Note: {}", texts::password_is_inherited(&command))
             }
             _ => message,
         }

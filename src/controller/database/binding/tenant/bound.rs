@@ -12,12 +12,14 @@ use super::{Planner, differences, restored, rotation};
 use crate::api::conditions::{DatabaseReason, InstanceReason, TenantReason};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::is_rotation_pending;
+use crate::api::postgresql_tenant::requests::Request;
 use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Decided, Step, StepName};
 use crate::controller::database::binding::{pending, texts};
 use crate::controller::database::objects::{Database, Instance};
+use crate::rules::commands;
 
 pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
     let on_record = planner.carrying.iter().find(|database| planner.tenant.records(database));
@@ -178,6 +180,13 @@ fn readiness(
     };
     ready.message = with_endpoint_note(planner, ready.message);
     if let Some(note) = rotation::note(planner, database, delivered) {
+        ready.message = format!("{} Note: {note}", ready.message);
+    }
+    if let Observation::Verified { verification, .. } = &context.observation
+        && verification.is_password_inherited
+    {
+        let command = Request::Revoke.on_tenant(&tenant.metadata.namespace, &tenant.metadata.name);
+        let note = commands::yield_to(texts::password_is_inherited(&command), &ready.message);
         ready.message = format!("{} Note: {note}", ready.message);
     }
     ready

@@ -3,7 +3,6 @@
 use super::{Conflict, NAMES, claimed, database, foreign, foreign_within, tenant};
 use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::api::names;
-use crate::api::postgresql_tenant::requests::Request;
 use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::controller::database::binding::claims::{Claim, Holder};
 use crate::controller::database::binding::graph::Graph;
@@ -54,11 +53,16 @@ pub(crate) const BOUND_UNVERIFIED: &str =
 pub(crate) const AVAILABLE: &str = "The database was verified and is free to be bound.";
 pub(crate) const BOUND: &str = "The database is bound and was verified.";
 
-pub(crate) fn password_is_inherited(name: &str) -> String {
+pub(crate) fn password_is_inherited(command: &str) -> String {
     format!(
-        "the former tenant can still log in, because the re-opening has kept its password. To replace it and end all sessions: {}",
-        Request::Revoke.on_database(name)
+        "the former tenant can still log in, because the re-opening has kept its password. To replace it and end all sessions: {command}"
     )
+}
+
+pub(crate) fn changed_hands(tenant: &str, conflict: &str) -> String {
+    super::from_server(&format!(
+        "The server says that PostgreSQLTenant {tenant} had this database last: {conflict}"
+    ))
 }
 
 pub(crate) const PROVISIONING: &str = "The database, its role and its credential are being created.";

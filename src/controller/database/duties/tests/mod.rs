@@ -100,6 +100,7 @@ impl Case {
             owner: "shop".to_owned(),
             owner_comment: Some("covenant:d1".to_owned()),
             allows_connections: true,
+            tenant: Some("team/shop".to_owned()),
             ..CatalogDatabase::default()
         };
         Self {

@@ -83,7 +83,8 @@ SELECT rolname::text, comment,
 ///
 /// - The groups for guests, `$5` and `$6`.
 ///
-/// In the query, `datconnlimit = -2` is how PostgreSQL marks a database whose drop was interrupted.
+/// In the query, `datconnlimit = -2` is how PostgreSQL marks a database whose drop was interrupted. `tenant` is the line of
+/// [`record_tenant`]. A team's comment must not make this query fail, so it is read as bytes, and only up to a size.
 pub const FIND: &str = "
 SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coalesce(r.rolvaliduntil < now(), false),
        r.rolsuper OR r.rolreplication OR r.rolbypassrls,
@@ -93,7 +94,11 @@ SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coales
        d.datconnlimit >= 0 AS has_connection_limit,
        (r.rolsuper OR r.rolreplication AND current_setting('server_version_num')::int4 < 160000)
            AND current_setting('is_superuser') = 'off' AS needs_superuser,
-       EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid AND pg_get_userbyid(roleid) ~ '-(readers|writers)$') AS is_guest
+       EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid AND pg_get_userbyid(roleid) ~ '-(readers|writers)$') AS is_guest,
+       (SELECT substring(encode(replace(description, chr(92), repeat(chr(92), 2))::bytea, 'escape')
+                         FROM '(?n)^covenant-tenant:([a-z0-9-]+/[a-z0-9.-]+)$')::varchar(317)::text
+          FROM pg_shdescription
+         WHERE objoid = d.oid AND classoid = d.tableoid AND octet_length(description) <= 65536) AS tenant
   FROM (VALUES (1, $1, $2), (2, $3, $3), (3, '', $4), (4, '', $5), (5, '', $6)) AS wanted (place, database, role)
   LEFT JOIN pg_roles r ON r.rolname = wanted.role
   LEFT JOIN pg_database d ON d.datname = wanted.database
@@ -335,6 +340,22 @@ pub fn set_password(role: &str, verifier: &str) -> String {
 /// Replaces the comment on a role.
 pub fn set_marker(role: &str, marker: &str) -> String {
     format!("COMMENT ON ROLE {} IS {}", name(role), text(marker))
+}
+
+/// Adds a line that names `tenant` to the comment on the database with this OID, or replaces the line that names `former`.
+pub fn record_tenant(oid: i64, former: Option<&str>, tenant: &str) -> String {
+    let line = |tenant| text(&format!("covenant-tenant:{tenant}"));
+    let comment = match former {
+        Some(former) => format!("replace(comment, {}, {})", line(former), line(tenant)),
+        // A comment that is too long to be read may have the line already.
+        None => format!("concat_ws(chr(10), replace(comment, chr(10) || {0}, ''), {0})", line(tenant)),
+    };
+    let block = format!(
+        "BEGIN EXECUTE (SELECT format('COMMENT ON DATABASE %I IS %L', datname, {comment}) \
+         FROM pg_database, shobj_description(oid, 'pg_database') AS comment \
+         WHERE oid = {oid}); END"
+    );
+    format!("DO {}", text(&block))
 }
 
 /// Renames a database to `covenant-drop-<uid>`, in preparation for dropping it.

@@ -1,0 +1,67 @@
+//! Decides what is owed when a database changes hands: the server must record its Tenant, and that Tenant must know whether
+//! the former team can still log in.
+
+use super::{ClusterView, ServerView, StoredLogin};
+use crate::api::postgresql_database::Release;
+use crate::controller::database::objects::Target;
+use crate::format::rfc3339;
+
+/// The Tenant to record on the server, unless it is recorded already. A database that has only served the Tenant for which
+/// it was created needs no record, because no backup can name another.
+pub(super) fn unrecorded_tenant(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<String> {
+    let database = cluster.database;
+    let recorded = server.ownership.database.ours()?.tenant.as_ref();
+    let may_be_successor = match cluster.tenant {
+        Some(tenant) => matches!(tenant.target, Target::Existing { .. }),
+        None => !database.is_made_for(&database.tenant_ref.as_ref()?.uid),
+    };
+    if !may_be_successor && recorded.is_none() && database.former_uid.is_none() {
+        return None;
+    }
+    cluster.claimant(None).tenant_name().filter(|tenant| Some(tenant) != recorded)
+}
+
+/// The UID of the former Tenant, once rotations between two logins have ended its password. It must be stored, because a
+/// later overlap looks the same as the one during which that password still worked.
+pub(super) fn rotated_out<'a>(cluster: &ClusterView<'a>, server: &ServerView<'_>) -> Option<&'a str> {
+    let release = cluster.reopened_release()?;
+    let has_rotated = cluster.tenant.is_some() && server.ownership.twin.is_ours();
+    if has_rotated && cluster.has_only_newer_password(server.login()?, release) {
+        tenant_uid(release)
+    } else {
+        None
+    }
+}
+
+fn tenant_uid(release: &Release) -> Option<&str> {
+    Some(&release.tenant_ref.as_ref()?.uid)
+}
+
+impl<'a> ClusterView<'a> {
+    /// Whether the password that the former Tenant of a re-opened Database had still works.
+    pub(crate) fn is_password_inherited(&self, login: StoredLogin<'_>) -> bool {
+        self.reopened_release().is_some_and(|release| {
+            login.rotation.locked_out.as_deref() != tenant_uid(release)
+                && !self.has_only_newer_password(login, release)
+        })
+    }
+
+    /// The release before the re-opening. `None` if the new Tenant has the former Tenant's namespace and name, because that
+    /// is the same team.
+    fn reopened_release(&self) -> Option<&'a Release> {
+        let database = self.database;
+        if database.status.release.is_some() || database.former_tenant_uid().is_some() {
+            return None;
+        }
+        database.status.last_release.as_ref()
+    }
+
+    fn has_only_newer_password(&self, login: StoredLogin<'_>, release: &Release) -> bool {
+        // Compare whole seconds, because `releasedAt` is stored without fractions.
+        let released_at = release.released_at.as_deref().and_then(rfc3339::parse);
+        let is_newer = released_at.is_some_and(|at| login.changed_at.as_second() > at.as_second());
+        // A re-opening leaves only the owner open, so the twin's password is always a later one.
+        let is_twin = login.username != self.database.login_role;
+        (is_newer || is_twin) && login.rotation.overlap.is_none()
+    }
+}

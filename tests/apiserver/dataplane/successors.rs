@@ -1,0 +1,153 @@
+//! A Database is re-opened for another Tenant, its *successor*, and then a backup from before that is restored.
+
+use serde_json::{Value, json};
+
+use super::accidents::{tenant_with_row, world};
+use super::backup::back_up;
+use super::ownership::{catalog, replace_cluster};
+use super::restores::{delete_with_secret, hand_back};
+use super::world::{World, new_database};
+use crate::binding::lab::{DATABASE, TENANT, message};
+use crate::support::{Finished as _, eventually};
+
+const COMMENT: &str = "SELECT shobj_description(oid, 'pg_database') FROM pg_database WHERE datname = 'shop'";
+
+/// Deletes the Tenant `shop`, and returns the name of its Database once that is Available.
+fn reopen(world: &World) -> String {
+    let database = world.database_of("shop");
+    delete_with_secret(world, "shop");
+    world.lab.until_reason(DATABASE, &database, "Released");
+    world.lab.run_command(&format!("covenant reopen pgdb/{database}"));
+    database
+}
+
+fn claim(database: &str) -> Value {
+    json!({"databaseRef": {"name": database}})
+}
+
+/// Waits for the Conflict of a hand-back to `restored`, and returns the Database's message.
+fn until_refused(world: &World, database: &str, restored: &str, recorded: &str) -> String {
+    let [own, other] = [restored, recorded].map(|name| format!("{}/{name}", world.lab.namespace));
+    world.until_says(DATABASE, database, &other);
+    let conflict = message(&world.lab.until_reason(DATABASE, database, "Conflict"));
+    assert!(conflict.contains(&own) && !conflict.contains('…'), "{conflict}");
+    world.until_says(TENANT, restored, "another PostgreSQLTenant");
+    assert!(!world.lab.get(TENANT, restored).to_string().contains(&other), "a team learns of another");
+    conflict
+}
+
+/// The successor revokes the password. Neither the restored Tenant's requests nor its deletion may reach the server.
+pub fn assert_successor_is_left_alone(world: &World) {
+    let lab = &world.lab;
+    tenant_with_row(world, "shop", &new_database(), "Retain");
+    let backup = back_up(world);
+    let database = reopen(world);
+    world.tenant("next", &claim(&database));
+    lab.follow(&world.until_says(TENANT, "next", "can still log in"), "covenant revoke");
+    let successors = world.secret("next");
+    let before = catalog(world);
+
+    replace_cluster(world, &backup, true);
+    hand_back(world, &["shop"]);
+    until_refused(world, &database, "shop", "next");
+    world.ask(DATABASE, &database, "rotate", "1");
+    world.until_says(DATABASE, &database, "the new password is not verified yet");
+    world.ask(TENANT, "shop", "revoke", "1");
+    world.ask(DATABASE, &database, "revoke", "1");
+    world.until_says(DATABASE, &database, "the revocation is not done");
+    assert!(lab.get(TENANT, "shop")["status"]["binding"].is_null(), "it has got a Secret");
+    lab.until_gone(DATABASE, &world.drop_tenant("shop"));
+    assert!(catalog(world) == before, "the server was changed");
+    assert_eq!(world.sql_as(&successors, "TABLE rows"), "shop");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
+    let world = world("successor");
+    let lab = &world.lab;
+    tenant_with_row(&world, "shop", &new_database(), "Retain");
+    assert_eq!(world.sql("postgres", COMMENT), "");
+    let former = world.secret("shop");
+    let describe = r"COMMENT ON DATABASE shop IS 'it''s 100% $$ours$$ \ café'";
+    let described =
+        |tenant| format!("it's 100% $$ours$$ \\ café\ncovenant-tenant:{}/{tenant}", lab.namespace);
+    world.sql_as(&former, describe);
+    let older = back_up(&world);
+    let database = reopen(&world);
+
+    // An open transaction locks the comment. Without the record, there is no Secret.
+    let lock = world.session(&former, "shop", &format!("BEGIN; {describe}"));
+    lab.create(TENANT, "next", &claim(&database));
+    world.until_says(TENANT, "next", "cannot record");
+    assert!(lab.plane().find("secret", &lab.namespace, "main-next-postgresql").is_none());
+    drop(lock);
+    lab.until_reason(TENANT, "next", "Ready");
+    assert_eq!(world.sql("postgres", COMMENT), described("next"));
+
+    // A binding without a record gets one, as after an upgrade.
+    world.sql_as(&former, describe);
+    world.restart_with(Vec::new());
+    eventually("the record", || (world.sql("postgres", COMMENT) == described("next")).then_some(()));
+
+    // The recorded Tenant needs only a hand-back.
+    let newer = back_up(&world);
+    replace_cluster(&world, &newer, false);
+    hand_back(&world, &["next"]);
+    lab.until_reason(TENANT, "next", "Ready");
+
+    let before = catalog(&world);
+    world.server.stop().unwrap();
+    replace_cluster(&world, &older, false);
+    hand_back(&world, &["shop"]);
+    let waiting = lab.until_reason(DATABASE, &database, "ServerUnreachable");
+    assert_eq!(waiting["status"]["handBackPending"], true);
+    world.server.restart().unwrap();
+    let conflict = until_refused(&world, &database, "shop", "next");
+    assert!(world.logs_in(&former), "the password alone would have passed");
+    assert!(catalog(&world) == before, "the server was changed");
+
+    lab.follow(&conflict, "former-uid");
+    lab.until_reason(TENANT, "shop", "Ready");
+    assert_eq!(world.sql("postgres", COMMENT), described("shop"));
+    replace_cluster(&world, &newer, true);
+    hand_back(&world, &["next"]);
+    until_refused(&world, &database, "next", "shop");
+}
+
+/// The comment is stored in the encoding of the database in which it was written, so it need not be valid UTF-8.
+#[test]
+#[ignore = "slow"]
+fn a_comment_in_another_encoding_survives_and_delays_no_revocation() {
+    let world = world("latin");
+    let spec = json!({"provision": {"instanceRef": {"name": "main"}, "locale": "C", "encoding": "LATIN1"}});
+    let former = world.tenant("shop", &spec);
+    world.sql_as(&former, r"COMMENT ON DATABASE shop IS E'caf\351\ncovenant-tenant:some/body\n\351'");
+    world.lab.run_command(&format!("covenant revoke pgdb/{}", world.database_of("shop")));
+    assert!(!world.logs_in(&former));
+    let comment = world.server.psql("shop", &format!("SET client_encoding = 'UTF8'; {COMMENT}")).success();
+    assert!(comment.contains(&format!("café\ncovenant-tenant:{}/shop\né", world.lab.namespace)), "{comment}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_successor_is_warned_for_as_long_as_the_former_password_works() {
+    let world = world("inherited");
+    let note = "the former tenant can still log in";
+    let former = world.tenant("shop", &new_database());
+    let mut spec = claim(&reopen(&world));
+    spec["rotation"] = json!({"minOverlap": "0s"});
+    world.tenant("next", &spec);
+    world.until_says(TENANT, "next", note);
+    // The first and the third rotation both retire the owner, but only the first retires the former team's password.
+    for request in ["1", "2", "3"] {
+        let session = world.session(&world.secret("next"), "shop", "SELECT 1");
+        world.ask(TENANT, "next", "rotate", request);
+        let overlapping = message(&world.until_rotation("next", "SessionsOpen", ""));
+        assert_eq!([overlapping.contains(note), world.logs_in(&former)], [request == "1"; 2], "{request}");
+        drop(session);
+        world.restart_with(Vec::new());
+        world.until_rotated("next", request);
+        world.lab.until(TENANT, "next", "no note", |tenant| !message(tenant).contains(note));
+    }
+}
