@@ -12,6 +12,12 @@ fn kind(step: Step, before: &State, after: &State) -> String {
         Step::RestoreOlder { .. } => {
             let backup = before.older_backup.unwrap();
             let is_released = backup.stage == Stage::Released;
+            if backup.has_successor && !backup.is_replaced && !is_released {
+                return format!(
+                    "RestoreOlder after a re-opening, with a new password: {}",
+                    backup.has_new_password
+                );
+            }
             let case = if backup.are_names_reused && !is_released {
                 "reused names".to_owned()
             } else {

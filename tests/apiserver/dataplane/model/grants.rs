@@ -41,13 +41,15 @@ pub struct Grant {
     pub guest: Party,
     /// A session of the guest that Covenant must end.
     pub session: Option<Client>,
+    /// A session of the guest that must outlive the widening of its grant.
+    lasting: Option<Client>,
     level: Level,
     phase: Phase,
 }
 
 impl Grant {
     pub fn new(owner: Party, guest: Party, level: Level, session: Option<Client>) -> Self {
-        Self { owner, guest, session, level, phase: Phase::Declared }
+        Self { owner, guest, session, lasting: None, level, phase: Phase::Declared }
     }
 
     /// Allows the guest to be without access until the obstacles are gone.
@@ -80,6 +82,13 @@ impl Run<'_> {
         grant.session = self.connect_as_guest(&grant);
         grant.phase = Phase::Ending { since_step: self.step };
         self.grant = Some(grant);
+    }
+
+    /// Call this before a reader becomes a writer. The grant stays active, so each check requires that the guest may connect.
+    pub fn expect_widening(&mut self) {
+        let grant = self.grant.take().expect("a grant");
+        let lasting = Some(self.connect_as_guest(&grant).expect("the reader connects"));
+        self.grant = Some(Grant { lasting, level: Level::ReadWrite, ..grant });
     }
 
     fn connect_as_guest(&self, grant: &Grant) -> Option<Client> {
@@ -156,7 +165,16 @@ impl Run<'_> {
         match grant.phase {
             Phase::Declared | Phase::Active if self.can_settle(Name::Shop) => {
                 self.use_grant(grant, snapshot)?;
-                self.grant.as_mut().unwrap().phase = Phase::Active;
+                let grant = self.grant.as_mut().unwrap();
+                grant.phase = Phase::Active;
+                if let Some(session) = grant.lasting.take() {
+                    let is_open = self.clients.query(&session, "SELECT 1").is_ok();
+                    assert!(
+                        is_open,
+                        "No lock-out: widening the grant has ended a session of {}",
+                        grant.guest.role
+                    );
+                }
                 Ok(())
             }
             // Like a revocation, an ending needs only the server. But Covenant leaves somebody else's database alone.

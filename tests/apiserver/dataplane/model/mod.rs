@@ -42,7 +42,7 @@ use steps::Step;
 
 /// The default seeds. Together they have every kind of step, which `coverage` checks, and many different pairs of a request
 /// and an obstacle. A change of the weights in `draw` changes the steps of every seed.
-const SEEDS: &str = "3868,4192,3148,1967,5238,3384,5050,4220";
+const SEEDS: &str = "2090,4192,3148,1967,5238,961,1061,4220";
 const STEPS: usize = 40;
 
 /// Parses a list of seeds, such as `7` or `7,100-139`.

@@ -26,12 +26,16 @@ struct BackedUp {
     database: String,
     /// `None` if the Database was Released.
     tenant: Option<String>,
+    /// How many Tenants the database had had.
+    tenants: usize,
 }
 
 /// What the server has of a team's database.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Remains {
     Intact,
+    /// It is intact, but was re-opened, and another Tenant has got it.
+    HandedOn,
     /// It was left behind closed, renamed, with another owner, or before it had a marker row.
     Damaged,
     Nothing,
@@ -44,6 +48,7 @@ impl Run<'_> {
             name,
             database: self[name].database.clone(),
             tenant: (self.state[name].stage == Stage::Bound).then(|| self[name].tenant().to_owned()),
+            tenants: self[name].tenants.len(),
         });
         let mut objects = back_up(self.world);
         objects.retain(|object| !belongs_to_partner(object));
@@ -72,8 +77,17 @@ impl Run<'_> {
             restore_status(self.world, &objects);
         }
         for (backed_up, remains) in databases.iter().zip(remains) {
+            let owner = self[backed_up.name].owner.clone();
+            let before = self.role_versions(&[&owner]);
             self.take_back_restored(backed_up, remains);
             self.delete_restored(backed_up, remains);
+            if remains == Remains::HandedOn {
+                assert_eq!(
+                    self.role_versions(&[&owner]),
+                    before,
+                    "Teams are kept apart: the restore has changed the successor's role"
+                );
+            }
         }
         assert_eq!(
             self.retained_roles(),
@@ -98,8 +112,9 @@ impl Run<'_> {
             self.clients.as_superuser("postgres", &query).pop()
         });
         let is_name_used = self.last_catalog.databases.values().any(|database| *database == owner);
+        let whole = if tenants.len() > backed_up.tenants { Remains::HandedOn } else { Remains::Intact };
         let (remains, fate) = match is_intact {
-            Some(Some(answer)) if answer == "t" => (Remains::Intact, Fate::Stays),
+            Some(Some(answer)) if answer == "t" => (whole, Fate::Stays),
             Some(Some(_)) | None => (Remains::Damaged, Fate::Stays),
             Some(None) => (Remains::Nothing, if is_name_used { Fate::MayBeDropped } else { Fate::Lost }),
         };
@@ -116,6 +131,7 @@ impl Run<'_> {
             self.hand_back(name);
             match remains {
                 Remains::Intact => self.regain_access(name),
+                Remains::HandedOn => self.until_successor_is_reported(name),
                 Remains::Damaged => {}
                 Remains::Nothing => self.until_loss_is_reported(name),
             }
@@ -135,6 +151,19 @@ impl Run<'_> {
         }
     }
 
+    fn until_successor_is_reported(&mut self, name: Name) {
+        // The restored Tenant is the last in the list.
+        let both: Vec<String> = self[name].tenants.iter().rev().take(2).cloned().collect();
+        self.until(|run, snapshot| {
+            let database = &snapshot.of(name).database;
+            let is_taken = run.role_versions(&[&run[name].owner]).concat().contains(&uid(database));
+            assert!(!is_taken, "Teams are kept apart: the hand-back has taken the database of {}", both[1]);
+            let names_both = both.iter().all(|tenant| message(database).contains(tenant));
+            require(has_reason(database, "Conflict") && names_both, "the Conflict names both Tenants")
+        });
+        self.annotate_database(name, "rotate", "restored");
+    }
+
     fn until_loss_is_reported(&mut self, name: Name) {
         let trust = Trust { overrides_ownership: false, requests_password: true };
         self.follow_advice(name, trust, |_, snapshot| {
@@ -152,7 +181,7 @@ impl Run<'_> {
             self.until(|_, _| {
                 require(lab.patch(DATABASE, &backed_up.database, &edit).is_ok(), "the policy can be set")
             });
-            if self[name].fate == Fate::Stays {
+            if self[name].fate == Fate::Stays && remains != Remains::HandedOn {
                 self[name].fate = Fate::MayBeDropped;
             }
             if remains == Remains::Intact {

@@ -46,14 +46,17 @@ impl Run<'_> {
             role: shop.owner.clone(),
         };
         let (owner, guest) = if side == Side::Owner { (shop, partner) } else { (partner, shop) };
-        // A change of the level ends the former grant's sessions.
+        let grants =
+            json!({"grants": [{"tenantRef": {"name": guest.tenant}, "access": format!("{level:?}")}]});
+        if self.state.grant == Some(Level::ReadOnly) && level == Level::ReadWrite {
+            self.expect_widening();
+            return self.edit(&owner, &grants);
+        }
+        // Narrowing ends the former grant's sessions.
         self.expect_ending();
         let session =
             self.grant.take().filter(|_| self.state.grant.is_some()).and_then(|former| former.session);
-        self.edit(
-            &owner,
-            &json!({"grants": [{"tenantRef": {"name": guest.tenant}, "access": format!("{level:?}")}]}),
-        );
+        self.edit(&owner, &grants);
         self.edit(&guest, &json!({"delivery": {"database": owner.role}}));
         self.grant = Some(Grant::new(owner, guest, level, session));
     }

@@ -80,6 +80,11 @@ impl Run<'_> {
     pub fn retained_roles(&self) -> Vec<String> {
         let retained = self.former.iter().filter(|record| record.retained().is_some());
         let owners: Vec<&str> = retained.map(|record| record.owner.as_str()).collect();
+        self.role_versions(&owners)
+    }
+
+    /// The row versions and comments of these owners and their twins.
+    pub fn role_versions(&self, owners: &[&str]) -> Vec<String> {
         let query = format!(
             "SELECT concat_ws(' ', rolname, xmin, shobj_description(oid, 'pg_authid')) FROM pg_authid \
              WHERE ltrim(rolname, '_') = ANY ('{{{}}}') ORDER BY 1",

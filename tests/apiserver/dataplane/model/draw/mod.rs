@@ -4,6 +4,7 @@
 
 mod grants;
 mod rollbacks;
+mod successors;
 
 use super::state::{Database, Stage, State};
 use super::steps::{
@@ -25,7 +26,7 @@ pub fn steps(seed: u64, count: usize) -> Vec<Step> {
             None if is_over && rollbacks::can_restore_older(&state) => {
                 Step::RestoreOlder { with_status: random.coin() }
             }
-            None if is_over => return grants::insert(seed, &steps),
+            None if is_over => return successors::insert(seed, &grants::insert(seed, &steps)),
             None => next(&state, &mut random),
         };
         state.apply(step);

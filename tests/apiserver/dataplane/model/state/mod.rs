@@ -9,11 +9,33 @@ pub use self::database::{Database, Stage};
 use super::steps::{Action, Annotation, Damage, Level, Name, Outage, Scope, Sharing, Step};
 
 /// What became of [`Name::Shop`] since [`Step::BackUp`]. This guides the choice of steps, and no check relies on it.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct SinceBackup {
     /// Its stage in the backup.
     pub stage: Stage,
     pub are_names_reused: bool,
+    /// Whether the name now stands for another database.
+    pub is_replaced: bool,
+    /// Whether another Tenant has got the backed-up database.
+    pub has_successor: bool,
+    /// Whether the backed-up password has probably ended.
+    pub has_new_password: bool,
+}
+
+impl SinceBackup {
+    const fn note(&mut self, action: Action, before: &Database) {
+        match action {
+            Action::Create(_) | Action::ReuseNames => {
+                self.are_names_reused |= before.has_free_names;
+                self.is_replaced = true;
+            }
+            Action::Bind(_) => self.has_successor |= !self.is_replaced,
+            Action::Request(..) => self.has_new_password = true,
+            Action::Reopen => self.has_new_password |= before.uses_twin,
+            _ => {}
+        }
+    }
 }
 
 /// What a standby has missed since [`Step::StopReplication`].
@@ -98,10 +120,8 @@ impl State {
         };
         match step {
             Step::On(name, action) => {
-                if let (Name::Shop, Action::Create(_) | Action::ReuseNames, Some(backup)) =
-                    (name, action, &mut self.older_backup)
-                {
-                    backup.are_names_reused |= self.databases[name as usize].has_free_names;
+                if let (Name::Shop, Some(backup)) = (name, &mut self.older_backup) {
+                    backup.note(action, &self.databases[name as usize]);
                 }
                 if name == Name::Shop && matches!(action, Action::DeleteTenant { .. }) {
                     self.grant = None;
@@ -128,7 +148,7 @@ impl State {
             }
             Step::BackUp => {
                 self.older_backup =
-                    Some(SinceBackup { stage: self[Name::Shop].stage, are_names_reused: false });
+                    Some(SinceBackup { stage: self[Name::Shop].stage, ..SinceBackup::default() });
             }
             Step::RestoreOlder { .. } => *self = Self::default(),
             Step::Failover => {
