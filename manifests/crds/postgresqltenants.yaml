@@ -37,6 +37,9 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
+    - jsonPath: .status.reclaimPolicy
+      name: Policy
+      type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
@@ -627,6 +630,13 @@ spec:
                   Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost.
                   After Pending, only spec.extensions, spec.delivery, spec.rotation and
                   spec.grants can be changed.
+                maxLength: 63
+                type: string
+              reclaimPolicy:
+                description: >-
+                  What deleting this Tenant does: Retain keeps the database, and Delete drops it
+                  with its data. A copy of the Database's `spec.reclaimPolicy`, which the platform
+                  team can change.
                 maxLength: 63
                 type: string
               revocation:

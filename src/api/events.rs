@@ -1,6 +1,10 @@
 //! The reasons of Covenant's Events. `covenant explain` prints the doc comments of the variants.
 
-use super::conditions::{ContractReason, PodsReason};
+use super::conditions::{
+    ContractReason, DatabaseReason, InstanceReason, PasswordChangeReason, PodsReason, RotationReason,
+    TenantReason,
+};
+use super::postgresql_tenant::grants::GrantReason;
 use super::words::closed_words;
 
 /// The reason of an Event. It can only be made from a documented word, so that `covenant explain` knows every reason.
@@ -25,6 +29,23 @@ macro_rules! reasons_from {
 }
 
 reasons_from!(ChangeKind, ContractEvent, ContractReason, EventReason, PodsReason, WebhookEvent);
+reasons_from!(
+    DatabaseReason,
+    GrantReason,
+    InstanceReason,
+    PasswordChangeReason,
+    ProblemEvent,
+    RotationReason,
+    TenantReason
+);
+
+closed_words! {
+    /// The reason of a recovery for which the status has no word.
+    pub enum ProblemEvent {
+        /// The condition or the grant that had a problem is no longer in the status.
+        ProblemEnded,
+    }
+}
 
 closed_words! {
     /// The reasons of a contract's Events, apart from those that its conditions have too.

@@ -2,6 +2,7 @@
 //! succeeds.
 
 use std::collections::HashMap;
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -9,9 +10,12 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::Client;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use tokio::sync::Semaphore;
 
 use super::objects;
 use super::request::{RequestError, bounded};
+#[cfg(feature = "controller")]
+use crate::api::Kind;
 use crate::api::events::Reason;
 use crate::api::raw;
 use crate::process::clock;
@@ -24,6 +28,10 @@ const NAME_BYTES: usize = 253;
 const CACHE_TTL: Duration = Duration::from_mins(6);
 /// The namespace of Events about cluster-scoped objects.
 const NAMESPACE: &str = "default";
+/// How many Events are sent at once, and how many may wait. Further ones are dropped, so that a slow API server cannot
+/// exhaust the memory.
+const MAX_SENDING: usize = 8;
+const MAX_WAITING: usize = 2048;
 
 /// The `type` of an Event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -42,8 +50,11 @@ struct Recorder {
     client: Client,
     controller: String,
     instance: String,
-    /// Recent Events, keyed by their serialized content.
-    recorded: Mutex<HashMap<String, Recorded>>,
+    /// Recent Events, keyed by a hash of their content.
+    recorded: Mutex<HashMap<u64, Recorded>>,
+    hasher: RandomState,
+    sending: Semaphore,
+    waiting: Arc<Semaphore>,
 }
 
 #[derive(Clone)]
@@ -59,7 +70,15 @@ impl Events {
     /// Creates a recorder. `controller` and `instance` become each Event's `reportingController` and `reportingInstance`.
     pub fn new(client: Client, controller: &str, instance: &str) -> Self {
         let (controller, instance) = (controller.to_owned(), instance.to_owned());
-        Self(Arc::new(Recorder { client, controller, instance, recorded: Mutex::default() }))
+        Self(Arc::new(Recorder {
+            client,
+            controller,
+            instance,
+            recorded: Mutex::default(),
+            hasher: RandomState::new(),
+            sending: Semaphore::new(MAX_SENDING),
+            waiting: Arc::new(Semaphore::new(MAX_WAITING)),
+        }))
     }
 
     /// Records an Event about `object` in the background. `note` is truncated to 1 KiB.
@@ -81,6 +100,10 @@ impl Events {
     }
 
     fn send(&self, object: &Value, importance: Importance, action: &str, reason: &str, note: &str) {
+        let Ok(place) = self.0.waiting.clone().try_acquire_owned() else {
+            tracing::debug!(reason, "event not recorded: too many are waiting");
+            return;
+        };
         let metadata = raw::object(Some(object), "metadata");
         let namespace = raw::text(metadata, "namespace");
         let event = json!({
@@ -104,7 +127,8 @@ impl Events {
         });
         let recorder = self.0.clone();
         tokio::spawn(async move {
-            if let Err(error) = recorder.write(&event).await {
+            let _permits = (place, recorder.sending.acquire().await);
+            if let Err(error) = Box::pin(recorder.write(&event)).await {
                 // Log only at debug level: this error is expected in a terminating namespace, where nothing can be created.
                 tracing::debug!(error = %error, event = %event, "event not recorded");
             }
@@ -114,10 +138,11 @@ impl Events {
 
 impl Recorder {
     async fn write(&self, event: &Value) -> Result<(), RequestError> {
-        let (key, now) = (event.to_string(), clock::now());
+        let key = self.hasher.hash_one(event.to_string());
+        let now = clock::now();
         let text = |pointer| event.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
         let path = format!("/apis/events.k8s.io/v1/namespaces/{}/events", text("/metadata/namespace"));
-        let recorded = if let Some(repeated) = self.repeated(&key) {
+        let recorded = if let Some(repeated) = self.repeated(key) {
             let series = json!({"count": repeated.count, "lastObservedTime": MicroTime(now)});
             objects::merge(&self.client, &path, &repeated.name, &json!({"series": series})).await?;
             repeated
@@ -139,7 +164,7 @@ impl Recorder {
     }
 
     /// Returns the matching recent Event, if any, with its count incremented.
-    fn repeated(&self, key: &str) -> Option<Recorded> {
+    fn repeated(&self, key: u64) -> Option<Recorded> {
         let now = Instant::now();
         let mut recorded = self.recorded.lock();
         let is_recent = |recorded: &Recorded| now.saturating_duration_since(recorded.last) < CACHE_TTL;
@@ -148,9 +173,19 @@ impl Recorder {
         if recorded.len() == recorded.capacity() {
             recorded.retain(|_, recorded| is_recent(recorded));
         }
-        let Recorded { name, count, .. } = recorded.get(key).filter(|recorded| is_recent(recorded))?.clone();
+        let Recorded { name, count, .. } = recorded.get(&key).filter(|recorded| is_recent(recorded))?.clone();
         Some(Recorded { name, count: count.saturating_add(1), last: now })
     }
+}
+
+/// The fields that an Event needs to refer to an object. `namespace` is empty for a cluster-scoped kind.
+#[cfg(feature = "controller")]
+pub(crate) fn reference(kind: Kind, namespace: &str, name: &str, uid: &str) -> Value {
+    json!({
+        "apiVersion": kind.api_version(),
+        "kind": kind.as_str(),
+        "metadata": {"namespace": kind.namespaced().then_some(namespace), "name": name, "uid": uid},
+    })
 }
 
 /// Names an Event after its object and the time, as client-go does. Uses the UID if the name would be too

@@ -14,6 +14,8 @@ mod metrics;
 pub(crate) mod moved;
 mod object_name;
 #[cfg(feature = "controller")]
+mod problems;
+#[cfg(feature = "controller")]
 mod run;
 #[cfg(feature = "controller")]
 mod runtime;

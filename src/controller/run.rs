@@ -159,6 +159,7 @@ impl Controller {
             events: events.clone(),
             backend: Arc::new(backend.with_installation(installation.clone())),
             inspect_interval: DatabaseController::INSPECT_INTERVAL,
+            login_interval: DatabaseController::LOGIN_INTERVAL,
         };
         databases.start(&tasks, stop);
         let certificates = CertificatesProcess {

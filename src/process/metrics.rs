@@ -1,7 +1,6 @@
 //! Helpers to register Prometheus metrics and to encode them as text.
 //!
-//! Each component registers its own metrics. Label values come from fixed sets, and never contain the name of an object, a
-//! namespace, a user or a key.
+//! Each component registers its own metrics. No label contains a user, a key or a message.
 
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::{Metric, Registry};

@@ -73,7 +73,7 @@ async fn lists_have_the_expected_columns() {
             "Name Ready Reason Secret Missing Violations Age",
             "Name Ready Version Endpoint Reason Age",
             "Name Instance Database Role Policy Phase Tenant Ready Age",
-            "Name Phase Database Secret Ready Reason Age",
+            "Name Phase Database Secret Ready Reason Policy Age",
         ]
     );
 }

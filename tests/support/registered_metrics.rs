@@ -42,6 +42,10 @@ fn registered(source: &str) -> Vec<Metric> {
 }
 
 fn type_of(field: &str, source: &str) -> String {
+    // This gauge computes its series when it is scraped.
+    if field == "problems" {
+        return "gauge".to_owned();
+    }
     let declaration = Regex::new(&format!(r"\b{field}: (?:Family<.*, )?(Counter|Gauge)")).unwrap();
     declaration.captures(source).unwrap_or_else(|| panic!("no field {field}"))[1].to_lowercase()
 }

@@ -58,6 +58,7 @@ const EXTENSIONS: usize = 64;
     printcolumn(name = "Secret", type_ = "string", json_path = ".status.secretName"),
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type==\"Ready\")].status"),
     printcolumn(name = "Reason", type_ = "string", json_path = ".status.conditions[?(@.type==\"Ready\")].reason"),
+    printcolumn(name = "Policy", type_ = "string", json_path = ".status.reclaimPolicy"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp")
 )]
 #[x_kube(validation = rules::not_both_sources(), validation = rules::one_source())]
@@ -160,6 +161,11 @@ pub struct PostgreSQLTenantStatus {
     /// The PostgreSQLDatabase that the Tenant is bound to. Covenant sets it after that Database refers to the Tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub database_ref: Option<DatabaseIdentity>,
+    /// What deleting this Tenant does: Retain keeps the database, and Delete drops it with its data. A copy of the Database's
+    /// `spec.reclaimPolicy`, which the platform team can change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 63))]
+    pub reclaim_policy: Option<String>,
     /// True if the database was imported, so that Covenant never changes its password.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub imported: bool,

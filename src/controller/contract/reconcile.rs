@@ -25,6 +25,7 @@ use crate::cluster::{contract_facts, objects};
 use crate::controller::ObjectName;
 use crate::controller::contract::restart::{plan, progress};
 use crate::controller::metrics::Metrics;
+use crate::controller::problems::Status;
 use crate::controller::runtime::engine::{Next, Reconciler, panicked};
 use crate::controller::runtime::queue::LONGEST_DELAY;
 use crate::controller::runtime::retry::spread;
@@ -114,6 +115,7 @@ impl Contracts {
         self.pods.slots.release(contract);
         let cached = self.known.lock().remove(contract);
         self.metrics.contract(cached.and_then(|cached| cached.ready), None);
+        self.metrics.problems.forget(Kind::SecretContract, contract);
     }
 
     /// Gives access to the cache entry of a contract; `None` if it was deleted meanwhile.
@@ -126,6 +128,7 @@ impl Contracts {
         let contract = objects::get(&self.client, &path, &key.name).await?;
         let effective = EffectiveContract::of_object(&contract);
         let before: SecretContractStatus = stored(&contract);
+        self.resume_problems(key, &contract, &before);
         let now = clock::now();
         self.pods.slots.read(key, progress::slot_until(&before.workloads, now).is_some());
         // Register the referenced objects before reading them, so that a change right after the read enqueues the contract.
@@ -170,9 +173,7 @@ impl Contracts {
         }
         self.with_cached(key, |cached| cached.counts = counts);
         self.follow_secret(key, &contract, &before, &evaluation);
-        if differs {
-            self.report_ready(key, &contract, &before, &after, &evaluation);
-        }
+        self.report_problems(key, &contract, &after);
         self.pods.finish(&observed, &pods).await?;
         let written = if differs || is_scheduled { &after } else { &before };
         Ok(self.next(key, written, &evaluation, pods.next_change(now), now))
@@ -246,30 +247,22 @@ impl Contracts {
         Ok(())
     }
 
-    /// Logs the contract's Ready condition, and records an Event if its status changed.
-    fn report_ready(
-        &self,
-        ObjectName { namespace, name }: &ObjectName,
-        contract: &Value,
-        before: &SecretContractStatus,
-        after: &SecretContractStatus,
-        evaluation: &Evaluation,
-    ) {
-        let (was, is) = (status::ready(before), status::ready(after));
-        if let Some(verdict) = evaluation.report.verdict(ContractCondition::Ready) {
-            tracing::info!(
-                kind = Kind::SecretContract.as_str(),
-                namespace,
-                name,
-                verdict = verdict.reason.as_str(),
-                "Ready is {is}"
-            );
-            if !before.conditions.is_empty() && was != is {
-                let importance =
-                    if is == ConditionStatus::True { Importance::Normal } else { Importance::Warning };
-                self.events.publish(contract, importance, ACTION, verdict.reason, &verdict.message());
+    /// Takes over the problems of a contract that this process has not evaluated yet.
+    fn resume_problems(&self, key: &ObjectName, contract: &Value, stored: &SecretContractStatus) {
+        self.with_cached(key, |cached| {
+            if cached.ready.is_none() {
+                let status = Status::of_conditions(&stored.conditions);
+                self.metrics.problems.resume(Kind::SecretContract, contract, &status);
             }
-        }
+        });
+    }
+
+    fn report_problems(&self, key: &ObjectName, contract: &Value, stored: &SecretContractStatus) {
+        let status = Status::of_conditions(&stored.conditions);
+        // The cache stays locked, so that a contract that was deleted meanwhile leaves no series behind.
+        self.with_cached(key, |_| {
+            self.metrics.problems.observe(Kind::SecretContract, contract, &status, &self.events);
+        });
     }
 
     /// Records an Event if an immutable Secret was replaced since the last reconcile.

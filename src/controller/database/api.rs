@@ -168,16 +168,6 @@ fn unreadable(what: &str, failure: ReadFailure) -> RequestError {
     RequestError::new(failure, format!("cannot read {what}: {failure}"))
 }
 
-/// The fields that an Event needs to refer to an object.
-pub(super) fn reference(object: &Metadata) -> Value {
-    let Metadata { resource, namespace, name, uid, .. } = object;
-    json!({
-        "apiVersion": resource.kind().map(Kind::api_version),
-        "kind": resource.kind().map(Kind::as_str),
-        "metadata": {"namespace": Some(namespace).filter(|name| !name.is_empty()), "name": name, "uid": uid},
-    })
-}
-
 fn remove_field(object: &mut Value, parent: &str, field: &str) {
     if let Some(Value::Object(parent)) = object.pointer_mut(parent) {
         parent.remove(field);

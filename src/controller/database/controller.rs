@@ -39,11 +39,14 @@ pub struct DatabaseController {
     pub(crate) events: Events,
     pub(crate) backend: Arc<dyn Backend>,
     pub(crate) inspect_interval: Duration,
+    pub(crate) login_interval: Duration,
 }
 
 impl DatabaseController {
     /// How often a healthy PostgreSQL server is inspected.
     pub const INSPECT_INTERVAL: Duration = Duration::from_mins(1);
+    /// How often a healthy login is tested, unless its server has too many.
+    pub(crate) const LOGIN_INTERVAL: Duration = Duration::from_mins(5);
 
     /// Creates a controller for all namespaces. Events name `identity` as their reporting instance. Metrics are exported
     /// only after [`Self::with_metrics`].
@@ -58,6 +61,7 @@ impl DatabaseController {
             backend,
             client,
             inspect_interval: Self::INSPECT_INTERVAL,
+            login_interval: Self::LOGIN_INTERVAL,
         }
     }
 
@@ -65,6 +69,12 @@ impl DatabaseController {
     #[must_use]
     pub fn inspecting_every(self, inspect_interval: Duration) -> Self {
         Self { inspect_interval, ..self }
+    }
+
+    /// Overrides how often a healthy login is tested.
+    #[must_use]
+    pub fn testing_logins_every(self, login_interval: Duration) -> Self {
+        Self { login_interval, ..self }
     }
 
     /// Registers the controller's metrics in `registry`.
@@ -149,6 +159,7 @@ impl Shared {
         let (resource, name) = key;
         if let Some(kind) = resource.kind() {
             self.controller.metrics.objects.forget(kind, name);
+            self.controller.metrics.problems.forget(kind, name);
         }
         if *resource == Resource::Instance {
             self.controller.backend.disconnect(&name.name);

@@ -16,7 +16,8 @@ use super::controller::Shared;
 use super::objects::{Metadata, ObjectKey, Resource};
 use super::store::{Decision, Snapshot};
 use crate::api::Kind;
-use crate::cluster::events::Importance;
+use crate::api::refs::TenantRef;
+use crate::cluster::events::{self, Importance};
 use crate::cluster::fair::Permit;
 use crate::cluster::request::RequestError;
 use crate::controller::ObjectName;
@@ -138,7 +139,7 @@ impl<'a> Reconcile<'a> {
             }
         }
         let cycle = format!("the object is not settled after {MAX_STEPS} steps");
-        self.error = Some(RequestError::new(ReadFailure::Status(409), cycle));
+        self.error = Some(RequestError::new(ReadFailure::Internal, cycle));
         self.back_off()
     }
 
@@ -231,7 +232,7 @@ impl<'a> Reconcile<'a> {
         }
         self.shared.controller.metrics.step(write.name, "done");
         let ObjectName { namespace, name } = &self.key.1;
-        tracing::info!(kind = self.kind.as_str(), namespace, name, "{} done", write.name);
+        tracing::debug!(kind = self.kind.as_str(), namespace, name, "{} done", write.name);
     }
 
     fn write_failed(&mut self, write: &Write, error: RequestError) {
@@ -281,7 +282,11 @@ impl<'a> Reconcile<'a> {
             }
             (Act::Provision | Act::Drop, Some(Snapshot::Database { job, sharing, scope })) => {
                 let Some(job) = job else { return Break(()) };
+                shared.store.lock().begin_check(&job.database);
                 let report = backend.fulfil(&job, sharing.guests.clone(), scope).await;
+                if let Some(tenant) = &job.database.tenant_ref {
+                    self.tell_team(tenant, &report.changes);
+                }
                 let check = self.announce(&job.database.metadata, report);
                 shared.update(|store| store.record_check(&job, sharing, check, Instant::now()));
             }
@@ -319,12 +324,27 @@ impl<'a> Reconcile<'a> {
             _ => {
                 let bug =
                     format!("{act:?} was planned for a {}, which is a bug in Covenant", self.kind.as_str());
-                self.error = Some(RequestError::new(ReadFailure::Status(500), bug));
+                self.error = Some(RequestError::new(ReadFailure::Internal, bug));
                 return Break(());
             }
         }
         self.planned_at = Instant::now();
         Continue(())
+    }
+
+    /// Repeats a Database's Events in its team's namespace. After a drop, the Tenant itself is gone.
+    fn tell_team(&self, tenant: &TenantRef, changes: &[Change]) {
+        for Change { kind, message } in changes.iter().filter(|change| change.kind.concerns_team()) {
+            let regarding =
+                events::reference(Kind::PostgreSQLTenant, &tenant.namespace, &tenant.name, &tenant.uid);
+            self.shared.controller.events.publish(
+                &regarding,
+                Importance::Normal,
+                "Reconcile",
+                *kind,
+                message,
+            );
+        }
     }
 
     /// Reports the changes that a backend call made, and returns the call's result. Each change is logged and counted in a
@@ -336,7 +356,7 @@ impl<'a> Reconcile<'a> {
             tracing::info!(kind = self.kind.as_str(), namespace, name, change, "{message}");
             controller.metrics.change(kind);
             if kind.has_event() {
-                let regarding = super::api::reference(object);
+                let regarding = events::reference(self.kind, namespace, name, &object.uid);
                 let importance = if kind.is_warning() { Importance::Warning } else { Importance::Normal };
                 controller.events.publish(&regarding, importance, "Reconcile", kind, &message);
             }

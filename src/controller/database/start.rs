@@ -1,6 +1,7 @@
 //! Starts the watches and reconcilers for Instances, Databases and Tenants.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use futures::StreamExt as _;
 use futures::channel::mpsc;
@@ -11,6 +12,7 @@ use tokio_util::task::TaskTracker;
 use super::controller::{DatabaseController, Shared};
 use super::objects::Resource;
 use super::reconcile::KindReconciler;
+use super::store::LOGIN_PAUSE;
 use super::{uninstall, watches};
 use crate::api::Kind;
 use crate::controller::runtime::{crds, engine};
@@ -22,6 +24,10 @@ impl DatabaseController {
         let (senders, queues): (Vec<_>, Vec<_>) = resources.iter().map(|_| mpsc::unbounded()).unzip();
         let shared = Arc::new(Shared::new(self, resources.into_iter().zip(senders).collect()));
         let controller = &shared.controller;
+        // The contracts share these metrics, so this one task serves all four kinds.
+        let problems = controller.metrics.problems.clone().follow_time(controller.events.clone());
+        tasks.spawn(stop.clone().run_until_cancelled_owned(problems));
+        tasks.spawn(stop.clone().run_until_cancelled_owned(pace_routine_checks(shared.clone())));
         for scope in &controller.scopes {
             let secrets = watches::delivered_secrets(shared.clone(), scope.clone());
             tasks.spawn(stop.clone().run_until_cancelled_owned(secrets));
@@ -54,5 +60,12 @@ impl DatabaseController {
                 () = objects => {}
             }
         });
+    }
+}
+
+async fn pace_routine_checks(shared: Arc<Shared>) {
+    loop {
+        tokio::time::sleep(LOGIN_PAUSE).await;
+        shared.update(|store| store.start_routine_checks(shared.controller.login_interval, Instant::now()));
     }
 }

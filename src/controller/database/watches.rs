@@ -19,6 +19,7 @@ use super::store::Store;
 use crate::api::{Kind, names, raw};
 use crate::cluster::watch;
 use crate::process::health::{Check, Checks};
+use crate::status::stored;
 
 /// Watches all objects of a kind. This ignores `--watch-namespace`, because a Tenant in any namespace may refer to a
 /// Database.
@@ -32,6 +33,7 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
         watch::values(api, Config::default().labels(names::CLAIM_LABEL), "leases", check).boxed()
     };
     let mut unlisted = HashMap::new();
+    let mut is_first_list = true;
     while let Some(event) = events.next().await {
         match event {
             // A relist begins. Note which objects are in the store now. Any of them that the relist does not return was
@@ -44,12 +46,21 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
                 unlisted.remove(raw::text(object.get("metadata"), "uid").unwrap_or_default());
                 if let (Some(key), Some(kind)) = (shared.apply(resource, &object), resource.kind()) {
                     controller.metrics.objects.count(kind, &key.1, &object);
+                    if controller.serves(&key) {
+                        let problems = &controller.metrics.problems;
+                        if is_first_list {
+                            problems.resume(kind, &object, &stored(&object));
+                        } else {
+                            problems.observe(kind, &object, &stored(&object), &controller.events);
+                        }
+                    }
                     // Enqueue even if only the status or a finalizer changed. A reconcile with nothing to do makes no API
                     // request.
                     shared.enqueue(key);
                 }
             }
             Event::InitDone => {
+                is_first_list = false;
                 for (uid, key) in std::mem::take(&mut unlisted) {
                     shared.remove(&key, &uid);
                 }

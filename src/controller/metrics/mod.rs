@@ -1,4 +1,4 @@
-//! The controller's metrics. Labels have fixed sets of values, and never name an object.
+//! The controller's metrics. Only the series of problems and of the servers' CAs name an object.
 
 mod objects;
 
@@ -18,6 +18,7 @@ use crate::cluster::request::FailureClass;
 use crate::controller::certificates;
 use crate::controller::database::backend::ChangeKind;
 use crate::controller::database::binding::StepName;
+use crate::controller::problems::Problems;
 use crate::process::metrics::{Labels, add};
 
 /// Histogram buckets for reconcile durations and queue waits, in seconds.
@@ -40,6 +41,7 @@ pub(crate) struct Metrics {
     claim_conflicts: Counter,
     changes: Family<Labels<1>, Counter>,
     pub(crate) objects: ObjectGauges,
+    pub(crate) problems: Problems,
 }
 
 impl Metrics {
@@ -101,6 +103,11 @@ impl Metrics {
             ),
             leader: add(registry, "covenant_leader", "1 while this process is the leader"),
             objects: ObjectGauges::register(registry),
+            problems: add(
+                registry,
+                "covenant_problem",
+                "1 for each problem, by kind, namespace, name, condition and reason; at most 50 for each kind and namespace",
+            ),
         };
         // Initialize the series to 0, so that the first occurrence shows as an increase.
         for field in certificates::plan::FIELDS {

@@ -87,6 +87,7 @@ pub(crate) struct ObjectGauges {
     rotations: Family<Labels<1>, Gauge>,
     revocations: Family<Labels<1>, Gauge>,
     ca_expiry: Gauge,
+    server_ca_expiry: Family<Labels<1, String>, Gauge>,
     counted: Arc<Mutex<HashMap<(Kind, ObjectName), Counted>>>,
     /// When the CA of each Instance expires, by the Instance's name.
     ca_expiries: Arc<Mutex<HashMap<String, Timestamp>>>,
@@ -117,6 +118,11 @@ impl ObjectGauges {
                 "covenant_instance_ca_expiry_timestamp_seconds",
                 "When the first CA of a PostgreSQL server expires, in seconds since the epoch; 0 if none is known",
             ),
+            server_ca_expiry: add(
+                registry,
+                "covenant_server_ca_expiry_timestamp_seconds",
+                "When the CA of each PostgreSQL server expires, by the name of its Instance",
+            ),
             counted: Arc::default(),
             ca_expiries: Arc::default(),
         }
@@ -146,10 +152,14 @@ impl ObjectGauges {
     /// Records when the CA of an Instance's server expires. `None` means that no CA of the Instance verifies the server.
     pub(crate) fn set_ca_expiry(&self, instance: &str, expiry: Option<Timestamp>) {
         let mut expiries = self.ca_expiries.lock();
-        match expiry {
-            Some(expiry) => expiries.insert(instance.to_owned(), expiry),
-            None => expiries.remove(instance),
-        };
+        let labels = [("name", instance.to_owned())];
+        if let Some(expiry) = expiry {
+            expiries.insert(instance.to_owned(), expiry);
+            self.server_ca_expiry.get_or_create(&labels).set(expiry.as_second());
+        } else {
+            expiries.remove(instance);
+            self.server_ca_expiry.remove(&labels);
+        }
         self.ca_expiry.set(expiries.values().min().map_or(0, |first| first.as_second()));
     }
 

@@ -17,6 +17,11 @@ impl ChangeKind {
         )
     }
 
+    /// Whether the Tenant gets the Database's Event too. A team cannot read the Events of a Database.
+    pub const fn concerns_team(self) -> bool {
+        matches!(self, Self::PasswordRotated | Self::LoginClosed | Self::DatabaseDropped)
+    }
+
     /// Whether the Event's type is Warning instead of Normal.
     pub(crate) const fn is_warning(self) -> bool {
         matches!(self, Self::SecretEditUndone | Self::GroupRetained)

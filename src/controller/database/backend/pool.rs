@@ -29,6 +29,8 @@ pub(super) struct Pool {
 struct State {
     /// The administrator's sessions that are not in use.
     idle: Vec<AdminSession>,
+    /// The number of [`Connection`]s, each of which may have one session.
+    in_use: usize,
     /// The endpoint and administrator credentials that were last read for this server.
     access: Option<Arc<Access>>,
     /// The UID of the Instance that was last inspected.
@@ -57,6 +59,8 @@ pub(super) struct Connection<'a> {
     pub(super) access: Arc<Access>,
     administrator: Option<AdminSession>,
     other: Option<Session>,
+    /// Whether [`Self::log_in`] has given up the administrator's session.
+    has_logged_in: bool,
     // Keep this field last, so that the permit is released after the sessions are dropped.
     permit: Option<Permit<'a>>,
 }
@@ -92,8 +96,17 @@ impl Pool {
     }
 
     fn with_permit<'a>(&'a self, permit: Permit<'a>, access: Arc<Access>) -> Connection<'a> {
-        let administrator = self.state.lock().idle.pop();
-        Connection { pool: self, access, administrator, other: None, permit: Some(permit) }
+        let mut state = self.state.lock();
+        state.in_use += 1;
+        let administrator = state.idle.pop();
+        Connection {
+            pool: self,
+            access,
+            administrator,
+            other: None,
+            has_logged_in: false,
+            permit: Some(permit),
+        }
     }
 
     /// Records the result of an inspection.
@@ -145,6 +158,12 @@ impl Pool {
 impl Connection<'_> {
     /// Returns the administrator's session. Reconnects if it is closed, or if the endpoint or credentials have changed.
     pub(super) async fn administrator(&mut self) -> Result<&Session, PgError> {
+        if let Some(other) = self.other.take() {
+            other.close().await;
+        }
+        if std::mem::take(&mut self.has_logged_in) {
+            self.administrator = self.pool.state.lock().idle.pop();
+        }
         let admin = match self.administrator.take() {
             Some(admin) if !admin.session.is_closed() && admin.access == self.access => admin,
             outdated => {
@@ -188,8 +207,16 @@ impl Connection<'_> {
         }
     }
 
-    /// Closes the current session and opens one with `login`, so that only one connection is in use.
+    /// Replaces the current session with one of `login`, so that only one connection is in use.
     pub(super) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, PgError> {
+        self.has_logged_in = true;
+        {
+            // Keep the administrator's session if there is room, or each tested login would cost the server a second one.
+            let mut state = self.pool.state.lock();
+            if state.in_use + state.idle.len() < MAX_CONNECTIONS {
+                state.idle.extend(self.administrator.take());
+            }
+        }
         self.close().await;
         Ok(self.other.insert(Session::open(&self.access.endpoint, login).await?))
     }
@@ -197,8 +224,8 @@ impl Connection<'_> {
 
 impl Drop for Connection<'_> {
     fn drop(&mut self) {
-        if let Some(admin) = self.administrator.take().filter(|admin| !admin.session.is_closed()) {
-            self.pool.state.lock().idle.push(admin);
-        }
+        let mut state = self.pool.state.lock();
+        state.in_use -= 1;
+        state.idle.extend(self.administrator.take().filter(|admin| !admin.session.is_closed()));
     }
 }

@@ -25,18 +25,10 @@ pub(super) struct Ready<R> {
     pub(super) message: String,
 }
 
-impl<R: Copy + PartialEq> Ready<R> {
+impl<R: Copy> Ready<R> {
     /// Converts this to the desired Ready condition. `word` returns the reason as a string.
     fn wanted(&self, word: fn(R) -> &'static str) -> Wanted<'static> {
         Wanted { type_: READY, status: self.status, reason: word(self.reason), message: self.message.clone() }
-    }
-
-    /// Attaches `event` to `write`, unless the Ready reason is the same as `before`.
-    fn attach_event(self, write: Step, event: Option<EventReason>, before: Option<R>) -> Step {
-        match event {
-            Some(event) if before != Some(self.reason) => write.with_event(event, self.message),
-            _ => write,
-        }
     }
 
     pub(super) fn no(reason: R, message: impl Into<String>) -> Self {
@@ -79,12 +71,18 @@ fn reachable(observation: &Observation) -> Option<Wanted<'static>> {
 }
 
 impl Tenant {
-    /// Plans a status write that changes only the conditions. Returns `Idle` if they are unchanged.
-    pub(super) fn report_conditions(&self, conditions: Vec<Condition>) -> Step {
-        if same_ignoring_time(&self.status.conditions, &conditions) {
+    /// Plans a status write that changes only the conditions and the reclaim policy. Returns `Idle` if they are unchanged.
+    pub(super) fn report_conditions(
+        &self,
+        conditions: Vec<Condition>,
+        reclaim_policy: Option<String>,
+    ) -> Step {
+        if same_ignoring_time(&self.status.conditions, &conditions)
+            && self.status.reclaim_policy == reclaim_policy
+        {
             return Step::Idle;
         }
-        let status = PostgreSQLTenantStatus { conditions, ..self.status.clone() };
+        let status = PostgreSQLTenantStatus { reclaim_policy, conditions, ..self.status.clone() };
         write(StepName::ReportStatus, &self.metadata, Status::Tenant(status.into()))
     }
 
@@ -110,13 +108,7 @@ impl Tenant {
         if is_same(stored, &status, |status| &mut status.conditions) {
             return Step::Idle;
         }
-        let event = match ready.reason {
-            TenantReason::Conflict => Some(EventReason::Conflict),
-            TenantReason::DatabaseLost => Some(EventReason::DatabaseLost),
-            _ => None,
-        };
-        let write = write(step, &self.metadata, Status::Tenant(status.into()));
-        ready.attach_event(write, event, self.reason())
+        write(step, &self.metadata, Status::Tenant(status.into()))
     }
 }
 
@@ -145,16 +137,11 @@ impl Database {
         if is_same(stored, &status, |status| &mut status.conditions) {
             return Step::Idle;
         }
-        let event = match ready.reason {
-            DatabaseReason::Conflict | DatabaseReason::ConflictOnDelete => Some(EventReason::Conflict),
-            DatabaseReason::DeletionBlocked
-            | DatabaseReason::DropBlocked
-            | DatabaseReason::DropBlockedBySessions => Some(EventReason::DeletionBlocked),
-            DatabaseReason::Released => Some(EventReason::Released),
-            _ => None,
-        };
         let write = write(step, &self.metadata, Status::Database(status.into()));
-        ready.attach_event(write, event, self.reason())
+        if ready.reason == DatabaseReason::Released && self.reason() != Some(ready.reason) {
+            return write.with_event(EventReason::Released, ready.message);
+        }
+        write
     }
 }
 
@@ -179,8 +166,6 @@ impl Instance {
         if is_same(stored, &status, |status| &mut status.conditions) {
             return Step::Idle;
         }
-        let event = (ready.reason == InstanceReason::DeletionBlocked).then_some(EventReason::DeletionBlocked);
-        let write = write(StepName::ReportStatus, &self.metadata, Status::Instance(status.into()));
-        ready.attach_event(write, event, self.reason())
+        write(StepName::ReportStatus, &self.metadata, Status::Instance(status.into()))
     }
 }

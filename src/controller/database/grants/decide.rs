@@ -42,6 +42,16 @@ pub struct GrantReport {
     pub(crate) note: Option<String>,
 }
 
+#[cfg(feature = "controller")]
+impl GrantReport {
+    /// Whether a grant has an obstacle or a note, which someone may correct on the server at any time.
+    pub(crate) fn awaits_fix(&self) -> bool {
+        let mut with_role = self.guests.values().filter(|finding| finding.role.is_some());
+        !self.ending.is_empty()
+            || with_role.any(|finding| !finding.state.as_ref().is_ok_and(String::is_empty))
+    }
+}
+
 /// The state of one declared grant on the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Finding {

@@ -24,6 +24,7 @@ impl Session {
             let prefix = marker("");
             let databases = client.query_typed(statements::DATABASES, &[]).await?;
             let roles = client.query_typed(statements::MARKED_ROLES, &[(&prefix, Type::TEXT)]).await?;
+            let roles: Vec<_> = roles.iter().map(marked_role).collect::<Result<_, _>>()?;
             let version_number = server.try_get(1)?;
             // This query fails before PostgreSQL 13, and its error would hide that the server is too old.
             let extensions = if version_number >= 130_000 {
@@ -57,7 +58,8 @@ impl Session {
                 extensions: extensions.iter().map(available_extension).collect::<Result<_, _>>()?,
                 databases: databases.iter().map(listed_database).collect::<Result<_, _>>()?,
                 database_owners: databases.iter().map(database_owner).collect::<Result<_, _>>()?,
-                roles: roles.iter().map(marked_role).collect::<Result<_, _>>()?,
+                access: access(&client, &databases, &roles).await?,
+                roles,
             })
         };
         self.within(SHORT, "cannot inspect the server", work).await
@@ -139,6 +141,28 @@ pub(super) async fn find(
         writers: found_role(writers)?,
         is_guest: own.try_get("is_guest")?,
     })
+}
+
+/// Reads [`ServerInfo::access`]. A database's text is the version of its row, because its privileges would look unchanged if
+/// a guest were admitted and removed between two inspections.
+async fn access(
+    client: &Client,
+    databases: &[Row],
+    roles: &[MarkedRole],
+) -> Result<BTreeSet<(String, String)>, PgError> {
+    let mut access = BTreeSet::new();
+    for row in databases {
+        access.insert((row.try_get(0)?, row.try_get("xmin")?));
+    }
+    // No Tenant's role has a dash in its name, but every group has.
+    if roles.iter().any(|role| role.name.contains('-')) {
+        for row in
+            client.query_typed(statements::grants::GROUP_VERSIONS, &[(&marker(""), Type::TEXT)]).await?
+        {
+            access.insert((row.try_get(0)?, row.try_get(1)?));
+        }
+    }
+    Ok(access)
 }
 
 async fn texts(client: &Client, query: &str, parameters: &[&str]) -> Result<Vec<String>, PgError> {

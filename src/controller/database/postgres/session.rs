@@ -13,7 +13,7 @@ use tokio_postgres::{CancelToken, Client, Config, Transaction};
 
 use super::stream::{Connected, Stream};
 use super::{Login, PgError, PgErrorKind, statements};
-use crate::controller::database::server::Endpoint;
+use crate::controller::database::server::{Endpoint, redact};
 
 /// The timeout for connecting and logging in. It is short enough to report a wrong address within ten seconds.
 const LOGIN: Duration = Duration::from_secs(7);
@@ -46,7 +46,10 @@ impl Session {
     pub async fn open(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, PgError> {
         let opened =
             timeout(LOGIN, Self::connect(endpoint, login)).await.unwrap_or_else(|_| Err(no_answer(LOGIN)));
-        opened.map_err(|error| error.while_trying(&format!("cannot log in to {endpoint}")))
+        opened.map_err(|error| {
+            let error = PgError { message: redact(&error.message, login.password), ..error };
+            error.while_trying(&format!("cannot log in to {endpoint}"))
+        })
     }
 
     async fn connect(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, PgError> {

@@ -1,7 +1,7 @@
 //! The results of inspecting a server, as plain data.
 #![expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
@@ -129,6 +129,8 @@ pub struct ServerInfo {
     pub database_owners: BTreeMap<i64, i64>,
     /// Every role with a [`marker`](super::marker).
     pub roles: Vec<MarkedRole>,
+    /// The name of each database and group for guests, with a text that changes with its privileges or members.
+    pub access: BTreeSet<(String, String)>,
 }
 
 /// A role whose comment marks it as managed by Covenant.

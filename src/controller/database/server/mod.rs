@@ -6,6 +6,8 @@ mod endpoint;
 mod groups;
 mod names;
 mod notes;
+#[cfg(feature = "controller")]
+mod redact;
 mod requirements;
 mod settings;
 #[cfg(feature = "controller")]
@@ -19,6 +21,8 @@ pub(crate) use names::prepared_marker;
 pub use names::{drop_name, marked_uid, marker, twin_name};
 pub(crate) use names::{is_prepared, other_login, replaced_marker};
 pub use notes::setup_notes;
+#[cfg(feature = "controller")]
+pub(crate) use redact::redact;
 pub(crate) use requirements::NEWEST;
 pub use requirements::server_faults;
 pub use settings::{Locale, needs_connection_limit, roles_without_admin_option};

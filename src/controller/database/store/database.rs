@@ -21,8 +21,8 @@ use crate::process::clock;
 
 /// The retry delay after a database's first failed check. It doubles with each failure, up to [`RETRY`].
 const FIRST_RETRY: Duration = Duration::from_millis(500);
-/// How often a database's login is verified. Up to a third is added per database as jitter.
-const VERIFY_INTERVAL: Duration = Duration::from_mins(45);
+/// The delay for a database that needs only routine checks. Its turn in [`routine`](super::routine) comes long before.
+const ROUTINE: Duration = Duration::from_hours(24);
 /// How often an imported database's login is verified. This is short because its password is managed externally, in a Secret
 /// that the controller does not watch.
 const VERIFY_IMPORT_INTERVAL: Duration = Duration::from_mins(1);
@@ -39,6 +39,11 @@ pub(super) struct DatabaseState {
     duties: Duties,
     /// When the next check is due. `None` means immediately.
     pub(super) next_check: Option<Instant>,
+    /// When the last check ended.
+    pub(super) checked_at: Option<Instant>,
+    pub(super) is_being_checked: bool,
+    /// Whether an inspection has found a change that the running check may have missed.
+    pub(super) must_repeat: bool,
     /// The number of consecutive checks that did not end in a verified login.
     failures: u32,
     /// The last successful write of the Tenant's Secret, with the Tenant's UID and generation at that time. `None` if the
@@ -52,6 +57,11 @@ pub(super) struct DatabaseState {
 impl DatabaseState {
     pub(super) fn observation(&self) -> &Observation {
         self.last.as_ref().map_or(&Observation::NotYet, |(_, observation)| observation)
+    }
+
+    /// Whether the last check has found a grant, or the groups of an earlier one.
+    pub(super) const fn has_grants(&self) -> bool {
+        self.duties.grants.is_some()
     }
 
     fn is_due(&self, request: &Request, now: Instant) -> bool {
@@ -116,16 +126,24 @@ impl Store {
     ) -> Affected {
         let Check { observation, duties, is_outdated } = check;
         let (database, mut affected) = (&job.database, Affected::new());
-        if let (Observation::Unreachable { .. }, Some(server)) =
-            (&observation, self.servers.get_mut(&database.instance))
-        {
-            server.next_check = None;
-            affected.insert(Resource::Instance.key(&database.instance));
+        if let Some(server) = self.servers.get_mut(&database.instance) {
+            match observation {
+                Observation::Verified { .. } => server.routine.push(job, now),
+                // If the server is known to be down, its next inspection is scheduled already.
+                Observation::Unreachable { .. } if server.can_end_access => {
+                    server.next_check = None;
+                    affected.insert(Resource::Instance.key(&database.instance));
+                }
+                _ => {}
+            }
         }
         // If the Instance has changed during the check, this result must not cancel the check that the change asks for.
         let is_outdated = is_outdated
             || self.graph.instance(&database.instance).map(version) != Some(version(&job.instance));
         let Some(state) = self.state_of(database) else { return affected };
+        state.checked_at = Some(now);
+        state.is_being_checked = false;
+        let is_outdated = std::mem::take(&mut state.must_repeat) || is_outdated;
         let is_verified = matches!(observation, Observation::Verified { .. });
         let pause = if let Observation::Verified { verification, .. } = &observation {
             state.failures = 0;
@@ -272,32 +290,30 @@ impl Store {
 /// Returns the delay until the next check of a database whose login was just verified.
 fn verify_interval(job: &Job, verification: &Verification) -> Duration {
     let database = &job.database;
-    // The owner of a shared database can grant or revoke access at any time, and no watch would report that.
     let has_shared_database =
         job.tenant.as_ref().is_some_and(|tenant| tenant.shared_database(database).is_some());
-    let interval = if verification.missing_extensions.is_some() || has_shared_database {
+    let is_admitted = verification.shared_database.as_ref().is_some_and(|shared| shared.refusal.is_none());
+    let interval = if verification.missing_extensions.is_some() || (has_shared_database && !is_admitted) {
         VERIFY_FIX_INTERVAL
     } else if database.is_import() {
         VERIFY_IMPORT_INTERVAL
     } else if verification.note.is_some() {
         VERIFY_FIX_INTERVAL
     } else {
-        VERIFY_INTERVAL
+        ROUTINE
     };
     let interval = retry::spread(interval, 0.33, &database.metadata.uid);
     let until = |at: Timestamp| Duration::try_from(at.duration_since(clock::now())).unwrap_or_default();
     verification.recheck_at.map_or(interval, |at| until(at).clamp(FIRST_RETRY, interval))
 }
 
-/// The longest delay that the grants allow until the next check. No watch reports what a team does to its privileges.
+/// The longest delay that the grants allow until the next check. The inspection of the server detects changed memberships.
 fn grants_interval(duties: &Duties) -> Duration {
     let interval = |duty| match duties.obstacle(duty).map(|obstacle| obstacle.reason) {
         Some(GrantReason::Preparing) => PREPARATION_PAUSE,
         Some(GrantReason::PublicCanCreate) => VERIFY_FIX_INTERVAL,
         Some(_) => RETRY,
-        None if duties.grants.as_ref().is_some_and(|report| !report.list.recorded.is_empty()) => {
-            VERIFY_FIX_INTERVAL
-        }
+        None if duties.grants.as_ref().is_some_and(GrantReport::awaits_fix) => VERIFY_FIX_INTERVAL,
         None => Duration::MAX,
     };
     interval(Duty::EndGrants).min(interval(Duty::Admit))

@@ -6,6 +6,7 @@
 
 mod database;
 mod request;
+mod routine;
 mod server;
 mod snapshot;
 #[cfg(test)]
@@ -15,6 +16,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::time::{Duration, Instant};
 
 use self::database::DatabaseState;
+pub(super) use self::routine::LOGIN_PAUSE;
 use self::server::ServerState;
 pub(super) use self::snapshot::Snapshot;
 use super::binding::{

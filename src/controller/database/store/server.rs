@@ -1,16 +1,23 @@
 //! Caches the last inspection of each server, and decides which databases must be checked again after a new inspection.
 
 use std::collections::BTreeSet;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
+use super::routine::Routine;
 use super::{Affected, RETRY, Store};
+use crate::api::conditions::InstanceReason;
+use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::backend::{Inspection, Unusable};
 use crate::controller::database::binding::{InstanceObservation, Observation, Verification};
-use crate::controller::database::objects::{Instance, tenant_key};
+use crate::controller::database::objects::{Database, Instance, tenant_key};
 use crate::controller::database::ownership;
 use crate::controller::database::provision::server_notes;
-use crate::controller::database::server::{Endpoint, ServerInfo, setup_notes, twin_name};
+use crate::controller::database::server::{Endpoint, ServerInfo, group_name, setup_notes, twin_name};
 use crate::process::clock;
+
+/// A server *flaps* if it has become unreachable more often than this within [`FLAP_WINDOW`].
+const MAX_OUTAGES: usize = 2;
+const FLAP_WINDOW: Duration = Duration::from_mins(5);
 
 /// The last inspection of a server.
 #[derive(Default)]
@@ -29,11 +36,35 @@ pub(super) struct ServerState {
     markers: BTreeSet<String>,
     /// The names of the roles that Covenant manages.
     roles: BTreeSet<String>,
+    /// See [`ServerInfo::access`].
+    access: BTreeSet<(String, String)>,
+    /// When the outages within [`FLAP_WINDOW`] began.
+    outages: Vec<Instant>,
+    pub(super) routine: Routine,
     /// When the next inspection is due. `None` means immediately.
     pub(super) next_check: Option<Instant>,
 }
 
 impl ServerState {
+    /// Counts a failed inspection, and returns the delay until the next. Each outage and each recovery changes the status of
+    /// all Tenants, so a server that flaps is left alone for the whole `interval`.
+    fn record_failure(&mut self, reason: InstanceReason, interval: Duration, now: Instant) -> Duration {
+        if reason == InstanceReason::ServerUnreachable && self.error().is_none() {
+            self.outages.retain(|began| now < *began + FLAP_WINDOW);
+            self.outages.push(now);
+            if self.outages.len() > MAX_OUTAGES {
+                return interval;
+            }
+        }
+        RETRY.min(interval)
+    }
+
+    /// Returns the names of the databases and groups whose access has changed since the last inspection.
+    fn record_access(&mut self, info: &ServerInfo) -> BTreeSet<String> {
+        let before = std::mem::replace(&mut self.access, info.access.clone());
+        before.symmetric_difference(&self.access).map(|(name, _)| name.clone()).collect()
+    }
+
     /// The error message of the last inspection, if it failed.
     pub(super) fn error(&self) -> Option<&str> {
         match &self.observation {
@@ -97,8 +128,13 @@ impl Store {
         }
         server.inspected = version(instance);
         server.endpoint = endpoint.or(server.endpoint.take());
-        server.next_check =
-            Some(now + if result.is_ok() { self.inspect_interval } else { RETRY.min(self.inspect_interval) });
+        let (pause, changed_access) = match &result {
+            Ok(info) => (self.inspect_interval, server.record_access(info)),
+            Err(unusable) => {
+                (server.record_failure(unusable.reason, self.inspect_interval, now), BTreeSet::new())
+            }
+        };
+        server.next_check = Some(now + pause);
         server.observation = match &result {
             Err(Unusable { reason, message, .. }) => {
                 InstanceObservation::Failed { reason: *reason, message: message.clone() }
@@ -124,9 +160,14 @@ impl Store {
             let state = self.databases.entry(database.metadata.uid.clone()).or_default();
             let has_lost_a_role = dropped_roles.contains(&database.login_role)
                 || dropped_roles.contains(&twin_name(&database.login_role));
+            let shared =
+                self.graph.bound_tenant(database).and_then(|tenant| tenant.shared_database(database));
+            let has_other_access = shared.is_some_and(|name| changed_access.contains(name))
+                || (state.has_grants() && is_named(database, &changed_access));
+            state.must_repeat |= has_other_access && state.is_being_checked;
             let differs =
                 |info| has_lost_a_role || !is_confirmed(state.observation(), &database.database, info);
-            if result.as_ref().is_ok_and(|info| has_changed || differs(info)) {
+            if result.as_ref().is_ok_and(|info| has_changed || has_other_access || differs(info)) {
                 state.next_check = None;
                 affected.insert(database.metadata.key());
             }
@@ -142,6 +183,12 @@ impl Store {
         }
         affected
     }
+}
+
+/// Whether `names` has the database or one of its groups.
+fn is_named(database: &Database, names: &BTreeSet<String>) -> bool {
+    names.contains(&database.database)
+        || Access::ALL.iter().any(|access| names.contains(&group_name(&database.login_role, *access)))
 }
 
 /// Returns false if the database was dropped, replaced or given another owner since Covenant last logged in to it. `info` is

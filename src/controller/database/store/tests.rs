@@ -157,10 +157,41 @@ fn a_database_is_due_only_on_a_usable_server() {
 }
 
 #[test]
-fn a_login_is_verified_again_after_45_to_60_minutes_or_on_request() {
+fn routine_checks_take_turns_and_wait_for_a_slow_one() {
     let mut fixture = Fixture::ready();
-    assert_eq!(fixture.observation_after(44 * MINUTE), verified());
-    assert_eq!(fixture.observation_after(60 * MINUTE), Observation::Due);
+    let first = fixture.job.clone();
+    fixture.store.apply(object(Resource::Database, "second", json!({"instanceRef": {"name": "main"}})));
+    fixture.job.database = fixture.store.graph.databases().last().unwrap().clone();
+    fixture.observe(verified());
+    let Fixture { mut store, now, .. } = fixture;
+    let interval = 5 * MINUTE;
+    assert!(store.start_routine_checks(interval, now + 4 * MINUTE).is_empty());
+    let now = now + interval;
+    assert_eq!(store.start_routine_checks(interval, now), [Resource::Database.key("orders")].into());
+    assert_eq!(store.observation(&first.database, now), Observation::Due);
+    store.begin_check(&first.database);
+    assert!(store.start_routine_checks(interval, now).is_empty());
+    store.record_check(&first, Sharing::default(), verified().into(), now);
+    assert_eq!(store.start_routine_checks(interval, now), [Resource::Database.key("second")].into());
+    assert!(store.start_routine_checks(interval, now).is_empty());
+}
+
+#[test]
+fn a_server_that_flaps_is_left_alone_for_a_minute() {
+    let mut fixture = Fixture::ready();
+    for pause in [RETRY, RETRY, MINUTE, MINUTE] {
+        fixture.inspect(5432, Err(down()));
+        fixture.observe(Observation::Unreachable { message: "closed".into() });
+        fixture.now += pause;
+        assert_eq!(fixture.store.servers["main"].next_check, Some(fixture.now));
+        fixture.inspect(5432, Ok(server_with(1)));
+    }
+}
+
+#[test]
+fn a_request_does_not_wait_for_the_routine_check() {
+    let mut fixture = Fixture::ready();
+    assert_eq!(fixture.observation(), verified());
     fixture.job.database.requests.rotate = Some("1".into());
     assert_eq!(fixture.observation(), Observation::Due);
 }

@@ -17,7 +17,7 @@ use self::fingerprint::KeyStore;
 use self::slots::Slots;
 pub(crate) use self::slots::Waker;
 use crate::api::conditions::{ConditionStatus, ContractCondition, PodsReason, WorkloadFindingReason};
-use crate::api::events::{ContractEvent, Reason};
+use crate::api::events::ContractEvent;
 use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
 use crate::api::secret_contract::{
     Content, EffectiveContract, RestartState, SecretContractStatus, WorkloadStatus,
@@ -253,22 +253,18 @@ impl Pods {
     }
 
     fn report_restart(&self, observed: &Observation<'_>, workload: &WorkloadStatus, state: RestartState) {
-        let (importance, reason, what) = match state {
-            RestartState::Running => (
-                Importance::Normal,
-                Reason::from(ContractEvent::RestartStarted),
-                "has started, because the Secret changed",
-            ),
-            RestartState::Done => (Importance::Normal, ContractEvent::RestartFinished.into(), "has finished"),
-            RestartState::Stuck => {
-                (Importance::Warning, PodsReason::RolloutStuck.into(), "is not progressing")
+        self.metrics.restart(state);
+        let (reason, what) = match state {
+            RestartState::Running => {
+                (ContractEvent::RestartStarted, "has started, because the Secret changed")
             }
-            RestartState::Reverted => (Importance::Warning, PodsReason::RestartReverted.into(), "was undone"),
+            RestartState::Done => (ContractEvent::RestartFinished, "has finished"),
+            // These are reported as problems of PodsCurrent.
+            RestartState::Stuck | RestartState::Reverted => return,
         };
         let note = format!("The restart of {} \"{}\" {what}.", workload.kind, workload.name);
         tracing::info!(namespace = observed.key.namespace, name = observed.key.name, "{note}");
-        self.events.publish(observed.object, importance, "Restart", reason, &note);
-        self.metrics.restart(state);
+        self.events.publish(observed.object, Importance::Normal, "Restart", reason, &note);
     }
 }
 

@@ -110,7 +110,7 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
         }
         Delivery::Unknown => {
             let conditions = rotation::conditions(planner, database, &planner.tenant.status);
-            return planner.tenant.report_conditions(conditions).or_wait();
+            return planner.tenant.report_conditions(conditions, planner.reclaim_policy(&fields)).or_wait();
         }
         Delivery::Delivered { answered, .. } if database.status.answered().is_pending(answered) => {
             return undelivered(texts::PASSWORD_NOT_DELIVERED.to_owned());

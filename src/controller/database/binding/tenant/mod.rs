@@ -110,6 +110,13 @@ impl<'a> Planner<'a> {
         self.claims.as_ref().is_some_and(|claims| claims.iter().all(|claim| claim.state == ClaimState::Held))
     }
 
+    /// The policy of the Database that `status` names, if that Database is bound to the Tenant.
+    fn reclaim_policy(&self, status: &PostgreSQLTenantStatus) -> Option<String> {
+        let uid = &status.database_ref.as_ref()?.uid;
+        let database = self.carrying.iter().find(|database| database.metadata.uid == *uid)?;
+        Some(database.reclaim_policy.as_str().to_owned())
+    }
+
     /// Writes the status, unless it is unchanged.
     fn report(
         &self,
@@ -118,7 +125,8 @@ impl<'a> Planner<'a> {
         fields: PostgreSQLTenantStatus,
         ready: Ready<TenantReason>,
     ) -> Step {
-        let (fields, ready) = rotation::with_requests(self, fields, ready);
+        let (mut fields, ready) = rotation::with_requests(self, fields, ready);
+        fields.reclaim_policy = self.reclaim_policy(&fields);
         // Only a bound Tenant gets the ServerReachable condition.
         let is_bound = fields.database_ref.is_some();
         let server = if is_bound { &self.context.observation } else { &Observation::NotObserved };

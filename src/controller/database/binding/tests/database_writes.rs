@@ -34,7 +34,7 @@ fn record_by_a_deleted_tenant_matches_the_database_plan() {
         let status = status(&step);
         assert_eq!(status.tenant_ref.as_ref().unwrap().uid, "t1");
         assert_eq!(status.tenant.as_deref(), Some("team/orders"));
-        assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "Conflict");
+        assert_eq!(status.conditions[0].reason, "Conflict");
         for tenant in [Some(complete().deleting()), None, Some(another())] {
             let world = done(observed(seen(database.clone().seen(), tenant)), &step);
             assert_eq!(plan_database(&world, now()), Step::Idle, "and it stays so");

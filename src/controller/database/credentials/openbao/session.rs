@@ -21,6 +21,7 @@ use tokio::sync::{Mutex, Semaphore};
 use super::OpenBaoFlags;
 use crate::api::raw;
 use crate::controller::database::credentials::{Password, StoreError};
+use crate::controller::database::server::redact;
 use crate::process::exit::StartError;
 use crate::rules::text;
 
@@ -153,13 +154,19 @@ impl Session {
             let body = Limited::new(response.into_body(), REPLY_BYTES).collect().await?.to_bytes();
             Ok::<_, AnyError>(Reply { status, body: serde_json::from_slice(&body).unwrap_or_default() })
         };
-        exchange.await.map_err(|error| {
+        let mut reply = exchange.await.map_err(|error| {
             let mut cause: &dyn Error = &*error;
             while let Some(source) = cause.source() {
                 cause = source;
             }
             self.unreachable(&cause.to_string())
-        })
+        })?;
+        // The server, or a proxy before it, may quote the request.
+        for error in reply.body.get_mut("errors").and_then(Value::as_array_mut).into_iter().flatten() {
+            let text = redact(error.as_str().unwrap_or_default(), token.map_or("", Password::expose));
+            *error = body.into_iter().fold(text, without_values).into();
+        }
+        Ok(reply)
     }
 
     fn unreachable(&self, cause: &str) -> StoreError {
@@ -203,6 +210,14 @@ impl Reply {
         } else {
             StoreError::Refused(format!("{text}: {remedy}"))
         }
+    }
+}
+
+fn without_values(text: String, sent: &Value) -> String {
+    match sent {
+        Value::String(value) => redact(&text, value),
+        Value::Object(fields) => fields.values().fold(text, without_values),
+        _ => text,
     }
 }
 

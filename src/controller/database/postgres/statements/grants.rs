@@ -39,6 +39,15 @@ SELECT DISTINCT coalesce(shobj_description(member, 'pg_authid'), ''), g.rolname:
  WHERE member = (SELECT oid FROM pg_roles WHERE rolname = $1) AND g.rolname ~ '-(readers|writers)$' AND starts_with(comment, $2)
  ORDER BY 2, 3";
 
+/// Lists the groups whose comment starts with `$1`, each with a text that changes with its comment, its members, and the loss
+/// of its default privileges.
+pub const GROUP_VERSIONS: &str = "
+SELECT rolname::text,
+       concat(c.xmin, ARRAY(SELECT member FROM pg_auth_members WHERE roleid = g.oid ORDER BY 1),
+              g.oid IN (SELECT refobjid FROM pg_shdepend WHERE classid = 'pg_default_acl'::regclass))
+  FROM pg_roles g JOIN pg_shdescription c ON objoid = g.oid AND classoid = 'pg_authid'::regclass
+ WHERE rolname ~ '-(readers|writers)$' AND starts_with(description, $1)";
+
 /// Terminates and counts the sessions of the roles `$2` in the database `$1`. If `$3` is false, skips roles that may connect.
 pub const END_SESSIONS: &str = "
 SELECT count(pg_terminate_backend(pid, 1000)) FROM pg_stat_activity

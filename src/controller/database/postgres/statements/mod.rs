@@ -46,8 +46,8 @@ SELECT e.name::text, e.default_version, coalesce(v.trusted, false)
 /// The names of the extensions of the connected database.
 pub const INSTALLED_EXTENSIONS: &str = "SELECT extname::text FROM pg_extension";
 
-/// Lists the name, OID and owner's OID of every database.
-pub const DATABASES: &str = "SELECT datname::text, oid::int8, datdba::int8 FROM pg_database";
+/// Lists the name, OID, owner's OID and row version of every database.
+pub const DATABASES: &str = "SELECT datname::text, oid::int8, datdba::int8, xmin::text FROM pg_database";
 
 /// Whether CREATE DATABASE has the option `LOCALE_PROVIDER`.
 pub const HAS_LOCALE_PROVIDERS: &str = "SELECT current_setting('server_version_num')::int4 >= 150000";

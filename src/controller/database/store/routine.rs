@@ -1,0 +1,86 @@
+//! Paces the *routine* checks: those of databases that were healthy at their last check and have not changed since.
+//!
+//! Each server has a queue, of which one check runs at a time. All other checks bypass it, and so have one of the
+//! server's two connections to themselves.
+
+use std::collections::VecDeque;
+use std::time::{Duration, Instant};
+
+use super::{Affected, Store};
+use crate::controller::database::backend::Job;
+use crate::controller::database::objects::{Database, Resource};
+
+/// The time for one routine login. With the login of the inspection, a server gets fewer than two a second.
+pub(crate) const LOGIN_PAUSE: Duration = Duration::from_millis(525);
+/// How long one check can hold up the queue. A check that has panicked never reports its end.
+const LONGEST_TURN: Duration = Duration::from_mins(1);
+
+/// The routine checks of one server.
+#[derive(Default)]
+pub(super) struct Routine {
+    /// The oldest comes first. An entry is void if its database has been checked again.
+    waiting: VecDeque<Turn>,
+    last: Option<Turn>,
+    started_at: Option<Instant>,
+}
+
+struct Turn {
+    name: String,
+    uid: String,
+    checked_at: Instant,
+    /// A guest also logs in to the shared database, and an owner once more to survey it.
+    extra_logins: u8,
+}
+
+impl Routine {
+    pub(super) fn push(&mut self, job: &Job, checked_at: Instant) {
+        let database = &job.database;
+        let is_guest = job.tenant.as_ref().is_some_and(|tenant| tenant.shared_database(database).is_some());
+        let is_owner = !database.status.guest_roles.is_empty();
+        self.waiting.push_back(Turn {
+            name: database.metadata.name.clone(),
+            uid: database.metadata.uid.clone(),
+            checked_at,
+            extra_logins: u8::from(is_guest) + u8::from(is_owner),
+        });
+    }
+}
+
+impl Store {
+    /// Records that the backend is working on `database`, until its result is recorded.
+    pub(crate) fn begin_check(&mut self, database: &Database) {
+        if let Some(state) = self.databases.get_mut(&database.metadata.uid) {
+            state.is_being_checked = true;
+        }
+    }
+
+    /// Makes at most one database of each server due, if its last check is `interval` old. Call this every [`LOGIN_PAUSE`].
+    pub(crate) fn start_routine_checks(&mut self, interval: Duration, now: Instant) -> Affected {
+        let mut affected = Affected::new();
+        for server in self.servers.values_mut() {
+            let Routine { waiting, last, started_at } = &mut server.routine;
+            if let Some(turn) = last {
+                if turn.extra_logins > 0 {
+                    turn.extra_logins -= 1;
+                    continue;
+                }
+                let is_running = self.databases.get(&turn.uid).is_some_and(|state| state.is_being_checked);
+                if is_running && started_at.is_some_and(|at| now < at + LONGEST_TURN) {
+                    continue;
+                }
+            }
+            *last = None;
+            while let Some(turn) = waiting.pop_front_if(|turn| turn.checked_at + interval <= now) {
+                let Some(state) = self.databases.get_mut(&turn.uid) else { continue };
+                if state.checked_at == Some(turn.checked_at) {
+                    state.next_check = None;
+                    affected.insert(Resource::Database.key(&turn.name));
+                    *last = Some(turn);
+                    *started_at = Some(now);
+                    break;
+                }
+            }
+        }
+        affected
+    }
+}

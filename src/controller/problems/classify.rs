@@ -1,0 +1,228 @@
+//! Decides which parts of a status need a person, and how soon.
+
+use jiff::{SignedDuration, Timestamp};
+use serde::Deserialize;
+
+use crate::api::Kind;
+use crate::api::conditions::{
+    Condition, ConditionStatus, ContractReason, DatabaseCondition, DatabaseReason, Health, InstanceReason,
+    PasswordChangeReason, PodsCondition, PodsReason, READY, RotationReason, TenantReason,
+};
+use crate::api::events::Reason;
+use crate::api::phases::DatabasePhase;
+use crate::api::postgresql_tenant::DeliveredSecret;
+use crate::api::postgresql_tenant::grants::{GrantReason, GrantStatus};
+use crate::format::rfc3339;
+
+/// The label `condition` of a problem in `status.grants`.
+const GRANTS: &str = "Grants";
+
+const SHORT_STEP: Verdict = Verdict::Step(SignedDuration::from_mins(1));
+const STEP: Verdict = Verdict::Step(SignedDuration::from_mins(5));
+const ROLLOUT: Verdict = Verdict::Step(SignedDuration::from_hours(1));
+/// Many teams let a rotation wait for their next deployment.
+const OVERLAP: Verdict = Verdict::Step(SignedDuration::from_hours(7 * 24));
+
+/// The fields of any kind's status that can show a problem.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Status {
+    phase: String,
+    conditions: Vec<Condition>,
+    grants: Vec<GrantStatus>,
+    binding: Option<DeliveredSecret>,
+}
+
+/// What a reason means, most urgent first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Verdict {
+    Problem,
+    /// A problem unless the object is new: it waits for another object, which may be applied a moment later.
+    Missing,
+    /// A normal step, which is a problem once it has lasted this long.
+    Step(SignedDuration),
+    /// Neither a problem nor evidence of a recovery.
+    Silent,
+    Healthy,
+}
+
+/// The state of one condition.
+#[derive(Debug)]
+pub(super) struct Finding {
+    pub(super) condition: &'static str,
+    pub(super) verdict: Verdict,
+    pub(super) reason: Reason,
+    pub(super) message: String,
+    pub(super) since: Option<Timestamp>,
+}
+
+/// Parses a reason. Unknown text gives `None`, so it never becomes a label.
+type Classifier = fn(&str) -> Option<(Reason, Verdict)>;
+
+impl Status {
+    pub(crate) fn of_conditions(conditions: &[Condition]) -> Self {
+        Self { conditions: conditions.to_vec(), ..Self::default() }
+    }
+
+    fn condition(&self, type_: &str) -> Option<&Condition> {
+        self.conditions.iter().find(|condition| condition.type_ == type_)
+    }
+
+    /// Whether the controller has removed this condition. An emptied status is no evidence of that.
+    pub(super) fn has_dropped(&self, condition: &str) -> bool {
+        self.condition(READY).is_some() && self.condition(condition).is_none()
+    }
+
+    pub(super) fn findings(&self, kind: Kind) -> Vec<Finding> {
+        let ready: Classifier = match kind {
+            Kind::SecretContract => contract,
+            Kind::PostgreSQLInstance => instance,
+            Kind::PostgreSQLDatabase => database,
+            Kind::PostgreSQLTenant => tenant,
+        };
+        let classifiers: [(&str, Classifier); 5] = [
+            (READY, ready),
+            (PodsCondition::PodsCurrent.as_str(), pods),
+            (DatabaseCondition::RotationComplete.as_str(), rotation),
+            (DatabaseCondition::PasswordChangePending.as_str(), password_change),
+            (DatabaseCondition::GrantsEnding.as_str(), grant),
+        ];
+        let mut findings = Vec::new();
+        for (condition, classify) in classifiers {
+            let Some(stored) = self.condition(condition) else { continue };
+            let Some((reason, verdict)) = classify(&stored.reason) else { continue };
+            let since = rfc3339::parse(&stored.last_transition_time);
+            findings.push(Finding { condition, verdict, reason, message: stored.message.clone(), since });
+        }
+        findings.extend(self.grants.iter().filter_map(grant_finding).min_by_key(|finding| finding.verdict));
+        for finding in &mut findings {
+            if self.is_excused(kind, finding) {
+                finding.verdict = Verdict::Silent;
+            }
+        }
+        findings
+    }
+
+    /// Whether a finding needs no report of its own.
+    fn is_excused(&self, kind: Kind, finding: &Finding) -> bool {
+        if kind == Kind::PostgreSQLDatabase {
+            // The Tenant reports these too. The Database drops them during an outage, which would look like a recovery.
+            let is_tenants = finding.condition == DatabaseCondition::GrantsEnding.as_str()
+                || finding.reason == PasswordChangeReason::RetirementPending.into();
+            return is_tenants && self.phase == DatabasePhase::Bound.as_str();
+        }
+        if finding.reason == PasswordChangeReason::RevocationPending.into() {
+            // A Tenant that never had a password has nothing to revoke.
+            return self.binding.is_none();
+        }
+        // While a server is down, the work of all its Tenants waits. The Instance reports that once.
+        let server = self.condition(DatabaseCondition::ServerReachable.as_str());
+        let is_waiting = matches!(finding.verdict, Verdict::Step(_))
+            || finding.reason == RotationReason::RotationBlocked.into();
+        is_waiting && server.is_some_and(|server| server.status == ConditionStatus::False)
+    }
+}
+
+fn grant_finding(entry: &GrantStatus) -> Option<Finding> {
+    let (reason, verdict) = grant(&entry.reason)?;
+    let message = match verdict {
+        Verdict::Healthy => "All grants are active.".to_owned(),
+        _ => format!("The grant to {} is {}. {}", entry.guest(), entry.state, entry.message),
+    };
+    Some(Finding { condition: GRANTS, verdict, reason, message, since: None })
+}
+
+const fn by_health(health: Health, progressing: Verdict) -> Verdict {
+    match health {
+        Health::Healthy => Verdict::Healthy,
+        Health::Progressing => progressing,
+        Health::Degraded => Verdict::Problem,
+    }
+}
+
+fn contract(word: &str) -> Option<(Reason, Verdict)> {
+    let reason = ContractReason::from_word(word)?;
+    let verdict = match reason {
+        ContractReason::Pending => STEP,
+        _ => by_health(reason.health(), Verdict::Missing),
+    };
+    Some((reason.into(), verdict))
+}
+
+fn instance(word: &str) -> Option<(Reason, Verdict)> {
+    let reason = InstanceReason::from_word(word)?;
+    let verdict = match reason {
+        InstanceReason::ServerUnreachable => Verdict::Problem,
+        InstanceReason::CredentialNotFound => Verdict::Missing,
+        _ => by_health(reason.health(), STEP),
+    };
+    Some((reason.into(), verdict))
+}
+
+fn database(word: &str) -> Option<(Reason, Verdict)> {
+    let reason = DatabaseReason::from_word(word)?;
+    let verdict = match reason {
+        // Keeping the data is the purpose of Retain.
+        DatabaseReason::Released => Verdict::Silent,
+        DatabaseReason::InstanceNotFound => Verdict::Missing,
+        _ => by_health(reason.health(), STEP),
+    };
+    Some((reason.into(), verdict))
+}
+
+fn tenant(word: &str) -> Option<(Reason, Verdict)> {
+    let reason = TenantReason::from_word(word)?;
+    let verdict = match reason {
+        TenantReason::InstanceNotFound | TenantReason::InstanceNotReady | TenantReason::NotAvailable => {
+            Verdict::Missing
+        }
+        TenantReason::DatabaseNotAccessible | TenantReason::AdmissionUnavailable => SHORT_STEP,
+        _ => by_health(reason.health(), STEP),
+    };
+    Some((reason.into(), verdict))
+}
+
+fn pods(word: &str) -> Option<(Reason, Verdict)> {
+    let reason = PodsReason::from_word(word)?;
+    let verdict = match reason {
+        PodsReason::RolloutStuck | PodsReason::RestartReverted | PodsReason::RestartBlocked => {
+            Verdict::Problem
+        }
+        PodsReason::PodsOutdated | PodsReason::PodsUnreadable | PodsReason::FingerprintKeyUnavailable => STEP,
+        PodsReason::RestartRunning | PodsReason::RestartPending => ROLLOUT,
+        PodsReason::ImmutableSecretReplaced | PodsReason::NoRecord | PodsReason::NotEvaluated => {
+            Verdict::Silent
+        }
+        PodsReason::AllPodsCurrent => Verdict::Healthy,
+    };
+    Some((reason.into(), verdict))
+}
+
+fn rotation(word: &str) -> Option<(Reason, Verdict)> {
+    let reason = RotationReason::from_word(word)?;
+    let verdict = match reason {
+        RotationReason::RotationBlocked => Verdict::Problem,
+        RotationReason::DeliveryPending => STEP,
+        RotationReason::PodsOutdated | RotationReason::SessionsOpen => OVERLAP,
+        RotationReason::Complete | RotationReason::OverlapRunning => Verdict::Healthy,
+    };
+    Some((reason.into(), verdict))
+}
+
+fn password_change(word: &str) -> Option<(Reason, Verdict)> {
+    Some((PasswordChangeReason::from_word(word)?.into(), SHORT_STEP))
+}
+
+fn grant(word: &str) -> Option<(Reason, Verdict)> {
+    let reason = GrantReason::from_word(word)?;
+    let verdict = match reason {
+        GrantReason::Granted => Verdict::Healthy,
+        GrantReason::GrantPending
+        | GrantReason::Preparing
+        | GrantReason::NoConsent
+        | GrantReason::GuestNotReady
+        | GrantReason::OwnerNotReady => STEP,
+        _ => Verdict::Problem,
+    };
+    Some((reason.into(), verdict))
+}

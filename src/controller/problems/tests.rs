@@ -1,0 +1,109 @@
+//! Tests of what is announced when. All objects are created at second 0.
+
+use serde_json::json;
+
+use super::*;
+use crate::api::Kind::{PostgreSQLInstance, PostgreSQLTenant, SecretContract};
+
+fn at(second: i64) -> Timestamp {
+    Timestamp::from_second(second).unwrap()
+}
+
+fn reasons(notices: &[Notice]) -> String {
+    notices.iter().map(|notice| notice.announcement.reason.as_str()).collect::<Vec<_>>().join(" ")
+}
+
+fn status(conditions: &[(&str, &str)]) -> Value {
+    let condition =
+        |(type_, reason): &(&str, &str)| json!({"type": type_, "status": "False", "reason": reason});
+    json!({"binding": {"name": "shop"}, "conditions": conditions.iter().map(condition).collect::<Value>()})
+}
+
+impl Problems {
+    fn see(&self, kind: Kind, name: &str, status: Value, second: i64) -> String {
+        let object =
+            json!({"metadata": {"namespace": "team", "name": name, "creationTimestamp": at(0).to_string()}});
+        reasons(&self.record(kind, &object, &serde_json::from_value(status).unwrap(), false, at(second)))
+    }
+
+    fn ready(&self, kind: Kind, reason: &str, second: i64) -> String {
+        self.see(kind, "shop", status(&[("Ready", reason)]), second)
+    }
+}
+
+#[test]
+fn a_step_is_a_problem_only_if_it_lasts() {
+    let problems = Problems::default();
+    for reason in ["InstanceNotFound", "Binding", "BindingComplete", "DatabaseNotAccessible", "Ready"] {
+        assert_eq!(problems.ready(PostgreSQLTenant, reason, 1), "");
+        assert!(problems.series(at(1)).is_empty());
+    }
+    assert!(problems.0.lock().is_empty());
+
+    problems.ready(SecretContract, "SecretNotFound", 1);
+    problems.ready(PostgreSQLTenant, "DeliveryPending", 1);
+    for (second, expected) in
+        [(29, ""), (30, "SecretNotFound"), (300, ""), (301, "DeliveryPending"), (999, "")]
+    {
+        assert_eq!(reasons(&problems.due(at(second))), expected);
+    }
+}
+
+#[test]
+fn only_a_healthy_status_is_a_recovery() {
+    let problems = Problems::default();
+    assert_eq!(problems.ready(PostgreSQLTenant, "Conflict", 1), "Conflict");
+    assert_eq!(problems.see(PostgreSQLTenant, "shop", json!({}), 2), "");
+    assert_eq!(problems.ready(PostgreSQLTenant, "written by anybody", 3), "");
+    assert_eq!(problems.ready(PostgreSQLTenant, "Binding", 4), "");
+    assert!(problems.series(at(4)).is_empty());
+    assert_eq!(problems.ready(PostgreSQLTenant, "Ready", 5), "Ready");
+}
+
+#[test]
+fn a_flapping_problem_stays_open_until_it_has_settled() {
+    let problems = Problems::default();
+    let mut lines = Vec::new();
+    for second in (0..300).step_by(6) {
+        lines.push(problems.ready(PostgreSQLInstance, "ServerUnreachable", second));
+        lines.push(problems.ready(PostgreSQLInstance, "Ready", second + 3));
+    }
+    lines.retain(|line| !line.is_empty());
+    assert_eq!(lines.join(" "), "ServerUnreachable Ready ServerUnreachable Ready ServerUnreachable");
+    assert_eq!(reasons(&problems.due(at(356))), "");
+    assert_eq!(reasons(&problems.due(at(357))), "Ready");
+    assert_eq!(problems.ready(PostgreSQLInstance, "RightsMissing", 358), "RightsMissing");
+}
+
+#[test]
+fn an_outage_excuses_a_rotation_but_no_revocation_or_failed_grant() {
+    let problems = Problems::default();
+    let mut during = status(&[
+        ("Ready", "Ready"),
+        ("ServerReachable", "ServerUnreachable"),
+        ("RotationComplete", "RotationBlocked"),
+        ("PasswordChangePending", "RevocationPending"),
+    ]);
+    during["grants"] = json!([{"reason": "Granted"}, {"reason": "NoConsent"}, {"reason": "AccessRemains"}]);
+    assert_eq!(problems.see(PostgreSQLTenant, "shop", during, 0), "AccessRemains");
+    assert_eq!(reasons(&problems.due(at(60))), "RevocationPending");
+    let after = status(&[("Ready", "Ready"), ("RotationComplete", "RotationBlocked")]);
+    assert_eq!(
+        problems.see(PostgreSQLTenant, "shop", after, 61),
+        "ProblemEnded ProblemEnded RotationBlocked"
+    );
+}
+
+#[test]
+fn the_limit_on_series_hides_no_reason() {
+    let problems = Problems::default();
+    for number in 0..60 {
+        problems.see(SecretContract, &number.to_string(), status(&[("Ready", "KeysInvalid")]), number);
+    }
+    problems.see(SecretContract, "late", status(&[("PodsCurrent", "RestartBlocked")]), 70);
+    let has = |name: &str| problems.series(at(80)).iter().any(|labels| labels[2].1 == name);
+    assert_eq!(problems.series(at(80)).len(), 50);
+    assert!(has("late") && has("48") && !has("49"));
+    problems.forget(SecretContract, &ObjectName::new("team", "0"));
+    assert!(has("49") && !has("0"));
+}
