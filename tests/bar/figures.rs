@@ -53,3 +53,8 @@ pub(crate) fn cpu(pid: u32) -> Duration {
     // Assumes 100 clock ticks per second, as Linux reports.
     Duration::from_millis((ticks(11) + ticks(12)) * 10)
 }
+
+/// The number in the environment variable `name`, with which a check can be tried at another size.
+pub(crate) fn size(name: &str, default: u32) -> u32 {
+    std::env::var(name).map_or(default, |text| text.parse().expect(name))
+}

@@ -43,15 +43,15 @@ const EVERY: Duration = Duration::from_millis(20);
 /// A generous timeout, so that a slow machine still produces a measurement.
 const TIMEOUT: Duration = Duration::from_mins(10);
 
-fn namespace(number: usize) -> String {
+pub(super) fn namespace(number: usize) -> String {
     format!("contracts-{number}")
 }
 
-fn secrets(namespace: &str) -> String {
+pub(super) fn secrets(namespace: &str) -> String {
     format!("/api/v1/namespaces/{namespace}/secrets")
 }
 
-fn contract(namespace: &str, name: &str) -> Value {
+pub(super) fn contract(namespace: &str, name: &str) -> Value {
     let spec = json!({
         "secretRef": {"name": name},
         "requiredKeys": [
@@ -63,7 +63,7 @@ fn contract(namespace: &str, name: &str) -> Value {
     object(Kind::SecretContract, namespace, name, &spec)
 }
 
-fn secret(name: &str, user: &str) -> Value {
+pub(super) fn secret(name: &str, user: &str) -> Value {
     json!({"metadata": {"name": name, "labels": {"app.kubernetes.io/name": "web", "app.kubernetes.io/part-of": "shop"}},
         "stringData": {"DATABASE_URL": "postgres://db.example.com/shop", "PASSWORD": "long-enough-at-last", "USER": user}})
 }

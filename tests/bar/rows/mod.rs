@@ -1,7 +1,9 @@
 //! The checks ("rows") of `cargo bar`, grouped into modules by topic.
 
 mod alerting;
+mod at_rest;
 mod binding;
+mod broken_contracts;
 mod contracts;
 mod envelopes;
 mod faults;
@@ -37,7 +39,9 @@ pub(crate) fn all() -> Vec<Row> {
         life::rows(),
         panics::rows(),
         alerting::rows(),
+        at_rest::rows(),
         binding::rows(),
+        broken_contracts::rows(),
         contracts::rows(),
         provisioning::rows(),
         fuzz::rows(),

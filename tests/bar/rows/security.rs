@@ -121,10 +121,20 @@ pub(super) fn with_controller_at<T>(
     level: &str,
     act: impl FnOnce(u16) -> T,
 ) -> (T, String) {
+    with_controller_binary(cluster, env!("CARGO_BIN_EXE_covenant-controller"), level, act)
+}
+
+/// Like [`with_controller_at`], with another build of the controller.
+pub(super) fn with_controller_binary<T>(
+    cluster: &Cluster,
+    binary: &str,
+    level: &str,
+    act: impl FnOnce(u16) -> T,
+) -> (T, String) {
     let plane = &cluster.covenant.plane;
     let kubeconfig = plane.kubeconfig_for_service_account(SYSTEM, "covenant-controller").unwrap();
     let port = crate::webhook::free_address().port();
-    let mut controller = Command::new(env!("CARGO_BIN_EXE_covenant-controller"));
+    let mut controller = Command::new(binary);
     controller.args([
         format!("--kubeconfig={}", kubeconfig.display()),
         format!("--metrics-listen=127.0.0.1:{port}"),
