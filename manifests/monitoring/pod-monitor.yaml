@@ -13,3 +13,5 @@ spec:
   podMetricsEndpoints:
     - port: health
       path: /metrics
+      # Keeps the namespace of an object with a problem, which the Pod's namespace would replace.
+      honorLabels: true

@@ -13,7 +13,9 @@ mod reasons;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use covenant::api::conditions::{DatabaseReason, InstanceReason, RotationReason, TenantReason};
+use covenant::api::conditions::{
+    DatabaseCondition, DatabaseReason, InstanceReason, PasswordChangeReason, PodsCondition, TenantReason,
+};
 use serde_json::Value;
 
 use registered_metrics::Metric;
@@ -81,7 +83,10 @@ fn assert_queries_exist<'a>(queries: impl IntoIterator<Item = &'a str>) {
                 let is_known = InstanceReason::from_word(value).is_some()
                     || DatabaseReason::from_word(value).is_some()
                     || TenantReason::from_word(value).is_some()
-                    || RotationReason::from_word(value).is_some()
+                    || PasswordChangeReason::from_word(value).is_some()
+                    || DatabaseCondition::from_word(value).is_some()
+                    || PodsCondition::from_word(value).is_some()
+                    || value == "$namespace"
                     || source.contains(&format!("\"{value}\""));
                 assert!(is_known && is_label(label), "{query}: nothing sets {label}=\"{value}\"");
             }

@@ -1,7 +1,7 @@
 //! Checks that each reason for which an object is not Ready either has an alert, or is silent on purpose.
 
 use covenant::api::Kind::{self, PostgreSQLDatabase, PostgreSQLInstance, PostgreSQLTenant};
-use covenant::api::conditions::{DatabaseReason, Health, InstanceReason, RotationReason, TenantReason};
+use covenant::api::conditions::{DatabaseReason, Health, InstanceReason, PasswordChangeReason, TenantReason};
 use regex::Regex;
 
 use crate::rules::{alerts, text};
@@ -11,8 +11,7 @@ const SILENT: &[(Kind, &str, &str)] = &[
     (PostgreSQLDatabase, "Released", "keeping the data is the purpose of Retain"),
     (PostgreSQLDatabase, "ServerUnreachable", "its Instance has the alert"),
     (PostgreSQLTenant, "InstanceNotReady", "its Instance has the alert"),
-    (PostgreSQLTenant, "DatabaseLost", "its Database has the alert, or else the phase Lost"),
-    (PostgreSQLTenant, "CredentialRefused", "its Database has the alert"),
+    (PostgreSQLTenant, "InstanceIdentityChanged", "its Instance or its Database has the alert"),
 ];
 
 /// Whether an alert selects the series of `metric` that has these labels.
@@ -37,8 +36,8 @@ fn every_reason_of_ready_has_an_alert_or_is_listed_as_silent() {
     let tenants = TenantReason::ALL.iter().map(|it| (PostgreSQLTenant, it.as_str(), it.health()));
     let mut silent = Vec::new();
     for (kind, reason, health) in instances.chain(databases).chain(tenants) {
-        let labels = [("kind", kind.as_str()), ("reason", reason)];
-        if health != Health::Healthy && !has_alert("covenant_not_ready", &labels) {
+        let labels = [("kind", kind.as_str()), ("condition", "Ready"), ("reason", reason)];
+        if health != Health::Healthy && !has_alert("covenant_problem", &labels) {
             silent.push((kind, reason));
         }
     }
@@ -49,9 +48,12 @@ fn every_reason_of_ready_has_an_alert_or_is_listed_as_silent() {
 }
 
 #[test]
-fn every_wait_of_a_rotation_has_an_alert_unless_it_ends_by_itself() {
-    let metric = "covenant_oldest_rotation_start_timestamp_seconds";
-    let is_silent = |reason: &&RotationReason| !has_alert(metric, &[("reason", reason.as_str())]);
-    let silent: Vec<_> = RotationReason::ALL.iter().filter(is_silent).collect();
-    assert_eq!(silent, [&RotationReason::Complete, &RotationReason::OverlapRunning]);
+fn every_problem_of_the_other_conditions_has_an_alert() {
+    let whole =
+        ["PodsCurrent", "RotationComplete", "Grants", "GrantsEnding"].map(|condition| (condition, "any"));
+    let passwords = PasswordChangeReason::ALL.iter().map(|it| ("PasswordChangePending", it.as_str()));
+    for (condition, reason) in passwords.chain(whole) {
+        let labels = [("kind", "any"), ("condition", condition), ("reason", reason)];
+        assert!(has_alert("covenant_problem", &labels), "{condition} {reason}");
+    }
 }

@@ -19,7 +19,7 @@ pub struct Installation {
     pub plane: ClusterGuard,
     /// The webhook's HTTPS port.
     pub port: u16,
-    health_port: u16,
+    pub health_port: u16,
     /// The CA that signed the webhook's certificate, as PEM.
     pub bundle: String,
 }

@@ -117,6 +117,13 @@ impl Metrics {
         {
             drop(metrics.restarts.get_or_create(&[("state", state.as_str())]));
         }
+        for kind in Kind::POSTGRESQL.into_iter().chain([Kind::SecretContract]) {
+            drop(
+                metrics
+                    .errors
+                    .get_or_create(&[("kind", kind.as_str()), ("class", FailureClass::Internal.as_str())]),
+            );
+        }
         for change in ChangeKind::ALL {
             drop(metrics.changes.get_or_create(&[("change", change.as_str())]));
         }

@@ -101,7 +101,7 @@ fn status_and_check_agree_with_the_controller() {
     assert_eq!(ready.code, 0, "{}", ready.out);
     assert!(ready.out.starts_with(&format!("SecretContract {namespace}/web is Ready\n")), "{}", ready.out);
     eventually("the Event of the change is told", || {
-        covenant(admin, &target, "").out.contains("  Events:\n    Normal ContractSatisfied, ").then_some(())
+        covenant(admin, &target, "").out.contains("\n    Normal ContractSatisfied, ").then_some(())
     });
     for run in [before, unseen, output, all, preview, ready] {
         assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"));

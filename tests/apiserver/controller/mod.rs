@@ -11,6 +11,7 @@ mod election;
 mod endurance;
 pub(crate) mod external_secrets;
 mod leaks;
+mod monitoring;
 mod partitioned;
 mod paused;
 mod restarts;

@@ -22,6 +22,7 @@ mod overlap;
 mod overlap_blocked;
 mod overlap_crashes;
 mod ownership;
+mod problems;
 mod readiness;
 mod recipes;
 mod requests;

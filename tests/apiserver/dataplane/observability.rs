@@ -12,8 +12,8 @@ use serde_json::json;
 use super::world::{World, majors, new_database, store};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, controllers};
 use crate::fault::{Fault, point};
-use crate::support::eventually;
 use crate::support::running::Running;
+use crate::support::{eventually, kubectl_on};
 
 /// A test environment whose controller reports its metrics to `registry`.
 struct Measured {
@@ -56,7 +56,11 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
     let database = world.database_of("shop");
     world.rotate("shop", "1");
     lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    assert_eq!(lab.get(TENANT, "shop")["status"]["reclaimPolicy"], "Retain");
     lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    lab.until(TENANT, "shop", "the policy follows", |tenant| tenant["status"]["reclaimPolicy"] == "Delete");
+    let table = kubectl_on(lab.plane(), &["get", "pgt", "-n", &lab.namespace], None);
+    assert!(table.contains(" POLICY ") && table.contains(" Delete "), "{table}");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);
     let changes =
@@ -89,6 +93,13 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
         assert_eq!(event["note"], note);
         assert!(!event.to_string().contains(&password));
     }
+    for reason in ["PasswordRotated", "LoginClosed", "DatabaseDropped"] {
+        let is_it =
+            |event: &serde_json::Value| event["reason"] == reason && event["regarding"]["name"] == "shop";
+        eventually(reason, || lab.events().into_iter().find(is_it));
+    }
+    let events = lab.events();
+    assert!(events.iter().all(|event| event["type"] == "Normal"), "{events:?}");
 }
 
 #[test]

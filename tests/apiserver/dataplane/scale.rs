@@ -105,14 +105,14 @@ fn a_slow_api_server_causes_no_further_checks() {
 }
 
 /// The `covenant-controller` binary, running with `--log-level=trace`. The process is killed on drop.
-struct TracedController {
+pub(super) struct TracedController {
     process: Child,
     port: u16,
     log: PathBuf,
 }
 
 impl TracedController {
-    fn start(world: &World) -> Self {
+    pub(super) fn start(world: &World) -> Self {
         let (port, kubeconfig) = (free_port(), &world.lab.rig.kubeconfig);
         let log = kubeconfig.with_extension("trace.log");
         let file = File::create(&log).unwrap();
@@ -126,8 +126,12 @@ impl TracedController {
         Self { process: process.expect("the controller"), port, log }
     }
 
+    pub(super) fn answers(&self) -> bool {
+        ask(self.port, "/livez").is_some()
+    }
+
     /// Returns the controller's log so far, followed by its current metrics.
-    fn output(&self) -> String {
+    pub(super) fn output(&self) -> String {
         std::fs::read_to_string(&self.log).unwrap() + &ask(self.port, "/metrics").expect("the metrics").1
     }
 }

@@ -12,6 +12,7 @@ struct Plan {
     /// The planned fault, and the number of writes to let through before injecting it.
     fault: Option<(usize, Fault)>,
     header: &'static str,
+    quotes_writes: bool,
     /// Method and path of each request.
     requests: Vec<String>,
 }
@@ -52,6 +53,11 @@ impl Proxy {
         self.plan.lock().unwrap().header = "X-Vault-No-Request-Forwarding: true\r\n";
     }
 
+    /// Refuses each write with an error that has its token and password.
+    pub fn quote_writes(&self) {
+        self.plan.lock().unwrap().quotes_writes = true;
+    }
+
     /// Counts the requests so far whose request line (method and path) contains `part`.
     pub fn count(&self, part: &str) -> usize {
         self.plan.lock().unwrap().requests.iter().filter(|request| request.contains(part)).count()
@@ -71,6 +77,15 @@ fn serve(mut client: &TcpStream, port: u16, plan: &Mutex<Plan>) -> io::Result<()
     let request =
         format!("{}\r\n{}\r\n{body}", head.join("\r\n").replace("HTTP/1.1", "HTTP/1.0"), plan.header);
     let is_write = line.contains("/v1/secret/") && !line.starts_with("GET");
+    if is_write && plan.quotes_writes {
+        let token = head.iter().find_map(|header| header.strip_prefix("x-vault-token: ")).unwrap();
+        let sent: serde_json::Value = serde_json::from_str(&body)?;
+        let password = sent["data"]["password"].as_str().unwrap();
+        return write!(
+            client,
+            "HTTP/1.0 400 Bad Request\r\n\r\n{{\"errors\": [\"{token} may not store {password}\"]}}"
+        );
+    }
     let fault = match plan.fault.take_if(|_| is_write) {
         Some((0, fault)) => Some(fault),
         Some((writes, fault)) => {

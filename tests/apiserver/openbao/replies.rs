@@ -107,6 +107,17 @@ fn stale_writes_conflict_and_foreign_entries_are_protected() {
 
 #[test]
 #[ignore = "slow"]
+fn an_error_that_quotes_the_request_shows_no_token_or_password() {
+    let bench = Bench::new(IN_MEMORY);
+    let proxy = Proxy::start(&bench.vault);
+    proxy.quote_writes();
+    let store = bench.store(&[&proxy.flag]);
+    let result = bench.runtime.block_on(store.create(&OWNER, &credential("canary-0123456789")));
+    refused(result, "[redacted] may not store [redacted]");
+}
+
+#[test]
+#[ignore = "slow"]
 fn errors_are_not_mistaken_for_a_missing_entry_or_success() {
     let bench = Bench::new(IN_MEMORY);
     let vault = &bench.vault;

@@ -44,25 +44,22 @@ pub const QUIET: &[(&str, &str)] = &[
     ("covenant_webhook_configuration_repairs_total{pod='c1',field='rules'}", "3x200"),
     ("covenant_reconcile_errors_total{pod='c1',kind='SecretContract',class='conflict'}", "0+30x200"),
     ("covenant_reconcile_errors_total{pod='c1',kind='SecretContract',class='server'}", "4x200"),
-    ("covenant_tenants{pod='c1',phase='Bound'}", "12x200"),
-    ("covenant_tenants{pod='c1',phase='Lost'}", "0x200"),
-    ("covenant_not_ready{pod='c1',kind='PostgreSQLDatabase',reason='Released'}", "2x200"),
-    ("covenant_oldest_rotation_start_timestamp_seconds{pod='c1',reason='PodsOutdated'}", "0x200"),
-    // A PostgreSQL server that is unreachable for a few minutes while it restarts.
-    ("covenant_not_ready{pod='c1',kind='PostgreSQLInstance',reason='ServerUnreachable'}", "0x27 1x3 0x170"),
-    ("covenant_instance_ca_expiry_timestamp_seconds{pod='c1'}", "7776000x200"),
-    ("covenant_instance_ca_expiry_timestamp_seconds{pod='c2'}", "0x200"),
-    // A revocation and a new database that each take a few minutes.
-    ("covenant_pending_revocations{pod='c1',kind='PostgreSQLTenant'}", "0x27 1x3 0x170"),
-    ("covenant_not_ready{pod='c1',kind='PostgreSQLDatabase',reason='Provisioning'}", "0x115 1x10 0x75"),
-    ("covenant_contracts{pod='c1',ready='True'}", "40x200"),
-    // A contract that was applied ten minutes before its Secret.
-    ("covenant_contracts{pod='c1',ready='False'}", "0x110 1x10 0x80"),
+    ("covenant_server_ca_expiry_timestamp_seconds{pod='c1',name='main'}", "7776000x200"),
+    // A server that restarts, a revocation that waits for it, and a contract that was applied ten minutes before its Secret.
+    (
+        "covenant_problem{kind='PostgreSQLInstance',condition='Ready',reason='ServerUnreachable'}",
+        "_x28 1x3 stale",
+    ),
+    (
+        "covenant_problem{kind='PostgreSQLTenant',condition='PasswordChangePending',reason='RevocationPending'}",
+        "_x28 1x3 stale",
+    ),
+    ("covenant_problem{kind='SecretContract',condition='Ready',reason='SecretNotFound'}", "_x111 1x10 stale"),
 ];
 
 /// The scenarios of all alerts.
 pub fn all() -> impl Iterator<Item = &'static Case> {
-    CASES.iter().chain(super::database_cases::CASES)
+    CASES.iter().chain(super::object_cases::CASES)
 }
 
 const CASES: &[Case] = &[
@@ -210,33 +207,5 @@ const CASES: &[Case] = &[
         at: "45m",
         not_yet: "20m",
         labels: &[("class", "server"), ("kind", "SecretContract")],
-    },
-    Case {
-        alert: "CovenantContractNotReady",
-        series: &[("covenant_contracts{pod='c',ready='False'}", "0x10 1x60")],
-        at: "45m",
-        not_yet: "35m",
-        labels: &[],
-    },
-    Case {
-        alert: "CovenantContractNotReady",
-        series: &[("covenant_contracts{pod='c',ready='Unknown'}", "0x10 1x60")],
-        at: "45m",
-        not_yet: "35m",
-        labels: &[],
-    },
-    Case {
-        alert: "CovenantTenantLost",
-        series: &[("covenant_tenants{pod='c',phase='Lost'}", "0x10 1x60")],
-        at: "20m",
-        not_yet: "14m",
-        labels: &[],
-    },
-    Case {
-        alert: "CovenantRestartStuck",
-        series: &[("covenant_restarts_total{pod='c',state='Stuck'}", "0x10 1x60")],
-        at: "20m",
-        not_yet: "9m",
-        labels: &[],
     },
 ];

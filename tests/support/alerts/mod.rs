@@ -1,8 +1,7 @@
 //! Tests the shipped alert rules with `promtool test rules`.
 
 pub mod cases;
-mod database_cases;
-mod promtool;
+mod object_cases;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -34,6 +33,17 @@ pub fn text<'a>(alert: &'a Value, field: &str) -> &'a str {
     alert[field].as_str().unwrap_or_else(|| panic!("{field} of {alert}"))
 }
 
+/// What Prometheus should make of the template in a description.
+fn expanded(template: &str, labels: &Value) -> String {
+    let namespace = labels["namespace"].as_str().map(|name| format!("{name}/")).unwrap_or_default();
+    let mut text = template.replace("{{ with $labels.namespace }}{{ . }}/{{ end }}", &namespace);
+    for label in ["kind", "name", "reason"] {
+        text =
+            text.replace(&format!("{{{{ $labels.{label} }}}}"), labels[label].as_str().unwrap_or_default());
+    }
+    text
+}
+
 /// Builds a promtool test of whether `alert` is firing at time `at`. With `fires: Some(case)`, the alert must be firing and
 /// have the labels in `case`. With `None`, the alert must not be firing.
 fn test(series: &[(&str, &str)], alert: &Value, at: &str, fires: Option<&Case>) -> Value {
@@ -44,7 +54,9 @@ fn test(series: &[(&str, &str)], alert: &Value, at: &str, fires: Option<&Case>) 
         for (name, value) in case.labels {
             labels[*name] = json!(value);
         }
-        json!({"exp_labels": labels, "exp_annotations": alert["annotations"]})
+        let mut annotations = alert["annotations"].clone();
+        annotations["description"] = expanded(text(&annotations, "description"), &labels).into();
+        json!({"exp_labels": labels, "exp_annotations": annotations})
     });
     json!({
         "interval": "1m",
@@ -82,12 +94,13 @@ pub fn judge(folder: &Path, at_rest: &[(String, String)]) -> Result<usize, Strin
     let file = folder.join("alerts.test.yml");
     let content = json!({"rule_files": [rules_file()], "evaluation_interval": "1m", "tests": tests});
     std::fs::write(&file, content.to_string()).map_err(|error| error.to_string())?;
-    let promtool = promtool::ensure();
     for arguments in [
         &["check", "rules", "--lint=all", "--lint-fatal", rules_file().to_str().unwrap()][..],
         &["test", "rules", file.to_str().unwrap()],
     ] {
-        let output = Command::new(&promtool).args(arguments).output().map_err(|error| error.to_string())?;
+        let output = Command::new("promtool").args(arguments).output().map_err(|error| {
+            format!("cannot run promtool, which comes with the package prometheus: {error}")
+        })?;
         if !output.status.success() {
             let streams =
                 [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());

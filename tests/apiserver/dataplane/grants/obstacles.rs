@@ -7,7 +7,7 @@ use super::{
 use crate::binding::lab::{DATABASE, TENANT};
 use crate::dataplane::restores::delete_with_secret;
 use crate::dataplane::team::advice_to_restore_owner;
-use crate::dataplane::world::{new_database, on_each};
+use crate::dataplane::world::{World, majors, new_database, on_each};
 use crate::support::eventually;
 
 #[test]
@@ -79,4 +79,28 @@ fn a_deletion_says_how_to_end_the_grants_of_a_database_with_another_owner() {
         lab.until_gone(DATABASE, &database);
         assert_out(world, &reader);
     });
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_inspection_finds_lost_access_and_needs_no_login_of_a_tenant() {
+    let world = &World::inspected_often("grant-drift", majors()[0]);
+    let (_, reader) = owner_and_reader(world);
+    let logins = |user: &str| world.server.log().matches(&format!("authorized: user={user} ")).count();
+    for damage in [
+        r#"SET ROLE ADMIN; REVOKE "orders-readers" FROM reports"#,
+        "REVOKE CONNECT ON DATABASE orders FROM reports",
+        r#"DROP OWNED BY "orders-readers", "orders-writers""#,
+    ] {
+        eventually("two inspections without another login", || {
+            let before = logins("orders") + logins("reports");
+            let inspections = logins(&world.server.administrator);
+            eventually("two inspections", || {
+                (logins(&world.server.administrator) >= inspections + 2).then_some(())
+            });
+            (logins("orders") + logins("reports") == before).then_some(())
+        });
+        world.sql("orders", &damage.replace("ADMIN", &world.server.administrator));
+        eventually(damage, || may(world, &reader, READ).then_some(()));
+    }
 }
