@@ -1,14 +1,18 @@
 //! Creates the Kubernetes client, from a kubeconfig or the in-cluster configuration.
 
+use std::io::{self, Write as _};
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use http::HeaderValue;
 use http::header::USER_AGENT;
 use kube::client::ClientBuilder;
 use kube::{Client, Config};
+use tokio::sync::Mutex;
 
 use super::fence::Fence;
+use super::login::{self, Login};
 use super::{kubeconfig, request};
 
 use crate::process::exit::StartError;
@@ -32,15 +36,17 @@ pub async fn connect(kubeconfig: Option<&Path>, process: &str) -> Result<Client,
 }
 
 /// Like [`connect`], but the client rejects writes while `fence` is closed, that is, while this process is not the leader.
-#[allow(clippy::unused_async, reason = "a client can only be created inside a runtime")]
 pub async fn fenced(kubeconfig: Option<&Path>, process: &str, fence: &Fence) -> Result<Client, StartError> {
-    let mut config =
-        if kubeconfig.is_none() && is_in_pod() { of_pod()? } else { kubeconfig::load(kubeconfig, None)? };
+    let (mut config, login) = if kubeconfig.is_none() && is_in_pod() {
+        (of_pod()?, None)
+    } else {
+        of_kubeconfig(kubeconfig, None, |why| tracing::warn!("{why}")).await?
+    };
     config.connect_timeout = Some(CONNECT);
     config.write_timeout = Some(WRITE);
     config.read_timeout = Some(READ);
     config.reset_reader_on_write = true;
-    client(config, process, fence)
+    client(config, login, process, fence)
 }
 
 /// Creates a read-only client for the CLI. It finds the cluster as kubectl does: from the given file and
@@ -54,7 +60,6 @@ pub async fn of_person(
 }
 
 /// Like [`of_person`], but the client may write while `fence` is open.
-#[allow(clippy::unused_async, reason = "a client can only be created inside a runtime")]
 pub(crate) async fn of_person_fenced(
     kubeconfig: Option<&Path>,
     context: Option<&str>,
@@ -62,11 +67,13 @@ pub(crate) async fn of_person_fenced(
     fence: &Fence,
 ) -> Result<Client, StartError> {
     let is_in_cluster = kubeconfig.is_none() && context.is_none() && is_in_pod() && !has_default_kubeconfig();
-    let mut config = if is_in_cluster { of_pod()? } else { kubeconfig::load(kubeconfig, context)? };
+    let warn = |why: &str| drop(writeln!(io::stderr(), "covenant: {why}"));
+    let (mut config, login) =
+        if is_in_cluster { (of_pod()?, None) } else { of_kubeconfig(kubeconfig, context, warn).await? };
     // `--request-timeout` is the only limit.
     config.connect_timeout = None;
     config.write_timeout = None;
-    client(config, process, fence)
+    client(config, login, process, fence)
 }
 
 /// Logs a warning with the address and the usual cause if the API server is unreachable. Does nothing outside a Pod.
@@ -83,17 +90,50 @@ pub async fn warn_if_unreachable(client: Client) {
     }
 }
 
-fn client(mut config: Config, process: &str, fence: &Fence) -> Result<Client, StartError> {
+fn client(
+    mut config: Config,
+    login: Option<Login>,
+    process: &str,
+    fence: &Fence,
+) -> Result<Client, StartError> {
     config.default_retry = false;
     if let Ok(agent) = HeaderValue::from_str(&format!("{process}/{}", env!("CARGO_PKG_VERSION"))) {
         config.headers.push((USER_AGENT, agent));
     }
     let server = config.cluster_url.to_string();
-    let builder = ClientBuilder::try_from(config).map(|builder| builder.with_layer(fence).build());
-    builder.map_err(|error| {
-        let what = format!("cannot make a client for {server}: {error}");
-        StartError::configuration(what, "check certificate, key and token in the kubeconfig")
-    })
+    let builder = ClientBuilder::try_from(config).map_err(|error| unusable(&server, &error))?;
+    // The fence comes after the login, because a plugin may run for longer than this process stays the leader.
+    let inner = builder.with_layer(fence).build();
+    let Some(login) = login else { return Ok(inner) };
+    let namespace = inner.default_namespace().to_owned();
+    let login = Arc::new(Mutex::new(login));
+    Ok(Client::new(
+        tower::service_fn(move |request| login::send(inner.clone(), login.clone(), request)),
+        namespace,
+    ))
+}
+
+fn unusable(server: &str, error: &kube::Error) -> StartError {
+    // rustls has no variant for this error, and kube blames the private key for it.
+    if error.to_string().contains("UnsupportedCertVersion") {
+        return StartError::configuration(
+            "the kubeconfig's client certificate has X.509 version 1, and Covenant needs version 3",
+            "have it issued again with an extension, such as extendedKeyUsage=clientAuth",
+        );
+    }
+    let what = format!("cannot make a client for {server}: {error}");
+    StartError::configuration(what, "check certificate, key and token in the kubeconfig")
+}
+
+async fn of_kubeconfig(
+    path: Option<&Path>,
+    context: Option<&str>,
+    warn: fn(&str),
+) -> Result<(Config, Option<Login>), StartError> {
+    let mut config = kubeconfig::load(path, context)?;
+    let login =
+        Box::pin(Login::take(&mut config.auth_info, warn)).await.map_err(StartError::Configuration)?;
+    Ok((config, login))
 }
 
 fn of_pod() -> Result<Config, StartError> {

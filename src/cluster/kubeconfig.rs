@@ -1,28 +1,87 @@
 //! Turns a context of a kubeconfig into the configuration of a client.
 //!
-//! `kube` can do this too, but it also chooses the proxy. It compares `NO_PROXY` with the proxy's address instead of the
-//! server's, and fails on values that kubectl accepts, such as one with a trailing comma.
+//! `kube` can do this too, but not by kubectl's rules: it chooses other proxies, fails on a missing file in `KUBECONFIG`, takes
+//! an empty field for a value, and panics on some input.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
 
 use kube::Config;
-use kube::config::{Cluster, ExecAuthCluster, Kubeconfig, KubeconfigError};
+use kube::config::{AuthInfo, Cluster, ExecAuthCluster, Kubeconfig, KubeconfigError};
+use serde_json::{Value, json};
 
 use super::proxy;
 use crate::process::exit::StartError;
 
+/// The longest path in a server's URL. A request's path must still fit behind it.
+const PATH_BYTES: usize = 2048;
+
 /// Loads the kubeconfig at `path`, or else `$KUBECONFIG` or `~/.kube/config`.
 pub(super) fn load(path: Option<&Path>, context: Option<&str>) -> Result<Config, StartError> {
     let broken = |error| unusable(path, error);
-    let file = path.map_or_else(Kubeconfig::read, Kubeconfig::read_from).map_err(broken)?;
+    let file = path.map_or_else(read_default, read).map_err(broken)?;
     if let Some(name) = context.filter(|name| file.contexts.iter().all(|known| known.name != *name)) {
         let what = format!("--context {name}: the kubeconfig has no context of this name");
         return Err(StartError::configuration(what, "kubectl config get-contexts lists them"));
     }
     let (mut config, cluster) = of_context(&file, context).map_err(broken)?;
-    let environment = |name: &str| std::env::var(name).ok();
+    if !matches!(config.cluster_url.scheme_str(), Some("http" | "https"))
+        || config.cluster_url.path().len() > PATH_BYTES
+    {
+        let what = "the kubeconfig's server is not the URL of an API server";
+        return Err(StartError::configuration(what, "write it as https://HOST:PORT"));
+    }
+    check_user(&mut config.auth_info)?;
+    let environment = |name: &str| env::var(name).ok();
     config.proxy_url = proxy::choose(&config.cluster_url, cluster.proxy_url.as_deref(), environment)?;
     Ok(config)
+}
+
+/// Merges the files of `$KUBECONFIG` that exist, or else reads `~/.kube/config`.
+fn read_default() -> Result<Kubeconfig, KubeconfigError> {
+    let listed = env::var_os("KUBECONFIG").unwrap_or_default();
+    let mut paths: Vec<PathBuf> =
+        env::split_paths(&listed).filter(|path| !path.as_os_str().is_empty()).collect();
+    if paths.is_empty() {
+        paths.push(env::home_dir().ok_or(KubeconfigError::FindPath)?.join(".kube/config"));
+    }
+    // If all files are missing, the error names the first.
+    if paths.iter().any(|path| path.exists()) {
+        paths.retain(|path| !matches!(path.try_exists(), Ok(false)));
+    }
+    paths.iter().try_fold(Kubeconfig::default(), |merged, path| merged.merge(read(path)?))
+}
+
+fn read(path: &Path) -> Result<Kubeconfig, KubeconfigError> {
+    // kube panics on UTF-16 that ends in half a character. A pipe cannot be read twice to check that.
+    if fs::metadata(path).is_ok_and(|file| file.is_file() && file.len() % 2 == 1)
+        && matches!(fs::read(path).as_deref(), Ok([0xFF, 0xFE, ..] | [0xFE, 0xFF, ..]))
+    {
+        return Err(KubeconfigError::ReadConfig(io::Error::other("invalid UTF-16"), path.to_owned()));
+    }
+    let mut file = Kubeconfig::read_from(path)?;
+    file.current_context.take_if(|name| name.is_empty());
+    Ok(file)
+}
+
+/// Drops an empty token, and refuses the credentials with which kube would panic or print a secret.
+fn check_user(user: &mut AuthInfo) -> Result<(), StartError> {
+    if let Some(provider) = user.auth_provider.as_ref().filter(|provider| provider.name != "oidc") {
+        let what =
+            format!("the kubeconfig's auth-provider {:?} is not supported, as in kubectl", provider.name);
+        return Err(StartError::configuration(what, "use your cloud's login plugin instead"));
+    }
+    let fields = json!(user);
+    let tokens = ["/token", "/auth-provider/config/id-token"]
+        .map(|field| fields.pointer(field).and_then(Value::as_str));
+    if tokens.iter().flatten().any(|token| token.contains(char::is_control)) {
+        let what = "the kubeconfig's token has a line break or another control character";
+        return Err(StartError::configuration(what, "remove that character"));
+    }
+    if let [Some(""), _] = tokens {
+        user.token = None;
+    }
+    Ok(())
 }
 
 /// Returns the configuration of the context `name` without a proxy, and the context's cluster.
@@ -40,7 +99,7 @@ fn of_context<'a>(
 
     let server = cluster.server.as_ref().ok_or(KubeconfigError::MissingClusterUrl)?;
     let mut config = Config::new(server.parse().map_err(KubeconfigError::ParseClusterUrl)?);
-    if let Some(namespace) = &context.namespace {
+    if let Some(namespace) = context.namespace.as_ref().filter(|namespace| !namespace.is_empty()) {
         config.default_namespace.clone_from(namespace);
     }
     config.accept_invalid_certs = cluster.insecure_skip_tls_verify == Some(true);

@@ -18,6 +18,7 @@ mod kubeconfig;
 pub mod lease;
 #[cfg(feature = "controller")]
 pub(crate) mod limit;
+mod login;
 mod long_write;
 pub mod objects;
 pub mod pages;

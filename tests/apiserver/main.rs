@@ -23,6 +23,7 @@ mod example;
 mod faults;
 mod gitops;
 mod injection;
+mod kubeconfigs;
 mod openbao;
 mod policies;
 mod pool;

@@ -1,0 +1,203 @@
+//! The three programs read kubeconfigs as kubectl does, and never print a secret from one.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use covenant::controlplane::Processes;
+use serde_json::{Value, json};
+
+use crate::support::program::{Run, run};
+use crate::support::{COVENANT, cluster, eventually};
+
+const SECRET: &str = "made-up-secret";
+const SERVERS: [(&str, &str); 2] = [
+    (
+        env!("CARGO_BIN_EXE_covenant-webhook"),
+        "--metrics-listen=127.0.0.1:0 --listen=127.0.0.1:0 --tls-secret=a/b",
+    ),
+    (env!("CARGO_BIN_EXE_covenant-controller"), "--metrics-listen=127.0.0.1:0"),
+];
+
+/// A folder of kubeconfigs for the test's cluster.
+struct Laptop {
+    folder: PathBuf,
+    plain: Value,
+    token: String,
+}
+
+impl Laptop {
+    fn new(id: &str) -> Self {
+        let folder = cluster().folder().join(id);
+        fs::create_dir_all(&folder).unwrap();
+        let account =
+            cluster().kubeconfig_for_service_account("covenant-system", "covenant-webhook").unwrap();
+        let plain: Value = serde_saphyr::from_slice(&fs::read(account).unwrap()).unwrap();
+        let token = plain["users"][0]["user"]["token"].as_str().unwrap().to_owned();
+        Self { folder, plain, token }
+    }
+
+    fn file(&self, name: &str, content: impl AsRef<[u8]>) {
+        fs::write(self.folder.join(name), content).unwrap();
+    }
+
+    fn variant(&self, name: &str, pointer: &str, value: Value) {
+        let mut config = self.plain.clone();
+        *config.pointer_mut(pointer).unwrap() = value;
+        self.file(name, config.to_string());
+    }
+
+    fn user(&self, name: &str, user: Value) {
+        self.variant(name, "/users/0/user", user);
+    }
+
+    /// A kubeconfig whose plugin runs `script`, which finds an ExecCredential with `status` in `$OUTPUT`.
+    fn plugin(&self, name: &str, script: &str, status: Value) {
+        let version = "client.authentication.k8s.io/v1beta1";
+        let output = json!({"apiVersion": version, "kind": "ExecCredential", "status": status}).to_string();
+        let variables = json!([{"name": "KEY", "value": SECRET}, {"name": "OUTPUT", "value": output}]);
+        let plugin =
+            json!({"apiVersion": version, "command": "sh", "args": ["-c", script, SECRET], "env": variables});
+        self.user(name, json!({"exec": plugin}));
+    }
+
+    fn command(&self, (program, line): (&str, &str), files: &str) -> Command {
+        let mut command = Command::new(program);
+        command.args(line.split(' ')).current_dir(&self.folder).env_remove("KUBERNETES_SERVICE_HOST");
+        command.env("KUBECONFIG", files).env("HOME", &self.folder);
+        command
+    }
+
+    #[track_caller]
+    fn run(&self, program: (&str, &str), files: &str, input: &str) -> Run {
+        let result = run(&mut self.command(program, files), input);
+        self.assert_discreet(&format!("{files}: {}{}", result.out, result.err));
+        result
+    }
+
+    #[track_caller]
+    fn assert_discreet(&self, output: &str) {
+        assert!([SECRET, &self.token, "panicked"].iter().all(|text| !output.contains(text)), "{output}");
+    }
+
+    fn kubectl_works(&self, files: &str) -> bool {
+        let kubectl = cluster().kubectl_binary();
+        run(&mut self.command((kubectl.to_str().unwrap(), "get --raw /apis"), files), "").code == 0
+    }
+}
+
+const STATUS: (&str, &str) = (COVENANT, "status pgt");
+const PRINT: &str = r#"printf %s "$OUTPUT""#;
+
+#[test]
+fn what_works_with_kubectl_works_here() {
+    let laptop = Laptop::new("usable-kubeconfigs");
+    laptop.file("plain", laptop.plain.to_string());
+    laptop.file("no-context", "{apiVersion: v1, kind: Config, current-context: ''}");
+    laptop.file("token", format!("{}\n", laptop.token));
+    laptop.user("token-file", json!({"token": "", "tokenFile": "token"}));
+    laptop.plugin(
+        "greedy",
+        &format!("cat >/dev/null; echo welcome >&2; {PRINT}"),
+        json!({"token": laptop.token}),
+    );
+    let admin: Value = serde_saphyr::from_slice(&fs::read(cluster().kubeconfig()).unwrap()).unwrap();
+    let [certificate, key] = ["client-certificate-data", "client-key-data"].map(|field| {
+        String::from_utf8(STANDARD.decode(admin["users"][0]["user"][field].as_str().unwrap()).unwrap())
+            .unwrap()
+    });
+    laptop.plugin("certificate", PRINT, json!({"clientCertificateData": certificate, "clientKeyData": key}));
+    for files in ["absent:plain:absent", "no-context:plain", "token-file", "greedy", "certificate"] {
+        let status = laptop.run(STATUS, files, "");
+        assert!(status.code == 0 && laptop.kubectl_works(files), "{files}: {}", status.err);
+    }
+
+    let manifest = include_str!("../../manifests/samples/accepted/contract-of-existence.yaml");
+    let check = laptop.run((COVENANT, "check --server -"), "greedy", manifest);
+    assert!(check.out.contains("1 admitted"), "{}{}", check.out, check.err);
+    assert_eq!(check.err.matches("welcome").count(), 1, "{}", check.err);
+}
+
+#[test]
+fn an_unusable_kubeconfig_is_one_line_in_every_program() {
+    let laptop = Laptop::new("unusable-kubeconfigs");
+    laptop.plugin("fails", "echo $KEY; exit 7", json!({}));
+    laptop.plugin("babbles", "echo status: $KEY", json!({}));
+    laptop.plugin("two-lines", PRINT, json!({"token": format!("{SECRET}\nmore")}));
+    laptop.user(
+        "missing",
+        json!({"exec": {"apiVersion": "client.authentication.k8s.io/v1beta1",
+        "command": "cloud-auth-plugin", "installHint": "Install it\nfirst."}}),
+    );
+    laptop.user("no-list", json!({"exec": {"command": "sh", "args": SECRET}}));
+    laptop.user("line-break", json!({"token": format!("{SECRET}\nmore")}));
+    laptop.user(
+        "provider",
+        json!({"auth-provider": {"name": "gcp", "config": {"cmd-path": "echo", "cmd-args": SECRET}}}),
+    );
+    let address = laptop.plain["clusters"][0]["cluster"]["server"].as_str().unwrap().replace("https://", "");
+    laptop.variant("no-scheme", "/clusters/0/cluster", json!({"server": address}));
+    laptop.file("utf-16", [0xFF, 0xFE, b'a']);
+    laptop.file("key", rcgen::KeyPair::generate().unwrap().serialize_pem());
+    laptop.file("certificate", include_str!("../assets/version-1.crt"));
+    laptop.user("version-1", json!({"client-certificate": "certificate", "client-key": "key"}));
+    for (file, part) in [
+        ("fails", "plugin \"sh\" failed with exit code 7"),
+        ("babbles", "did not print an ExecCredential"),
+        ("two-lines", "gives no token"),
+        (
+            "missing",
+            "\"cloud-auth-plugin\" cannot be run: No such file or directory (os error 2); Install it first.",
+        ),
+        ("no-list", "no usable kubeconfig"),
+        ("line-break", "token has a line break"),
+        ("provider", "not supported"),
+        ("no-scheme", "https://HOST:PORT"),
+        ("utf-16", "invalid UTF-16"),
+        ("version-1", "X.509 version 1"),
+        ("absent", "absent cannot be read"),
+    ] {
+        for program in [STATUS, SERVERS[0], SERVERS[1]] {
+            let Run { code, err, .. } = laptop.run(program, file, "");
+            assert!(
+                code == 2 && err.contains(part) && err.lines().count() == 1,
+                "{program:?}, {file}: {err}"
+            );
+        }
+    }
+    for file in ["fails", "missing", "no-scheme", "provider"] {
+        assert!(!laptop.kubectl_works(file), "{file}");
+    }
+}
+
+#[test]
+fn a_plugin_that_fails_at_a_renewal_is_named() {
+    let laptop = Laptop::new("renewals");
+    let message = "failed with exit code 7";
+    // Each request needs a new token, and the plugin gives only two.
+    let runs = laptop.folder.join("runs");
+    let script = format!("echo >>'{0}'; {PRINT}; [ $(wc -l <'{0}') -le 2 ] || exit 7", runs.display());
+    laptop.plugin(
+        "expires",
+        &script,
+        json!({"token": laptop.token, "expirationTimestamp": "2020-01-01T00:00:00Z"}),
+    );
+    let status = laptop.run(STATUS, "expires", "");
+    assert!(status.code == 2 && status.err.matches(message).count() == 1, "{}", status.err);
+
+    // A token without an expiry is renewed when the API server refuses it.
+    laptop.plugin("expires", &script, json!({"token": SECRET}));
+    for server in SERVERS {
+        laptop.file("runs", "\n");
+        let processes = Processes::new().unwrap();
+        processes
+            .start("server", laptop.command(server, laptop.folder.join("expires").to_str().unwrap()))
+            .unwrap();
+        let log = eventually("a warning", || {
+            Some(processes.last_lines("server")).filter(|log| log.contains(message))
+        });
+        laptop.assert_discreet(&log);
+    }
+}
