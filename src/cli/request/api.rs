@@ -6,6 +6,7 @@ use kube::Client;
 use serde_json::Value;
 
 use super::plan::objects::{Objects, Peer, Target};
+use super::plan::request::Plan;
 use crate::api::Kind;
 use crate::cli::exit::Failure;
 use crate::cli::json::text_at;
@@ -85,12 +86,18 @@ pub(super) async fn patch(
 }
 
 /// The error for a patch that the API server did not accept.
-pub(super) fn rejection(target: &Target, error: &RequestError) -> Failure {
+pub(super) fn rejection(plan: &impl Plan, objects: &Objects, error: &RequestError) -> Failure {
+    let target = &objects.target;
     let what = format!("{target} was not changed: {error}");
     let role = if target.kind.namespaced() { "covenant-tenant-editor" } else { "covenant-resource-admin" };
     match error.code() {
         Some(403) => {
-            Failure::new(what, format!("the ClusterRole {role} has the permissions for this command"))
+            let alternative =
+                plan.alternative(objects).map(|step| format!(". Or {step}")).unwrap_or_default();
+            Failure::new(
+                what,
+                format!("the ClusterRole {role} has the permissions for this command{alternative}"),
+            )
         }
         Some(400 | 422) => Failure::stopped(what),
         _ => Failure::unusable(what),

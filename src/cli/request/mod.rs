@@ -92,7 +92,7 @@ fn run<P: Plan>(server: &Server, tasks: Vec<Task<P>>, flags: &CommonFlags) -> Re
         // Nobody should be asked to confirm a request that the cluster would deny.
         if flags.dry_run || asks {
             let dry_run = server.wait(api::patch(server.client(), objects, plan.patch(), true));
-            dry_run.map_err(|error| api::rejection(&objects.target, &error))?;
+            dry_run.map_err(|error| api::rejection(plan, objects, &error))?;
         }
         let effect = format!("{}: {}", objects.target, plan.effect(objects));
         if flags.dry_run {

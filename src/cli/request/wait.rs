@@ -18,6 +18,8 @@ const PAUSE: Duration = Duration::from_millis(250);
 const REWRITE_PAUSE: Duration = Duration::from_secs(2);
 /// How long a state must last to be printed. The messages of passing states give advice that the user must not follow.
 const LASTING: Duration = Duration::from_secs(2);
+/// How long a request must be blocked for the command to give up. The controller may not have seen a repair yet.
+const BLOCKED: Duration = Duration::from_secs(5);
 /// How often a write is tried without a pause if the object has changed since it was read.
 const CONFLICT_ATTEMPTS: usize = 5;
 
@@ -32,6 +34,7 @@ pub(super) struct Task<P> {
     /// What the request waits for, and since when.
     awaited: Option<(String, Instant)>,
     announced: String,
+    blocked_since: Option<Instant>,
     exit: Option<Code>,
 }
 
@@ -87,6 +90,7 @@ impl<P: Plan> Task<P> {
             written_at: None,
             awaited: None,
             announced: String::new(),
+            blocked_since: None,
             exit: None,
         }
     }
@@ -117,7 +121,7 @@ impl<P: Plan> Task<P> {
                         self.announce(&format!("the cluster to accept the request: {error}"));
                         break;
                     }
-                    _ => return Err(api::rejection(&objects.target, &error)),
+                    _ => return Err(api::rejection(&self.plan, &objects, &error)),
                 },
             }
         }
@@ -141,7 +145,12 @@ impl<P: Plan> Task<P> {
 
     /// Prints the progress if it is new, and ends the task if it is final.
     fn report(&mut self) -> Result<(), Failure> {
+        let blocked_since = self.blocked_since.take().unwrap_or_else(Instant::now);
         match self.progress.clone() {
+            Some(Progress::Blocked(why)) if blocked_since.elapsed() >= BLOCKED => {
+                return Err(Failure::stopped(format!("{} {why}", self.objects.target)));
+            }
+            Some(Progress::Blocked(_)) => self.blocked_since = Some(blocked_since),
             Some(Progress::Pending(awaited) | Progress::Settling(awaited)) => self.announce(&awaited),
             Some(Progress::Complete { result, notes }) => {
                 say(&format!("{}: {result}", self.objects.target))?;
@@ -175,7 +184,10 @@ impl<P: Plan> Task<P> {
     /// What is true of a request that the command stops waiting for.
     fn unfinished(&self) -> String {
         let target = &self.objects.target;
-        let state = match self.progress {
+        let state = match &self.progress {
+            Some(Progress::Blocked(why)) => {
+                return format!("the request on {target} is still pending, and {why}");
+            }
             Some(Progress::Pending(_)) => "is still pending, and Covenant completes it when it can",
             Some(Progress::Settling(_)) => "has replaced the password, but a working Secret is still pending",
             Some(_) => {

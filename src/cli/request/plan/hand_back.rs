@@ -122,16 +122,20 @@ impl Plan for HandBack {
             );
         };
         if tenant_uid(database) != self.tenant_uid {
-            return self.before_binding(objects);
+            let progress = self.before_binding(objects);
+            let was_written = self.is_annotated || self.removals > 0;
+            return if was_written { progress.unless_blocked(database) } else { progress };
         }
         if stored::<PostgreSQLDatabaseStatus>(database).hand_back_pending == Some(true) {
             return Progress::Pending(with_cause(
                 "the controller to verify the database",
                 unmet(database, Ready),
-            ));
+            ))
+            .unless_blocked(database);
         }
         if text_at(tenant, "/status/databaseRef/uid") != uid(database) || !has_secret(tenant) {
-            return Progress::Pending(with_cause("the Tenant's Secret", unmet(tenant, Ready)));
+            return Progress::Pending(with_cause("the Tenant's Secret", unmet(tenant, Ready)))
+                .unless_blocked(database);
         }
         let secret = text_at(tenant, "/status/secretName");
         Progress::Complete {

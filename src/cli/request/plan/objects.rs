@@ -164,6 +164,12 @@ pub(super) fn condition(object: &Value, wanted: DatabaseCondition) -> Option<Con
     conditions(object).into_iter().find(|condition| condition.type_ == wanted.as_str())
 }
 
+/// The Ready condition, unless it is about an older spec.
+pub(super) fn current_ready(object: &Value) -> Option<Condition> {
+    let generation = object.pointer("/metadata/generation").and_then(Value::as_i64);
+    condition(object, DatabaseCondition::Ready).filter(|ready| ready.observed_generation == generation)
+}
+
 /// The condition, if the object has it and it is not True.
 pub(super) fn unmet(object: &Value, wanted: DatabaseCondition) -> Option<Condition> {
     condition(object, wanted).filter(|condition| condition.status != ConditionStatus::True)

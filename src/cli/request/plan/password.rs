@@ -145,6 +145,21 @@ impl Plan for NewPassword {
         !self.has_overlap
     }
 
+    fn alternative(&self, objects: &Objects) -> Option<String> {
+        // A user who cannot read the Database is not its administrator.
+        if !objects.is_on_tenant() || objects.database().is_none() {
+            return None;
+        }
+        let database = objects.peer_target()?;
+        Some(match self.request {
+            Request::Revoke => format!("ask on its Database: {}", database.command("revoke")),
+            Request::Rotate => format!(
+                "ask on its Database, which ends the old password at once: {}",
+                database.command("rotate")
+            ),
+        })
+    }
+
     fn patch(&self) -> Value {
         json!({"metadata": {"annotations": {self.request.annotation(): self.value}}})
     }

@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 
 use super::objects::{
-    Objects, condition, has_annotation, is_deleting, is_import, require_released, tenant_uid, with_cause,
+    Objects, current_ready, has_annotation, is_deleting, is_import, require_released, tenant_uid, with_cause,
 };
 use super::request::{Plan, Progress};
-use crate::api::conditions::{ConditionStatus, DatabaseCondition};
+use crate::api::conditions::ConditionStatus;
 use crate::api::names::HAND_BACK_ANNOTATION;
 use crate::api::postgresql_database::FormerPassword;
 use crate::cli::json::text_at;
@@ -73,15 +73,13 @@ impl Plan for Reopen {
         };
         self.was_unbound = true;
         let is_recorded = text_at(database, "/status/lastRelease/tenantRef/uid") == self.former_tenant_uid;
-        let generation = database.pointer("/metadata/generation").and_then(Value::as_i64);
-        match condition(database, DatabaseCondition::Ready)
-            .filter(|ready| ready.observed_generation == generation)
-        {
+        match current_ready(database) {
             // The message says whether the former team can still log in.
             Some(ready) if is_recorded && ready.status == ConditionStatus::True => {
                 Progress::Complete { result, notes: vec![ready.message] }
             }
-            ready => Progress::Pending(with_cause("the controller to verify the database", ready)),
+            ready => Progress::Pending(with_cause("the controller to verify the database", ready))
+                .unless_blocked(database),
         }
     }
 }

@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 
-use super::objects::Objects;
+use super::objects::{Objects, current_ready, with_cause};
+use crate::api::conditions::{DatabaseReason, Health};
 
 /// A request that can apply to its object.
 pub(crate) trait Plan {
@@ -12,6 +13,11 @@ pub(crate) trait Plan {
     /// Whether the request ends a working password or hands data on.
     fn needs_confirmation(&self) -> bool {
         true
+    }
+
+    /// What a user who may not change the object can do instead.
+    fn alternative(&self, _: &Objects) -> Option<String> {
+        None
     }
 
     /// The JSON merge patch that makes the request.
@@ -28,10 +34,27 @@ pub(crate) enum Progress {
     Missing,
     /// The request is not complete. The text continues "waits for".
     Pending(String),
+    /// The request cannot complete until a person acts. The text continues "it".
+    Blocked(String),
     /// The password is replaced, but the Secret is not known to work yet. The text continues "waits for".
     Settling(String),
     /// `result` says what is true now, and `notes` what to do next.
     Complete { result: String, notes: Vec<String> },
     /// Waiting cannot help, for this reason.
     Failed(String),
+}
+
+impl Progress {
+    /// Replaces this progress with `Blocked` if the Database reports a problem that does not pass by itself.
+    pub(super) fn unless_blocked(self, database: &Value) -> Self {
+        let Some(ready) = current_ready(database) else { return self };
+        match DatabaseReason::from_word(&ready.reason) {
+            // Released is what the request is about to change, and a credential store may come back.
+            Some(DatabaseReason::Released | DatabaseReason::CredentialStoreFailed) => self,
+            Some(reason) if reason.health() == Health::Degraded => {
+                Self::Blocked(with_cause("needs an administrator", Some(ready)))
+            }
+            _ => self,
+        }
+    }
 }

@@ -158,6 +158,8 @@ fn a_reopening_is_complete_when_the_database_is_verified() {
         (format!("{free}, {RELEASED}"), "Missing"),
         (format!("{free} {recorded} pgdb.ready=ServerUnreachable"), "Pending"),
         (format!("{free} {recorded} pgdb.metadata.generation=2"), "Pending"),
+        (format!("{free} {recorded} pgdb.ready=Conflict"), "Blocked"),
+        (format!("{free} pgdb.ready=Conflict pgdb.metadata.generation=2"), "Pending"),
         (format!("{free} {recorded}"), "Complete"),
         (format!("{free}, {recorded} pgdb.spec.tenantRef.uid=new"), "Complete"),
         (format!("{recorded} pgdb.spec.tenantRef.uid=new"), "Failed"),
@@ -177,6 +179,12 @@ fn a_hand_back_is_complete_when_the_new_tenant_has_its_secret() {
         (format!("{bound} pgdb.status.handBackPending=true"), "Pending"),
         (format!("{bound} pgt.status.phase=Bound"), "Pending"),
         (format!("{bound} pgt.status.databaseRef.uid=backup"), "Pending"),
+        (format!("{RELEASED} pgdb.ready=Conflict"), "Missing"),
+        (format!("{RELEASED} pgdb.@hand-back=now pgdb.ready=Released"), "Pending"),
+        (format!("{removed} pgdb.ready=Conflict"), "Blocked"),
+        (format!("{bound} pgdb.status.handBackPending=true pgdb.ready=Conflict"), "Blocked"),
+        (format!("{bound} pgt.status.phase=Bound pgdb.ready=CredentialRefused"), "Blocked"),
+        (format!("{bound} pgt.status.phase=Pending pgt.ready=Conflict"), "Pending"),
         (bound.to_owned(), "Complete"),
     ] {
         assert_progress(HandBack::plan(&objects(Database, RELEASED)).unwrap(), Database, &versions, expected);

@@ -4,6 +4,8 @@ use serde_json::json;
 
 use super::user::{GROUP, User};
 use crate::binding::lab::{DATABASE, TENANT};
+use crate::dataplane::backup::{back_up, restore};
+use crate::dataplane::restores::lose_cluster;
 use crate::dataplane::team::rotating_database;
 use crate::dataplane::world::{World, majors, new_database};
 
@@ -72,4 +74,37 @@ fn handing_on_times_out_while_the_server_is_down() {
     again.finish(0, "main-shop-postgresql");
     assert!(world.logs_in(&world.secret("shop")));
     world.lab.until_reason(DATABASE, &blog, "Available");
+}
+
+#[test]
+#[ignore = "slow"]
+fn handing_on_stops_at_a_conflict() {
+    let world = World::new("commands-conflict", *majors().last().unwrap());
+    let admin = User::new(&world, "covenant-resource-admin");
+    let [shop, blog] = ["shop", "blog"].map(|tenant| {
+        world.tenant(tenant, &new_database());
+        release(&world, tenant)
+    });
+    // After a restore, nothing shows that these roles are still the Databases' own.
+    let backup = back_up(&world);
+    lose_cluster(&world);
+    world.sql("postgres", "COMMENT ON ROLE shop IS NULL; COMMENT ON ROLE blog IS NULL");
+    restore(&world, &backup);
+    world.start();
+    for database in [&shop, &blog] {
+        world.lab.until_reason(DATABASE, database, "Released");
+    }
+    world.lab.create(TENANT, "shop", &new_database());
+    world.until_says(DATABASE, &shop, "covenant hand-back");
+
+    let commands = [format!("hand-back pgdb/{shop} --yes"), format!("reopen pgdb/{blog} --yes")]
+        .map(|line| admin.start(&line));
+    for (command, database) in commands.into_iter().zip([&shop, &blog]) {
+        command.finish(1, &format!("{database} needs an administrator (Conflict): "));
+    }
+    admin.run(
+        &format!("hand-back pgdb/{shop} --yes --timeout 0s"),
+        1,
+        "still pending, and needs an administrator",
+    );
 }
