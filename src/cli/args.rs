@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use clap::error::{ContextKind, ContextValue};
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 pub use super::flags::{ClusterFlags, input_paths, namespace};
@@ -58,10 +59,10 @@ pub enum Command {
     /// Exit code: 0 without errors, 1 with at least one error, 2 when a flag is wrong, something cannot be read, or no
     /// document at all is in a PATH or in standard input.
     Check(check::Flags),
-    /// Say why objects of the cluster are not Ready, and what to do next.
+    /// Describe objects of the cluster, and say why one is not Ready and what to do next.
     ///
     /// Reads your own cluster with your own permissions and writes nothing. Exit code: 0 when all selected objects are
-    /// Ready, 1 when one is not, 2 when they cannot be read.
+    /// Ready, 1 when one is not or the controller has stopped, 2 when they cannot be read.
     Status(status::Flags),
     /// Give a database a new password, and wait until its Secret has it.
     ///
@@ -131,7 +132,21 @@ pub fn read(arguments: impl IntoIterator<Item = OsString>) -> Result<Command, cl
     let arguments = without_separator(arguments);
     let name = command_name(arguments.first());
     let command = Arguments::command().bin_name(name).mut_subcommands(without_empty_variables);
-    Ok(Arguments::from_arg_matches(&command.try_get_matches_from(arguments)?)?.command)
+    let is_status = arguments.get(1).is_some_and(|command| command == "status");
+    match command.try_get_matches_from(arguments) {
+        Ok(matches) => Ok(Arguments::from_arg_matches(&matches)?.command),
+        Err(error) if is_status => Err(suggest_wait(error)),
+        Err(error) => Err(error),
+    }
+}
+
+/// Suggests `--wait` for kubectl's `-w`. Clap looks for similar names only among long flags.
+fn suggest_wait(mut error: clap::Error) -> clap::Error {
+    if matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(flag)) if flag == "-w") {
+        error.remove(ContextKind::Suggested);
+        error.insert(ContextKind::SuggestedArg, ContextValue::String("--wait".to_owned()));
+    }
+    error
 }
 
 /// Treats an empty environment variable as unset, because CI systems pass undefined inputs as empty strings.
@@ -192,6 +207,10 @@ mod tests {
             (
                 &["chekc"][..],
                 "unrecognized subcommand 'chekc'; a similar subcommand exists: 'check'; see --help",
+            ),
+            (
+                &["status", "-w"],
+                "unexpected argument '-w' found; a similar argument exists: '--wait'; see --help",
             ),
             (&["check", "--foo"], "unexpected argument '--foo' found; see --help"),
             (

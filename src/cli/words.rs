@@ -4,8 +4,8 @@
 use crate::api::Kind;
 use crate::api::conditions::{
     ContractCondition, ContractReason, DatabaseCondition, DatabaseReason, InstanceReason,
-    PasswordChangeReason, PodsCondition, PodsReason, RotationReason, TenantReason, ViolationReason,
-    ViolationRule, WorkloadFindingReason,
+    PasswordChangeReason, PodsCondition, PodsReason, ReachabilityReason, RotationReason, TenantReason,
+    ViolationReason, ViolationRule, WorkloadFindingReason,
 };
 use crate::api::events::{ChangeKind, ContractEvent, EventReason, ProblemEvent, WebhookEvent};
 use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
@@ -96,6 +96,7 @@ pub fn all() -> Vec<Word> {
             InstanceReason => "reason of Ready of a PostgreSQLInstance",
             DatabaseReason => "reason of Ready of a PostgreSQLDatabase",
             TenantReason => "reason of Ready of a PostgreSQLTenant",
+            ReachabilityReason => "reason of ServerReachable of a PostgreSQLTenant",
             RotationReason => "reason of RotationComplete of a PostgreSQLTenant",
             PasswordChangeReason => "reason of PasswordChangePending",
             InstancePhase => "phase of a PostgreSQLInstance",

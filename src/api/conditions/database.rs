@@ -32,6 +32,16 @@ closed_words! {
 }
 
 closed_words! {
+    /// All reasons that a Tenant's ServerReachable condition can have.
+    pub enum ReachabilityReason {
+        /// True: the PostgreSQL server answered the last check.
+        ServerReached,
+        /// False: the PostgreSQL server could not be used at the last check. The controller retries automatically.
+        ServerUnreachable => "give the message to the platform team",
+    }
+}
+
+closed_words! {
     /// All reasons that the PasswordChangePending condition can have.
     pub enum PasswordChangeReason {
         /// True: a `revoke` is not done, so the old password may still work.

@@ -17,7 +17,8 @@ pub use contract::{
     ContractCondition, ContractReason, ViolationReason, ViolationRule, WorkloadFindingReason,
 };
 pub use database::{
-    DatabaseCondition, DatabaseReason, InstanceReason, PasswordChangeReason, RotationReason, TenantReason,
+    DatabaseCondition, DatabaseReason, InstanceReason, PasswordChangeReason, ReachabilityReason,
+    RotationReason, TenantReason,
 };
 pub use health::Health;
 pub use pods::{PodsCondition, PodsReason};

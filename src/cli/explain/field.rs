@@ -153,7 +153,13 @@ fn constraints(schema: &JSONSchemaProps) -> Vec<String> {
     let whole = |number: Option<i64>| number.map(|number| number.to_string());
     let number = |number: Option<f64>| number.map(|number| number.to_string());
     let words = schema.enum_.iter().flatten().map(|word| word.0.to_string()).collect::<Vec<_>>();
-    let rules = schema.x_kubernetes_validations.iter().flatten().filter_map(|rule| rule.message.clone());
+    let rules = schema.x_kubernetes_validations.iter().flatten().filter_map(|rule| {
+        let message = rule.message.as_ref()?;
+        Some(match &rule.field_path {
+            Some(path) => format!("Rule for {}: {message}.", path.trim_start_matches('.')),
+            None => format!("Rule: {message}."),
+        })
+    });
     let keys = schema.x_kubernetes_list_map_keys.as_ref().map(|keys| keys.join(", "));
     [
         (!words.is_empty()).then(|| format!("One of: {}.", words.join(", "))),
@@ -166,7 +172,7 @@ fn constraints(schema: &JSONSchemaProps) -> Vec<String> {
     ]
     .into_iter()
     .flatten()
-    .chain(rules.map(|rule| format!("Rule: {rule}.")))
+    .chain(rules)
     .collect()
 }
 

@@ -1,11 +1,16 @@
 //! The words that the manual and the messages use in a special sense.
 
 /// Each word of the glossary with its meaning, in alphabetical order.
-pub const GLOSSARY: [(&str, &str); 12] = [
+pub const GLOSSARY: [(&str, &str); 13] = [
     (
         "abandon",
         "To give up a drop that cannot finish. Covenant skips the remaining steps, and leaves on the server what it has not \
          dropped yet. An administrator asks for it with the abandon annotation.",
+    ),
+    (
+        "claim",
+        "A Tenant or a Database that asks for the name of a database or role on an Instance. Only one claim can have each \
+         name; a Released Database keeps its names.",
     ),
     (
         "guest",

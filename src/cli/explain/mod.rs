@@ -161,6 +161,9 @@ mod tests {
             ("database.ayatori.ddupan.top/tenant-uid", "(label)"),
             ("keys unknown", "it is not known whether"),
             ("unknown", "Nothing in the input creates"),
+            ("claim", "A Tenant or a Database"),
+            ("ServerReached", "reason of ServerReachable"),
+            ("Tenant", "Rule for spec.databaseRef: cannot be changed"),
             ("Stuck", "progress deadline"),
         ] {
             let text = explain(Some(topic)).unwrap();

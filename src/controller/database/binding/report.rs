@@ -6,7 +6,8 @@ use super::observation::Observation;
 use super::step::{EventReason, Operation, Status, Step, StepName};
 use super::texts;
 use crate::api::conditions::{
-    Condition, ConditionStatus, DatabaseCondition, DatabaseReason, InstanceReason, READY, TenantReason,
+    Condition, ConditionStatus, DatabaseCondition, DatabaseReason, InstanceReason, READY, ReachabilityReason,
+    TenantReason,
 };
 use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
@@ -56,7 +57,7 @@ fn write(step: StepName, metadata: &Metadata, status: Status) -> Step {
 fn reachable(observation: &Observation) -> Option<Wanted<'static>> {
     let (status, reason, message) = match observation {
         Observation::Unreachable { message } => {
-            (ConditionStatus::False, "ServerUnreachable", texts::foreign(message))
+            (ConditionStatus::False, ReachabilityReason::ServerUnreachable.as_str(), texts::foreign(message))
         }
         // These results can only come from a server that responded.
         Observation::Verified { .. }
@@ -64,7 +65,11 @@ fn reachable(observation: &Observation) -> Option<Wanted<'static>> {
             reason:
                 DatabaseReason::Conflict | DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused,
             ..
-        } => (ConditionStatus::True, "ServerReached", texts::SERVER_REACHED.to_owned()),
+        } => (
+            ConditionStatus::True,
+            ReachabilityReason::ServerReached.as_str(),
+            texts::SERVER_REACHED.to_owned(),
+        ),
         _ => return None,
     };
     Some(Wanted { type_: DatabaseCondition::ServerReachable.as_str(), status, reason, message })
