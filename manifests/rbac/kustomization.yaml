@@ -17,3 +17,4 @@ resources:
   - service-binding.yaml
   - resource-admin.yaml
   - database-repair.yaml
+  - lease-viewer.yaml

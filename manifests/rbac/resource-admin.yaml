@@ -16,3 +16,10 @@ rules:
   - apiGroups: [database.ayatori.ddupan.top]
     resources: [postgresqltenants]
     verbs: [get, list, watch]
+  # `covenant status -A` also shows contracts, and the Events of each object.
+  - apiGroups: [secrets.codepop.tech]
+    resources: [secretcontracts]
+    verbs: [get, list]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list]

@@ -13,6 +13,8 @@ pub mod events;
 #[cfg(feature = "controller")]
 pub(crate) mod fair;
 pub mod fence;
+#[cfg(feature = "cli")]
+pub(crate) mod heartbeat;
 pub mod injection;
 mod kubeconfig;
 pub mod lease;

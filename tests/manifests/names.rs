@@ -15,6 +15,7 @@ ClusterRole covenant-controller
 ClusterRole covenant-controller-delivery
 ClusterRole covenant-controller-secrets
 ClusterRole covenant-database-repair
+ClusterRole covenant-lease-viewer
 ClusterRole covenant-resource-admin
 ClusterRole covenant-service-binding
 ClusterRole covenant-tenant-editor
@@ -23,6 +24,7 @@ ClusterRole covenant-webhook
 ClusterRoleBinding covenant-controller
 ClusterRoleBinding covenant-controller-delivery
 ClusterRoleBinding covenant-controller-secrets
+ClusterRoleBinding covenant-lease-viewer
 ClusterRoleBinding covenant-webhook
 Deployment covenant-system/covenant-controller
 Deployment covenant-system/covenant-webhook

@@ -1,4 +1,4 @@
-//! Checks that every role has least privilege, and that roles are bound only to the webhook and the controller.
+//! Checks that every role has least privilege, and is bound only to those who need it.
 
 use std::collections::BTreeSet;
 
@@ -7,6 +7,8 @@ use serde_json::{Value, json};
 use crate::support::{Document, documents, installed, list, strings, text, with};
 
 const READ: [&str; 3] = ["get", "list", "watch"];
+/// The only role that is bound to users: to all of them.
+const EVERYONES: &str = "covenant-lease-viewer";
 
 /// Returns a message for each least-privilege violation in these roles and bindings.
 fn errors(documents: &[Document]) -> Vec<String> {
@@ -103,6 +105,9 @@ fn rule_errors(holder: &str, rule: &Value) -> Vec<String> {
             errors.push(format!("grants {verbs:?} on secrets {names:?}"));
         }
     }
+    if holder == EVERYONES && (resources != ["leases"] || names != ["covenant-controller"]) {
+        errors.push(format!("grants {resources:?} {names:?} to every user"));
+    }
     let configures = resources.iter().any(|resource| resource.contains("webhookconfigurations"));
     if configures && names != ["covenant"] {
         errors.push(format!("grants {verbs:?} on {resources:?} {names:?}"));
@@ -123,8 +128,12 @@ fn binding_errors(binding: &Document, roles: &[&Document]) -> Vec<String> {
     if binding.name() != role {
         errors.push(format!("{} is not named after {role}", binding.name()));
     }
-    // The webhook and the controller may each be bound only to their own roles. Roles meant for users must not be bound at
-    // all.
+    let everyone =
+        json!([{"apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "system:authenticated"}]);
+    if role == EVERYONES && binding.value["subjects"] == everyone {
+        return errors;
+    }
+    // The webhook and the controller may each be bound only to their own roles. Other roles must not be bound at all.
     let process =
         if role.starts_with("covenant-webhook") { "covenant-webhook" } else { "covenant-controller" };
     let expected = json!([{"kind": "ServiceAccount", "name": process, "namespace": "covenant-system"}]);
@@ -229,6 +238,7 @@ fn wider_role_is_detected() {
     let controller = index_of("ClusterRole", "covenant-controller");
     let webhook = index_of("ClusterRole", "covenant-webhook");
     let worse = [
+        (index_of("ClusterRole", EVERYONES), "/rules/0/resourceNames", json!([])),
         (controller, "/rules/0/verbs", json!(["*"])),
         (controller, "/rules/0/apiGroups", json!(["*"])),
         (controller, "/rules/0/resources", json!(["secretcontracts", "secretcontracts/*"])),

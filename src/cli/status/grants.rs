@@ -38,15 +38,15 @@ fn describe(grant: &GrantStatus) -> String {
     if detail.is_empty() { title } else { format!("{title}: {detail}") }
 }
 
-/// Describes the first grant that `--wait` waits for: one that must end, or that Covenant is putting into effect. A grant that
-/// waits for another team or an administrator does not hold up the owner's deployment.
+/// Describes the first grant that `--wait` waits for: one that must end, has failed, or is being put into effect. A grant that
+/// waits for its guest does not hold up the owner's deployment.
 pub(super) fn awaited(subject: &Subject) -> Option<String> {
     let status: PostgreSQLTenantStatus = stored(&subject.object);
     let is_unfinished = |grant: &&GrantStatus| {
         grant.state == GrantState::Ending.as_str()
-            || matches!(
+            || !matches!(
                 GrantReason::from_word(&grant.reason),
-                Some(GrantReason::GrantPending | GrantReason::Preparing)
+                Some(GrantReason::Granted | GrantReason::NoConsent | GrantReason::GuestNotReady)
             )
     };
     let GrantStatus { tenant_ref: guest, state, reason, .. } = status.grants.iter().find(is_unfinished)?;
@@ -92,11 +92,12 @@ mod tests {
     }
 
     #[test]
-    fn wait_covers_every_ending_but_no_missing_consent() {
+    fn wait_covers_endings_and_failures_but_no_missing_consent() {
         let waits = |state, reason| {
             awaited(&Subject::new(Kind::PostgreSQLTenant, owner(state, reason, ""))).is_some()
         };
         assert!(waits("Ending", "AccessRemains") && waits("Waiting", "Preparing"));
+        assert!(waits("Waiting", "GrantFailed") && waits("Waiting", "PublicCanCreate"));
         assert!(!waits("Active", "Granted") && !waits("Waiting", "NoConsent"));
     }
 }

@@ -1,8 +1,10 @@
-//! `covenant status`: shows why an object in the cluster is not Ready, and what to do next. It reports the status and Events
-//! that the controller has written, and changes nothing.
+//! `covenant status`: describes objects of the cluster, and says why one is not Ready and what to do next. It reports the
+//! status and Events that the controller has written, and changes nothing.
 
 mod advice;
 mod commands;
+mod controller;
+mod details;
 mod events;
 mod grants;
 mod managed_secrets;
@@ -19,13 +21,16 @@ mod wait;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use details::Details;
 use events::Events;
 use report::Report;
 use serde::Serialize;
+use serde_json::Value;
 use subject::Subject;
 
-use super::exit::{Code, Failure};
+use super::exit::{Code, Failure, tell};
 use super::flags::ClusterFlags;
+use super::json::text_at;
 use super::kinds::kind;
 use super::layout::Style;
 use super::read_errors::{not_found, place, unreadable};
@@ -150,6 +155,9 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     sync_guard::advise(&server, &mut subjects);
     grants::add(&mut subjects);
     notes::add(&server, &mut subjects);
+    for subject in subjects.iter_mut().filter(|subject| subject.is_named) {
+        subject.report.details = Details::read(&server, subject.kind, &subject.object);
+    }
     match flags.output {
         Output::Json => {
             let results = subjects.iter().map(|subject| &subject.report).collect();
@@ -162,6 +170,10 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         }
         Output::Text => print(&text_with_events(&server, namespace, &subjects))?,
     };
+    if let Some(outage) = controller::outage(&server) {
+        tell(outage);
+        return Ok(Code::Found);
+    }
     let are_ready = subjects.iter().all(|subject| !subject.counts || subject.report.is_ready());
     Ok(if is_complete && are_ready { Code::Good } else { Code::Found })
 }
@@ -173,15 +185,34 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
 fn text_with_events(server: &Server, namespace: Option<&str>, subjects: &[Subject]) -> String {
     let style = Style::of_output();
     let are_several = subjects.len() > 1;
-    let (brief, detailed): (Vec<_>, Vec<_>) =
-        subjects.iter().partition(|subject| are_several && !subject.is_named && subject.report.is_fine());
+    let mut brief = String::new();
+    let mut databases = Vec::new();
+    let mut detailed = Vec::new();
+    for subject in subjects {
+        let is_row = subject.kind == Kind::PostgreSQLDatabase && !subject.is_named;
+        if is_row {
+            databases.push(&subject.report);
+        }
+        if subject.is_named || !subject.report.is_fine() || !(are_several || is_row) {
+            detailed.push(subject);
+        } else if !is_row {
+            brief += &text::brief(&subject.report, style);
+        }
+    }
     let mut events = BTreeMap::new();
     let mut texts: Vec<String> = Vec::new();
     if !brief.is_empty() {
-        texts.push(brief.iter().map(|subject| text::brief(&subject.report, style)).collect());
+        texts.push(brief);
+    }
+    if !databases.is_empty() {
+        texts.push(text::inventory(&databases));
     }
     for Subject { kind, object, report, is_named, .. } in detailed {
-        let mut text = text::of(report, style);
+        let details = match &report.details {
+            Some(details) if *is_named => details.lines(*kind, now()),
+            _ => Vec::new(),
+        };
+        let mut text = text::of(report, &details, style);
         // If a kind's Events cannot be listed, print that error once, under the first object.
         if (*is_named || !report.is_ready()) && events.get(kind).is_none_or(Events::are_known) {
             let events = events.entry(*kind).or_insert_with(|| Events::read(server, *kind, namespace));
@@ -207,8 +238,24 @@ fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Res
     };
     let found =
         server.get(kind, in_kind, name).map_err(|failure| unreadable(kind, "get", namespace, failure))?;
-    let object = found.ok_or_else(|| not_found(kind, in_kind, name))?;
+    let object = match found {
+        Some(object) => object,
+        None if kind == Kind::PostgreSQLDatabase => find_database(server, name)?,
+        None => return Err(not_found(kind, in_kind, name)),
+    };
     Ok(vec![Subject { is_named: true, ..Subject::new(kind, object) }])
+}
+
+/// Finds the only Database whose database on the server is called `name`.
+fn find_database(server: &Server, name: &str) -> Result<Value, Failure> {
+    let kind = Kind::PostgreSQLDatabase;
+    let mut found = server.list(kind, None).map_err(|failure| unreadable(kind, "list", None, failure))?;
+    found.retain(|database| text_at(database, "/spec/database") == name);
+    if found.len() > 1 {
+        let what = format!("{} {kind}s have a database {name:?}", found.len());
+        return Err(Failure::new(what, "give the object's name, which covenant status pgdb lists"));
+    }
+    found.pop().ok_or_else(|| not_found(kind, None, name))
 }
 
 #[cfg(test)]

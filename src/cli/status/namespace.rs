@@ -10,6 +10,7 @@ use crate::cli::exit::{Failure, tell};
 use crate::cli::json::text_at;
 use crate::cli::read_errors::unreadable;
 use crate::cli::server::Server;
+use crate::format::shell::quote;
 use crate::rules::facts::ReadFailure;
 
 /// Lists the Covenant objects in `namespace`, ordered by kind. If `namespace` is `None`, lists those of the whole cluster.
@@ -26,6 +27,7 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
     let [_, _, databases, tenants] = listed.each_ref().map(|(_, found)| found.as_deref().unwrap_or_default());
     let (used, has_tenants) = (used(namespace, tenants, databases), !tenants.is_empty());
     let has_nothing = listed.iter().all(|(_, found)| found.is_err());
+    let lacks_contracts = matches!(listed, [(_, Err(ReadFailure::Status(403))), .., (_, Ok(_))]);
     let mut subjects = Vec::new();
     let mut failures: Vec<Failure> = Vec::new();
     let mut hidden = Vec::new();
@@ -51,6 +53,10 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
         return Err(failures.swap_remove(0));
     }
     failures.iter().for_each(tell);
+    if lacks_contracts {
+        let place = namespace.map_or_else(|| "-A".to_owned(), |name| format!("--namespace {}", quote(name)));
+        tell(format!("to check only the Tenants: covenant status pgt {place}"));
+    }
     if has_tenants && !hidden.is_empty() {
         tell(format!(
             "{} are not shown: they belong to the platform, and you may not list them",

@@ -1,5 +1,5 @@
-//! Adds notes to `covenant status` about what the conditions do not show: misspelled or misplaced annotations, and pending
-//! requests. A *request* is a `rotate` or `revoke` annotation, which asks for a new password.
+//! Adds notes to `covenant status` about what the conditions do not show: misspelled or misplaced annotations, pending
+//! requests, and how to drop a Released Database. A *request* is a `rotate` or `revoke` annotation, which asks for a new password.
 
 use std::collections::BTreeMap;
 
@@ -7,12 +7,14 @@ use serde_json::Value;
 
 use super::subject::Subject;
 use crate::api::conditions::PasswordChangeReason;
+use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::{Kind, names};
 use crate::cli::json::{conditions, text_at};
 use crate::cli::server::Server;
+use crate::format::shell::quote;
 use crate::rules::facts::{Lookup, SecretFacts};
 use crate::rules::scan::SecretName;
 use crate::rules::suggestion::nearest;
@@ -83,7 +85,7 @@ pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
     };
     let notes_of = |Subject { kind, object, .. }: &Subject| match kind {
         Kind::PostgreSQLTenant => of_tenant(object, database_of(object).as_ref()),
-        Kind::PostgreSQLDatabase => of_database(object),
+        Kind::PostgreSQLDatabase => of_database(object).into_iter().chain(how_to_drop(object)).collect(),
         Kind::SecretContract | Kind::PostgreSQLInstance => Vec::new(),
     };
     let notes: Vec<_> = subjects.iter().map(notes_of).collect();
@@ -134,6 +136,24 @@ fn of_database(database: &Value) -> Vec<String> {
         notes.push(format!("the revocation {value:?} on PostgreSQLDatabase {name} {NOT_REVOKED}"));
     }
     notes
+}
+
+/// The steps that drop a Released Database. Deleting it is not enough, because its policy is frozen until it is re-opened.
+fn how_to_drop(database: &Value) -> Option<String> {
+    let status: PostgreSQLDatabaseStatus = stored(database);
+    if status.phase.as_deref() != Some(DatabasePhase::Released.as_str())
+        || status.hand_back_pending == Some(true)
+        || status.was_released_unverified()
+        || database.pointer("/metadata/deletionTimestamp").is_some()
+    {
+        return None;
+    }
+    let name = quote(text_at(database, "/metadata/name"));
+    let patch = r#"{"spec":{"reclaimPolicy":"Delete"}}"#;
+    Some(format!(
+        "to drop its data, re-open it first, which unfreezes the policy: covenant reopen pgdb/{name}. Any Tenant can then take \
+         it. If it is still Available: kubectl patch pgdb {name} --type merge -p '{patch}'. Then: kubectl delete pgdb {name}"
+    ))
 }
 
 /// Returns the notes for a Tenant, including those of its Database. `database` is `None` if it could not be read.

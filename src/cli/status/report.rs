@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use super::advice::{self, Problem, Remedy};
 use super::commands::command;
+use super::details::Details;
 use crate::api::Kind;
 use crate::api::conditions::{
     Condition, ConditionStatus, ContractCondition, ContractReason, DatabaseReason, InstanceReason,
@@ -32,6 +33,8 @@ pub(super) struct Report {
     /// The reason of Ready, or `None` if the controller has not reconciled the object yet.
     pub(super) reason: Option<String>,
     pub(super) phase: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) details: Option<Details>,
     pub(super) problems: Vec<Problem>,
     /// Informational messages. They come from True conditions, or are about annotations such as `rotate`.
     pub(super) notes: Vec<String>,
@@ -66,6 +69,7 @@ impl Report {
             ready: if is_outdated { ConditionStatus::Unknown } else { stored },
             reason: ready.map(|ready| ready.reason.clone()),
             phase: text_at("/status/phase"),
+            details: (kind == Kind::PostgreSQLDatabase).then(|| Details::of_database(object)),
             problems,
             notes: conditions
                 .iter()

@@ -13,8 +13,8 @@ use crate::rules::text::counted;
 const CONDITION_INDENT: usize = 2;
 const ERROR_INDENT: usize = 4;
 
-/// Formats the report of one object.
-pub(super) fn of(report: &Report, style: Style) -> String {
+/// Formats the report of one object. `details` are the labels and texts that describe it.
+pub(super) fn of(report: &Report, details: &[(&str, String)], style: Style) -> String {
     let title = style.paint(Paint::Bold, &printable(&report.title()));
     let notes: String =
         report.notes.iter().map(|note| message_lines(note, CONDITION_INDENT, style)).collect();
@@ -40,6 +40,9 @@ pub(super) fn of(report: &Report, style: Style) -> String {
     if let Some(phase) = &report.phase {
         let _ = writeln!(text, "  Phase: {}", printable(phase));
     }
+    for (label, detail) in details {
+        let _ = writeln!(text, "  {label}: {}", printable(detail));
+    }
     for problem in &report.problems {
         let mut indentation = CONDITION_INDENT;
         // Print no heading for the Ready condition: the first line of the report already shows it.
@@ -62,6 +65,39 @@ pub(super) fn of(report: &Report, style: Style) -> String {
 /// Formats the single line of an object about which there is nothing more to say.
 pub(super) fn brief(report: &Report, style: Style) -> String {
     style.line(&format!("{} is Ready", printable(&report.title())))
+}
+
+/// Formats Databases as a table. Like kubectl's, its rows are never wrapped.
+pub(super) fn inventory(databases: &[&Report]) -> String {
+    let mut rows = Vec::new();
+    for report in databases {
+        let Some(details) = &report.details else { continue };
+        let reason = if report.is_outdated { None } else { report.reason.as_deref() };
+        let cells = [
+            details.database.as_deref(),
+            details.instance.as_deref(),
+            details.tenant.as_deref(),
+            reason.or(Some("Unknown")),
+            Some(report.name.as_str()),
+        ];
+        rows.push(cells.map(|cell| printable(cell.unwrap_or("-"))));
+    }
+    rows.sort();
+    rows.insert(0, ["DATABASE", "SERVER", "TENANT", "STATUS", "NAME"].map(str::to_owned));
+    let mut widths = [0; 5];
+    for row in &rows {
+        for (width, cell) in widths.iter_mut().zip(row) {
+            *width = cell.chars().count().max(*width);
+        }
+    }
+    let mut text = String::new();
+    for [cells @ .., name] in &rows {
+        for (cell, width) in cells.iter().zip(widths) {
+            let _ = write!(text, "{cell:width$}  ");
+        }
+        let _ = writeln!(text, "{name}");
+    }
+    text
 }
 
 /// The summary line, such as `51 objects: 41 Ready, 9 not Ready, 1 Unknown`.
@@ -121,7 +157,7 @@ mod tests {
     /// Returns the text output for a contract, and whether the contract is Ready.
     fn of_contract(object: &Value, width: usize) -> (String, bool) {
         let report = Report::of(Kind::SecretContract, object);
-        (of(&report, Style { colour: false, width }), report.is_ready())
+        (of(&report, &[], Style { colour: false, width }), report.is_ready())
     }
 
     #[test]
@@ -198,7 +234,7 @@ mod tests {
         let object = json!({"metadata": {"name": "shop-orders"}, "status": status});
         let report = Report::of(Kind::PostgreSQLDatabase, &object);
         assert_eq!(
-            of(&report, Style { colour: false, width: 80 }),
+            of(&report, &[], Style { colour: false, width: 80 }),
             r#"PostgreSQLDatabase shop-orders is not Ready: DropBlocked
   The database cannot be dropped. Objects remain in the database "reports".
     There, an administrator of the server runs:

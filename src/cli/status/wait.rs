@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use super::grants;
 use super::requests::{Reading, Tracker};
 use super::subject::Subject;
+use super::{controller, grants};
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, PodsCondition, WorkloadFindingReason};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
@@ -37,6 +37,10 @@ pub(super) fn wait(
     let mut requests = Tracker::default();
     let mut announced = String::new();
     loop {
+        if !subjects.iter().any(|subject| subject.counts) {
+            tell("there is nothing to wait for; check the namespace, and apply the objects first");
+            return Ok((subjects, false));
+        }
         // Check for a pending password change first, and only then let `awaited` check the Secrets. In the opposite order, a
         // rotation could finish between the two checks. The wait would then end before the Pods have the new password.
         let password = match awaited_password(server, &subjects, &mut requests) {
@@ -85,6 +89,9 @@ fn awaited(
     subjects: &[Subject],
     password: Option<String>,
 ) -> Result<Option<String>, Failure> {
+    if controller::outage(server).is_some() {
+        return Ok(Some("no controller is running".to_owned()));
+    }
     let in_status = subjects
         .iter()
         .filter(|subject| subject.counts)

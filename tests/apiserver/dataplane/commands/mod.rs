@@ -1,7 +1,8 @@
-//! Tests `covenant rotate`, `revoke`, `reopen` and `hand-back`, run by users who have one of the shipped roles. What a
-//! command promises is checked right after its exit, without waiting.
+//! Tests `covenant status`, `rotate`, `revoke`, `reopen` and `hand-back`, run by users who have one of the shipped roles.
+//! What a command promises is checked right after its exit, without waiting.
 
 mod passwords;
 mod released;
 mod slow_admission;
+mod status;
 mod user;

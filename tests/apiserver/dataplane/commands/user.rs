@@ -36,6 +36,10 @@ impl User {
         self.start(line).finish(code, part);
     }
 
+    pub fn output(&self, line: &str) -> Run {
+        run(Command::new(COVENANT).args(line.split(' ')).env("KUBECONFIG", &self.0), "")
+    }
+
     /// Runs a command on a terminal, and types `answer`.
     pub fn answer(&self, line: &str, answer: &str) -> Run {
         let arguments = ["-qec", &format!("{COVENANT} {line}"), "/dev/null"];

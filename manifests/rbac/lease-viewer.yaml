@@ -1,0 +1,28 @@
+# Lets `covenant status` see whether the controller is running. The Lease holds only a Pod's name and times. The tool does not
+# know Covenant's namespace, so it lists by name; a list without that name is refused.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: covenant-lease-viewer
+  labels:
+    app.kubernetes.io/name: covenant
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [covenant-controller]
+    verbs: [get, list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: covenant-lease-viewer
+  labels:
+    app.kubernetes.io/name: covenant
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: covenant-lease-viewer
+subjects:
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: system:authenticated

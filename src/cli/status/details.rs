@@ -1,0 +1,171 @@
+//! Describes a Tenant or Database, from those of its objects that the user may read. No value of a Secret is used.
+
+use jiff::Timestamp;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::events::age;
+use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
+use crate::api::{Kind, names};
+use crate::cli::json::text_at;
+use crate::cli::server::Server;
+use crate::rules::facts::Lookup;
+
+/// The facts about one database. `None` stands for unknown or absent.
+#[derive(Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Details {
+    pub(super) instance: Option<String>,
+    address: Option<String>,
+    pub(super) database: Option<String>,
+    pub(super) tenant: Option<String>,
+    user: Option<String>,
+    secret: Option<String>,
+    reclaim_policy: Option<String>,
+    password_time: Option<Timestamp>,
+    next_rotation_time: Option<Timestamp>,
+    /// The owner and its twin, if there is one. Only the Tenant says which of them is in use.
+    #[serde(skip)]
+    logins: Option<String>,
+    #[serde(skip)]
+    is_import: bool,
+    /// Whether rotations may be scheduled.
+    #[serde(skip)]
+    has_schedule: bool,
+}
+
+impl Details {
+    /// The facts that a Database has itself, which are enough for a list.
+    pub(super) fn of_database(database: &Value) -> Self {
+        let mut policy = field(database, "/spec/reclaimPolicy");
+        if policy.is_none() || text_at(database, "/status/release/policy") == ReclaimPolicy::Retain.as_str() {
+            policy = Some(ReclaimPolicy::Retain.as_str().to_owned());
+        }
+        let owner = text_at(database, "/spec/loginRole");
+        let logins = field(database, "/status/twinRole").map(|twin| format!("{owner} or {twin}"));
+        Self {
+            instance: field(database, "/spec/instanceRef/name"),
+            database: field(database, "/spec/database"),
+            tenant: database.pointer("/spec/tenantRef").map(qualified_name),
+            user: logins.is_none().then(|| owner.to_owned()),
+            logins,
+            reclaim_policy: policy,
+            is_import: text_at(database, "/spec/source") == Source::Import.as_str(),
+            ..Self::default()
+        }
+    }
+
+    /// Collects all facts. Returns `None` for other kinds, and for a Tenant that is not bound.
+    pub(super) fn read(server: &Server, kind: Kind, object: &Value) -> Option<Self> {
+        let mut details = match kind {
+            Kind::PostgreSQLTenant => Self::read_for_tenant(server, object)?,
+            Kind::PostgreSQLDatabase => Self::read_for_database(server, object),
+            Kind::SecretContract | Kind::PostgreSQLInstance => return None,
+        };
+        if let Some(name) = &details.instance
+            && let Ok(Some(instance)) = server.get(Kind::PostgreSQLInstance, None, name)
+            && let Some(port) = instance.pointer("/spec/endpoint/port")
+        {
+            let host = text_at(&instance, "/spec/endpoint/host");
+            details.address =
+                Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") });
+        }
+        Some(details)
+    }
+
+    fn read_for_tenant(server: &Server, tenant: &Value) -> Option<Self> {
+        let name = field(tenant, "/status/databaseRef/name")?;
+        let details = match server.get(Kind::PostgreSQLDatabase, None, &name) {
+            Ok(Some(database)) if are_bound(tenant, &database) => Self::of_database(&database),
+            _ => Self {
+                instance: field(tenant, "/spec/provision/instanceRef/name"),
+                database: field(tenant, "/status/database"),
+                tenant: tenant.get("metadata").map(qualified_name),
+                reclaim_policy: field(tenant, "/status/reclaimPolicy"),
+                is_import: tenant.pointer("/status/imported") == Some(&Value::Bool(true)),
+                ..Self::default()
+            },
+        };
+        Some(details.with_login(server, tenant))
+    }
+
+    fn read_for_database(server: &Server, database: &Value) -> Self {
+        let details = Self::of_database(database);
+        let Some(reference) = database.pointer("/spec/tenantRef") else { return details };
+        match server.get(
+            Kind::PostgreSQLTenant,
+            Some(text_at(reference, "/namespace")),
+            text_at(reference, "/name"),
+        ) {
+            Ok(Some(tenant)) if are_bound(&tenant, database) => details.with_login(server, &tenant),
+            Ok(_) => details,
+            Err(_) => Self { has_schedule: true, ..details },
+        }
+    }
+
+    fn with_login(mut self, server: &Server, tenant: &Value) -> Self {
+        self.user = field(tenant, "/status/login/username").or_else(|| field(tenant, "/status/loginRole"));
+        self.secret = field(tenant, "/status/binding/name");
+        self.has_schedule = tenant.pointer("/spec/rotation/every").is_some();
+        self.next_rotation_time = text_at(tenant, "/status/login/nextRotationTime").parse().ok();
+        // The annotation of an import tells only when its password was stored.
+        if !self.is_import
+            && let Some(name) = &self.secret
+            && let Lookup::Found(secret) = server.secret(text_at(tenant, "/metadata/namespace"), name)
+            && let Some(time) = secret.annotations.get(names::ROTATED_AT_ANNOTATION)
+        {
+            self.password_time = String::from_utf8_lossy(time.expose()).parse().ok();
+        }
+        self
+    }
+
+    /// The labels and texts for the report on an object of `kind`.
+    pub(super) fn lines(&self, kind: Kind, now: Timestamp) -> Vec<(&'static str, String)> {
+        let known = |fact: &Option<String>| fact.as_deref().unwrap_or("unknown").to_owned();
+        let server = match &self.address {
+            Some(address) => format!("{} ({address})", known(&self.instance)),
+            None => known(&self.instance),
+        };
+        let mut lines = vec![("Server", server), ("Database", known(&self.database))];
+        if kind == Kind::PostgreSQLDatabase {
+            lines.extend(self.tenant.clone().map(|tenant| ("Tenant", tenant)));
+        }
+        lines.push(("User", known(if self.user.is_some() { &self.user } else { &self.logins })));
+        lines.extend(self.secret.clone().map(|secret| ("Secret", secret)));
+        let mut policy = known(&self.reclaim_policy);
+        if kind == Kind::PostgreSQLTenant && self.reclaim_policy.is_some() {
+            let effect = if policy == ReclaimPolicy::Delete.as_str() { "drops" } else { "keeps" };
+            policy = format!("{policy} (deleting the Tenant {effect} the data)");
+        }
+        lines.push(("Reclaim policy", policy));
+        lines.push(("Password age", known(&self.password_time.map(|time| age(time, now)))));
+        lines.push(("Next rotation", self.next_rotation(now)));
+        lines
+    }
+
+    fn next_rotation(&self, now: Timestamp) -> String {
+        if self.is_import {
+            return "never; the database is imported".to_owned();
+        }
+        match self.next_rotation_time {
+            Some(time) if time > now => format!("in {} ({time:.0})", age(now, time)),
+            Some(time) => format!("due for {} ({time:.0})", age(time, now)),
+            None if self.has_schedule => "unknown".to_owned(),
+            None => "not scheduled".to_owned(),
+        }
+    }
+}
+
+/// Whether both refer to each other. After a restore, the names match and the UIDs do not.
+fn are_bound(tenant: &Value, database: &Value) -> bool {
+    text_at(database, "/spec/tenantRef/uid") == text_at(tenant, "/metadata/uid")
+        && text_at(tenant, "/status/databaseRef/uid") == text_at(database, "/metadata/uid")
+}
+
+fn qualified_name(reference: &Value) -> String {
+    format!("{}/{}", text_at(reference, "/namespace"), text_at(reference, "/name"))
+}
+
+fn field(object: &Value, pointer: &str) -> Option<String> {
+    object.pointer(pointer)?.as_str().map(str::to_owned)
+}
