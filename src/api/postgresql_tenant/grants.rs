@@ -19,7 +19,7 @@ pub struct Grant {
     /// a Tenant of this name gets the access. Required.
     pub tenant_ref: GuestRef,
     /// ReadOnly: the guest can read all tables and sequences. ReadWrite: it can also insert, update and delete rows, but
-    /// cannot create or alter tables. A change ends the guest's sessions. Required.
+    /// cannot create or alter tables. A change to ReadOnly ends the guest's sessions. Required.
     #[schemars(extend("enum" = ["ReadOnly", "ReadWrite"]))]
     pub access: String,
 }

@@ -5,7 +5,7 @@ use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::json;
 
 use super::world::{World, new_database, server};
-use crate::binding::lab::{DATABASE, INSTANCE};
+use crate::binding::lab::{DATABASE, INSTANCE, TENANT};
 use crate::support::eventually;
 
 /// Upgrades the data of `old` into `new`, and starts `new`.
@@ -35,6 +35,16 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
     };
     world.tenant("shop", &new_database());
     world.tenant("earlier", &new_database());
+    let grant = |access: &str| {
+        let grants = json!([{"tenantRef": {"name": "shop"}, "access": access}]);
+        world.lab.patch(TENANT, "earlier", &json!({"spec": {"grants": grants}})).unwrap();
+    };
+    let until_granted = |access: &str| {
+        world.lab.until(TENANT, "shop", access, |shop| shop["status"]["grantedAccess"] == access)
+    };
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"delivery": {"database": "earlier"}}})).unwrap();
+    grant("ReadWrite");
+    until_granted("ReadWrite");
     // Simulate a role created by Covenant's first release, which did not grant ADMIN OPTION to the administrator.
     world.sql("postgres", "REVOKE ADMIN OPTION FOR earlier FROM administrator");
     world.kill();
@@ -48,6 +58,12 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
     let identifier = query("SELECT system_identifier FROM pg_control_system()");
     let edit = json!({"metadata": {"annotations": {CONFIRMED_SERVER_ANNOTATION: identifier}}, "spec": {"endpoint": {"port": new.port}}});
     world.lab.patch(INSTANCE, "main", &edit).unwrap();
+
+    // The upgrade has made the superuser the grantor of every membership.
+    grant("ReadOnly");
+    query(super::advice::sql(&world.until_says(TENANT, "shop", r#"The role "postgres" or"#), "REVOKE"));
+    world.restart_with(Vec::new());
+    until_granted("ReadOnly");
 
     for name in ["shop", "earlier"] {
         world.rotate(name, "after the upgrade");

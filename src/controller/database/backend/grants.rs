@@ -9,7 +9,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::duties::GrantAction;
 use crate::controller::database::ownership::Ownership;
-use crate::controller::database::postgres::{Batch, Login, PgErrorKind, Session, Transactions};
+use crate::controller::database::postgres::{Batch, Login, PgErrorKind, Session, Transactions, Unshared};
 use crate::controller::database::server::{Membership, drop_name, group_name, marker, prepared_marker};
 use crate::rules::text::first_of;
 
@@ -26,6 +26,7 @@ impl Worker<'_> {
             GrantAction::Survey => self.survey(connection, state).await,
             GrantAction::ResetGroups => self.reset_groups(connection, state).await,
             GrantAction::Prepare => self.prepare(connection, state).await,
+            GrantAction::ShareTransferred => self.share_transferred(connection, state).await,
             GrantAction::Admit(guests) => self.admit(&guests, connection, state).await,
         }
     }
@@ -106,7 +107,7 @@ impl Worker<'_> {
                 Err(error) => result = Err(error),
             }
         }
-        state.results.grants.has_admitted = true;
+        state.results.grants.admitted.extend_from_slice(guests);
         Ok(result?)
     }
 
@@ -150,7 +151,7 @@ impl Worker<'_> {
         let has_defaults = results.catalog.as_ref().is_some_and(|catalog| catalog.has_default_privileges);
         results.catalog.take_if(|_| !has_defaults);
         let open = self.share_future_objects(session, has_defaults).await?;
-        match session.grant_on_existing_objects(owner).await? {
+        match session.grant_on_existing_objects(owner, Unshared::All).await? {
             Batch::Partial => {}
             // The batch could not see the tables that these transactions have created.
             _ if !open.is_empty() => results.delay = Some(waits_for(&open)),
@@ -162,6 +163,24 @@ impl Worker<'_> {
                 self.record_preparation(connection, state).await?;
             }
         }
+        Ok(())
+    }
+
+    async fn share_transferred(
+        &self,
+        connection: &mut Connection<'_>,
+        state: &mut RunState,
+    ) -> Result<(), Stop> {
+        self.check_leadership()?;
+        let owner = &self.database.login_role;
+        let session = self.log_in_as_owner(connection, state).await?;
+        state.results.grants.batches += 1;
+        session.begin_preparation(owner).await?;
+        if let Batch::Partial = session.grant_on_existing_objects(owner, Unshared::Transferred).await? {
+            let what = format!("Shared objects that role {owner:?} has got from another role");
+            self.changed(ChangeKind::GroupsPrepared, what);
+        }
+        state.results.grants.survey = Some(session.survey(owner).await?);
         Ok(())
     }
 

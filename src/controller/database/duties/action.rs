@@ -87,7 +87,12 @@ impl Action {
             | Self::ReadSecret { .. }
             | Self::FindUsers(_)
             | Self::TryDelivery
-            | Self::Grant(GrantAction::ReadMembers | GrantAction::Survey | GrantAction::Prepare)
+            | Self::Grant(
+                GrantAction::ReadMembers
+                | GrantAction::Survey
+                | GrantAction::Prepare
+                | GrantAction::ShareTransferred,
+            )
             | Self::RecordDelivery(_) => false,
             Self::StoreState(_)
             | Self::RecordTenant(_)

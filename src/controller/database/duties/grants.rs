@@ -21,6 +21,8 @@ pub(crate) enum GrantAction {
     ResetGroups,
     /// Log in as the owner, and give the groups their privileges on future objects and on a batch of existing ones.
     Prepare,
+    /// Log in as the owner, and give the groups a batch of the objects that another role has transferred to it.
+    ShareTransferred,
     /// Grant the membership and CONNECT.
     Admit(Vec<Membership>),
 }
@@ -32,8 +34,8 @@ pub(crate) struct GrantResults {
     pub(crate) catalog: Option<GrantCatalog>,
     pub(crate) survey: Option<Survey>,
     pub(crate) ended: Vec<Membership>,
-    /// Whether guests were admitted. A GRANT can succeed without effect, so it is not repeated in the same call.
-    pub(crate) has_admitted: bool,
+    /// The guests that were admitted. A GRANT can succeed without effect, so it is not repeated in the same call.
+    pub(crate) admitted: Vec<Membership>,
     pub(crate) batches: usize,
     /// Why the preparation cannot go on now.
     pub(crate) delay: Option<String>,
@@ -92,19 +94,31 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
     {
         return blocked(GrantReason::OwnerNotReady);
     }
-    if results.survey.is_none() {
-        return run(GrantAction::Survey);
+    let is_untried = |guests: &[Membership]| guests.iter().any(|guest| !results.admitted.contains(guest));
+    // These guests can connect already, so they need no survey, for which the owner may have no free connection.
+    let widened = comparison.to_widen();
+    if is_untried(&widened) {
+        return run(GrantAction::Admit(widened));
     }
+    let Some(survey) = &results.survey else { return run(GrantAction::Survey) };
     if let Some(obstacle) = comparison.group_conflict().or_else(|| comparison.open_schema()) {
         return blocked(obstacle);
     }
     if !comparison.is_prepared() {
         return prepare(server);
     }
-    match comparison.to_admit() {
-        memberships if memberships.is_empty() => State::Done,
-        _ if results.has_admitted => blocked(GrantReason::GrantPending),
-        memberships => run(GrantAction::Admit(memberships)),
+    if survey.has_transferred_objects && results.batches == 0 {
+        return run(GrantAction::ShareTransferred);
+    }
+    let guests = comparison.to_admit();
+    if is_untried(&guests) {
+        run(GrantAction::Admit(guests))
+    } else if !guests.is_empty() {
+        blocked(GrantReason::GrantPending)
+    } else if survey.has_transferred_objects {
+        blocked(GrantReason::Preparing)
+    } else {
+        State::Done
     }
 }
 

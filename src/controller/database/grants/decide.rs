@@ -90,6 +90,11 @@ impl Guest {
         kept.peek().is_some() && kept.all(|kept| marked.is_some_and(|uid| uid != kept.uid))
     }
 
+    /// Whether `role` is in a group, and in none that is wider than the granted one.
+    fn covers(&self, role: &GuestRole) -> bool {
+        role.groups.iter().max().is_some_and(|widest| *widest <= self.access)
+    }
+
     /// Whether the widest group of `role` is the granted one.
     fn has_group(&self, role: &GuestRole) -> bool {
         role.groups.iter().max() == Some(&self.access)
@@ -141,6 +146,17 @@ impl<'a> Comparison<'a> {
         self.entitled().filter(is_due).map(|(guest, role)| self.membership(role, &[guest.access])).collect()
     }
 
+    /// The memberships [to grant](Self::to_admit) that make a writer of an active reader. It stays a reader too.
+    pub(crate) fn to_widen(self) -> Vec<Membership> {
+        if !self.is_prepared() || self.group_conflict().is_some() {
+            return Vec::new();
+        }
+        let is_reader = |role: &GuestRole| role.has_connect && !role.groups.is_empty();
+        let mut guests = self.to_admit();
+        guests.retain(|guest| self.catalog.role(&guest.role).is_some_and(is_reader));
+        guests
+    }
+
     /// Whether the groups were given their privileges, and have not lost them all since.
     pub(crate) fn is_prepared(self) -> bool {
         self.ownership.are_groups_prepared() && self.catalog.has_default_privileges
@@ -180,13 +196,13 @@ impl<'a> Comparison<'a> {
             guests: self.list.guests.iter().map(finding).collect(),
             ending: self.remaining().chain(unwanted).collect(),
             has_grants: is_guest || unended.is_some() || self.list.is_in_effect(),
-            note: texts::other_members(&strangers),
+            note: texts::other_members(&strangers, self.ownership),
         }
     }
 
     fn finding(self, guest: &Guest, unadmitted: Obstacle) -> Finding {
         let roles = &self.catalog.roles;
-        if let Some(role) = roles.iter().find(|role| guest.awaits_hand_back(role) && guest.has_group(role)) {
+        if let Some(role) = roles.iter().find(|role| guest.awaits_hand_back(role) && guest.covers(role)) {
             return Finding {
                 role: Some(role.name.clone()),
                 state: Err(GrantReason::AwaitingHandBack.into()),
@@ -196,10 +212,11 @@ impl<'a> Comparison<'a> {
             (Err(reason), _) => Err((*reason).into()),
             (_, None) => Err(GrantReason::GuestNotReady.into()),
             (_, Some(role)) if guest.has_group(role) && role.has_connect && self.is_prepared() => {
-                Ok(texts::notes(role, guest.access, self.survey, self.open_schema()))
+                let group = &self.ownership.group(guest.access).name;
+                Ok(texts::notes(role, guest.access, group, self.survey, self.open_schema()))
             }
             (_, Some(role)) if role.groups.iter().any(|group| *group > guest.access) => {
-                Err(texts::membership_remains(&role.name, &self.ownership.writers.name))
+                Err(texts::membership_remains(role, self.ownership))
             }
             (_, Some(_)) => Err(unadmitted),
         };
@@ -208,7 +225,7 @@ impl<'a> Comparison<'a> {
 
     fn is_wanted(self, role: &GuestRole) -> bool {
         let mut guests = self.list.guests.iter();
-        guests.any(|guest| guest.has_group(role) && (guest.is_entitled(role) || guest.awaits_hand_back(role)))
+        guests.any(|guest| guest.covers(role) && (guest.is_entitled(role) || guest.awaits_hand_back(role)))
     }
 
     /// Whether `role` is a Tenant's, and has a membership that no grant covers and that has not just been ended.

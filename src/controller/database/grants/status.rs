@@ -1,12 +1,12 @@
 //! Builds the owner's `status.grants`.
 //!
 //! Only a report about the current objects can make an entry Active, or take its `role` away. Without one, as while the
-//! server is down, an entry stays as it is, or becomes Ending.
+//! server is down, an entry stays as it is, becomes Waiting if it was widened, or else becomes Ending.
 
 use super::decide::Finding;
 use super::{GrantReport, Guest, GuestList, Obstacle};
 use crate::api::conditions::MAX_MESSAGE_BYTES;
-use crate::api::postgresql_tenant::grants::{GrantReason, GrantState, GrantStatus, GuestName};
+use crate::api::postgresql_tenant::grants::{Access, GrantReason, GrantState, GrantStatus, GuestName};
 use crate::controller::ObjectName;
 use crate::controller::database::objects::Tenant;
 use crate::rules::text;
@@ -45,12 +45,25 @@ fn unconfirmed(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> Option<Gr
             Finding { role: guest.role().map(str::to_owned), state: Err(reason.into()) },
         ));
     };
-    let is_unchanged = guest.is_some_and(|guest| {
-        let is_held = stored.reason == GrantReason::AwaitingHandBack.as_str() && !guest.kept.is_empty();
-        guest.access.as_str() == stored.access && (guest.role() == stored.role.as_deref() || is_held)
-    });
-    if is_unchanged || stored.is(GrantState::Ending) {
+    if stored.is(GrantState::Ending) {
         return Some(stored.clone());
+    }
+    let keeps_role = |guest: &&Guest| {
+        let is_held = stored.reason == GrantReason::AwaitingHandBack.as_str() && !guest.kept.is_empty();
+        guest.role() == stored.role.as_deref() || is_held
+    };
+    if let Some(guest) = guest.filter(keeps_role) {
+        if guest.access.as_str() == stored.access {
+            return Some(stored.clone());
+        }
+        if guest.access == Access::ReadWrite {
+            let reason = if guest.role() == stored.role.as_deref() {
+                GrantReason::GrantPending
+            } else {
+                GrantReason::AwaitingHandBack
+            };
+            return Some(declared(guest, Finding { role: stored.role.clone(), state: Err(reason.into()) }));
+        }
     }
     Some(ending(stored, GrantReason::GrantPending.into()))
 }

@@ -151,8 +151,8 @@ fn each_situation_has_its_step_and_its_status() {
             "",
             "Ending AccessRemains",
         ),
-        ("widened", &[WIDENED], "end", ENDING),
-        ("widened, still a reader", &[WIDENED, TRIED], "admit orders-writers", PENDING),
+        ("widened", &[WIDENED], "admit orders-writers", PENDING),
+        ("widened, guest restored", &[WIDENED, NO_GUEST, NEW_UID], "", "Waiting AwaitingHandBack"),
         ("narrowed", &[WRITER], "end", ENDING),
         ("narrowed, still a writer", &[WRITER, TRIED], "", "Waiting MembershipRemains"),
         ("consent removed", &[NO_CONSENT], "end", ENDING),
@@ -201,7 +201,11 @@ fn each_situation_has_its_step_and_its_status() {
 #[test]
 fn nothing_ends_without_a_report_about_the_current_objects() {
     assert_eq!(Case::active().status(None), "Active Granted");
-    for edit in [REMOVED, WIDENED, NO_CONSENT, NO_GUEST] {
+    let mut widened = Case::active();
+    WIDENED(&mut widened);
+    assert_eq!(widened.status(None), "Waiting GrantPending");
+    let narrowed: Edit = |case| case.owner.status.grants[0].access = "ReadWrite".into();
+    for edit in [REMOVED, narrowed, NO_CONSENT, NO_GUEST] {
         let mut case = Case::active();
         OUT(&mut case);
         edit(&mut case);

@@ -2,7 +2,7 @@
 
 use super::Obstacle;
 use crate::api::postgresql_tenant::grants::{Access, GrantReason};
-use crate::controller::database::ownership::{Role, reassigned};
+use crate::controller::database::ownership::{Ownership, Role, database_of_guest, reassigned};
 use crate::controller::database::server::{CatalogDatabase, GuestRole, Survey, replaced_marker};
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::first_of;
@@ -77,11 +77,25 @@ pub(super) fn open_schema(schema: &str, database: &str) -> Obstacle {
     Obstacle::new(GrantReason::PublicCanCreate, message)
 }
 
-pub(super) fn membership_remains(role: &str, writers: &str) -> Obstacle {
-    let (role, writers) = (identifier(role), identifier(writers));
+/// Says who can take `role` out of the groups from `narrowest` up. Since PostgreSQL 16, a REVOKE removes only its own role's
+/// grant, and `pg_upgrade` attributes older grants to the first superuser.
+fn revocations(role: &GuestRole, narrowest: Access, ownership: &Ownership) -> String {
+    let mut sentences = Vec::new();
+    for (access, grantor) in role.grantors.iter().filter(|(access, _)| *access >= narrowest).take(2) {
+        let grantor = identifier(grantor);
+        sentences.push(format!(
+            "The role {grantor} or a superuser runs: REVOKE {} FROM {} GRANTED BY {grantor};",
+            identifier(&ownership.group(*access).name),
+            identifier(&role.name)
+        ));
+    }
+    sentences.join(" ")
+}
+
+pub(super) fn membership_remains(role: &GuestRole, ownership: &Ownership) -> Obstacle {
     let message = format!(
-        "The guest would still be a writer, because another role has granted that membership. The role that granted it \
-         runs: REVOKE {writers} FROM {role};"
+        "The guest would still be a writer, because Covenant's admin role cannot revoke what another role has granted. {}",
+        revocations(role, Access::ReadWrite, ownership)
     );
     Obstacle::new(GrantReason::MembershipRemains, message)
 }
@@ -111,6 +125,7 @@ pub(super) fn access_remains(role: &GuestRole, database: &str, is_public: bool) 
 pub(super) fn notes(
     role: &GuestRole,
     access: Access,
+    group: &str,
     survey: Option<&Survey>,
     open: Option<Obstacle>,
 ) -> String {
@@ -124,9 +139,18 @@ pub(super) fn notes(
         Access::ReadOnly => survey.unreadable.as_ref(),
         Access::ReadWrite => survey.unwritable.as_ref(),
     });
+    let cause = if survey.is_some_and(|survey| survey.has_transferred_objects) {
+        "Covenant has yet to share the objects that were transferred to the owner.".to_owned()
+    } else {
+        format!(
+            "Another role owns it, it was withheld, or it was transferred or restored with privileges of its own. To share it, \
+             its owner grants it and its schema to {}.",
+            identifier(group)
+        )
+    };
     let narrower = withheld.map(|(schema, name)| {
         format!(
-            "The guest lacks privileges on some objects, such as {}.{}. They were revoked, or another role owns the object.",
+            "The guest lacks privileges on some objects, such as {}.{}. {cause}",
             identifier(schema),
             identifier(name)
         )
@@ -134,9 +158,17 @@ pub(super) fn notes(
     [wider, narrower, open.map(|open| open.message)].into_iter().flatten().collect::<Vec<_>>().join(" ")
 }
 
-pub(super) fn other_members(roles: &[&GuestRole]) -> Option<String> {
+pub(super) fn other_members(roles: &[&GuestRole], ownership: &Ownership) -> Option<String> {
+    if roles.is_empty() {
+        return None;
+    }
     let names = first_of(roles.iter().map(|role| identifier(&role.name)), 3);
-    (!roles.is_empty()).then(|| {
-        format!("The groups for guests have members without a grant, which only an administrator of the server can remove ({names}).")
+    let note = format!(
+        "The groups for guests have members without a grant, which only an administrator of the server can remove ({names})."
+    );
+    // Any other member may be a former admin role, on whose membership those of the guests depend.
+    Some(match roles.iter().find(|role| database_of_guest(role).is_some()) {
+        Some(guest) => format!("{note} {}", revocations(guest, Access::ReadOnly, ownership)),
+        None => note,
     })
 }

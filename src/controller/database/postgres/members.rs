@@ -155,15 +155,18 @@ async fn logins(client: &impl GenericClient, guest: &Membership) -> Result<Vec<S
 }
 
 fn guest_role(row: &Row) -> Result<GuestRole, tokio_postgres::Error> {
-    let (is_reader, is_writer): (bool, bool) = (row.try_get(2)?, row.try_get(3)?);
+    let mut grantors = Vec::new();
+    for (group, column) in [(Access::ReadOnly, 2), (Access::ReadWrite, 3)] {
+        let names: Vec<String> = row.try_get(column)?;
+        grantors.extend(names.into_iter().map(|name| (group, name)));
+    }
+    let mut groups: Vec<Access> = grantors.iter().map(|(group, _)| *group).collect();
+    groups.dedup();
     Ok(GuestRole {
         name: row.try_get(0)?,
         comment: row.try_get(1)?,
-        groups: is_reader
-            .then_some(Access::ReadOnly)
-            .into_iter()
-            .chain(is_writer.then_some(Access::ReadWrite))
-            .collect(),
+        groups,
+        grantors,
         has_connect: row.try_get(4)?,
         can_connect: row.try_get(5)?,
         has_sessions: row.try_get(6)?,

@@ -23,6 +23,15 @@ const BATCH_SIZE: i64 = 5000;
 /// Transactions by their ID, each with its process unless it is prepared.
 pub(crate) type Transactions = BTreeMap<String, Option<i32>>;
 
+/// A selection among the owner's objects on which the groups lack their privileges.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Unshared {
+    All,
+    /// Those that another role has created and given to the owner, so that the default privileges missed them. Only objects
+    /// that have seen no GRANT or REVOKE count, so a withheld table stays withheld.
+    Transferred,
+}
+
 /// How a batch has ended.
 pub(crate) enum Batch {
     /// The groups have their privileges on all objects.
@@ -40,6 +49,7 @@ impl Session {
             open_schemas: self.texts("cannot read the schemas", grants::OPEN_SCHEMAS, &[]).await?,
             unreadable: self.first_withheld(owner, Access::ReadOnly).await?,
             unwritable: self.first_withheld(owner, Access::ReadWrite).await?,
+            has_transferred_objects: !self.missing_grants(owner, Unshared::Transferred).await?.is_empty(),
         })
     }
 
@@ -76,8 +86,12 @@ impl Session {
 
     /// Gives the groups their privileges on a batch of objects, with one transaction for each. An object that is busy, or was
     /// renamed meanwhile, is left for the next batch.
-    pub(crate) async fn grant_on_existing_objects(&self, owner: &str) -> Result<Batch, PgError> {
-        let statements = self.missing_grants(owner).await?;
+    pub(crate) async fn grant_on_existing_objects(
+        &self,
+        owner: &str,
+        which: Unshared,
+    ) -> Result<Batch, PgError> {
+        let statements = self.missing_grants(owner, which).await?;
         let (started, mut done, mut first_error) = (Instant::now(), 0, None);
         for sql in &statements {
             match self.run(SHORT, "cannot grant a privilege", sql).await {
@@ -97,12 +111,18 @@ impl Session {
         })
     }
 
-    async fn missing_grants(&self, owner: &str) -> Result<Vec<String>, PgError> {
+    async fn missing_grants(&self, owner: &str, which: Unshared) -> Result<Vec<String>, PgError> {
         let client = self.client.lock().await;
         let (readers, writers) = (group_name(owner, Access::ReadOnly), group_name(owner, Access::ReadWrite));
         let work = async {
-            let parameters: [(&(dyn ToSql + Sync), Type); 3] =
-                [(&readers, Type::TEXT), (&writers, Type::TEXT), (&BATCH_SIZE, Type::INT8)];
+            let wants_all = which == Unshared::All;
+            let parameters: [(&(dyn ToSql + Sync), Type); 5] = [
+                (&readers, Type::TEXT),
+                (&writers, Type::TEXT),
+                (&BATCH_SIZE, Type::INT8),
+                (&owner, Type::TEXT),
+                (&wants_all, Type::BOOL),
+            ];
             let rows = client.query_typed(grants::UNSHARED_OBJECTS, &parameters).await?;
             rows.iter().map(|row| grant_on(owner, row)).collect()
         };

@@ -51,6 +51,8 @@ pub(crate) struct GuestRole {
     pub(crate) comment: Option<String>,
     /// The groups of which it is a direct member.
     pub(crate) groups: Vec<Access>,
+    /// The role that has granted each of these memberships. Since PostgreSQL 16, there can be several for one group.
+    pub(crate) grantors: Vec<(Access, String)>,
     /// Whether the owner has granted CONNECT to this very role.
     pub(crate) has_connect: bool,
     /// Whether anything lets it connect.
@@ -88,6 +90,8 @@ pub(crate) struct Survey {
     pub(crate) unreadable: Option<(String, String)>,
     /// Likewise, the first that writers cannot read or write.
     pub(crate) unwritable: Option<(String, String)>,
+    /// Whether another role has given objects to the owner that the groups are still to get.
+    pub(crate) has_transferred_objects: bool,
 }
 
 #[cfg(test)]

@@ -70,7 +70,7 @@ withCommands:
   Tenant/ExtensionNotAvailable:
     CREATE EXTENSION: an_extension_that_an_administrator_has_installed_is_noticed
   Tenant/DatabaseNotAccessible:
-    REVOKE CREATE ON SCHEMA|REVOKE \{writers\}|COMMENT ON ROLE: the_statements_in_a_grants_message_remove_its_obstacle
+    REVOKE CREATE ON SCHEMA|GRANTED BY|COMMENT ON ROLE: the_statements_in_a_grants_message_remove_its_obstacle
     REVOKE CONNECT ON DATABASE \{database\}: the_statements_in_a_grants_message_remove_its_obstacle
     GRANT CONNECT: the_statements_for_an_instance_and_a_reader_remove_their_causes
   Tenant/SecretNameTaken:

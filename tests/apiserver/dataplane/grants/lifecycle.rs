@@ -43,11 +43,11 @@ fn a_grant_follows_its_guest() {
         world.sql_as(&world.secret("orders"), "CREATE TABLE later ()");
         assert!(twin["username"] == "_reports" && may(world, &twin, "TABLE later"));
 
-        for (access, writes) in [("ReadWrite", true), ("ReadOnly", false)] {
+        for (access, writes, sessions) in [("ReadWrite", true, "1"), ("ReadOnly", false, "0")] {
             let _session = world.session(&twin, "orders", READ);
             grant(world, &[("reports", access)]);
             until_admitted(world, "reports");
-            assert_eq!((may(world, &twin, WRITE), &*world.sessions()), (writes, "0"));
+            assert_eq!((may(world, &twin, WRITE), &*world.sessions()), (writes, sessions));
         }
 
         let _session = world.session(&twin, "orders", READ);

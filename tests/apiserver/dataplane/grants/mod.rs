@@ -1,5 +1,6 @@
 //! Grants on real servers, with an administrator that is no superuser. The Tenant `orders` shares its database.
 
+mod changes;
 mod crashes;
 mod lifecycle;
 mod obstacles;

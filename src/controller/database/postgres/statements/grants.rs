@@ -8,9 +8,12 @@ use crate::controller::database::server::{Host, group_name};
 /// Lists the direct members of the groups `$2` and `$3`, and the roles `$4`, with what they have in the database `$1`. A
 /// role's `logins` are itself and its twin. The administrator is left out.
 pub const GUEST_ROLES: &str = "
-WITH members AS (SELECT member, rolname FROM pg_auth_members JOIN pg_roles g ON g.oid = roleid WHERE rolname IN ($2, $3))
+WITH members AS (SELECT member, g.rolname, coalesce(giver.rolname, current_user)::text AS grantor
+                   FROM pg_auth_members JOIN pg_roles g ON g.oid = roleid LEFT JOIN pg_roles giver ON giver.oid = grantor
+                  WHERE g.rolname IN ($2, $3))
 SELECT r.rolname::text, shobj_description(r.oid, 'pg_authid'),
-       r.oid IN (SELECT member FROM members WHERE rolname = $2), r.oid IN (SELECT member FROM members WHERE rolname = $3),
+       ARRAY(SELECT grantor FROM members WHERE member = r.oid AND rolname = $2 ORDER BY 1),
+       ARRAY(SELECT grantor FROM members WHERE member = r.oid AND rolname = $3 ORDER BY 1),
        coalesce(d.datacl @> makeaclitem(r.oid, d.datdba, 'CONNECT', false), false),
        EXISTS (SELECT FROM unnest(logins) AS login WHERE has_database_privilege(login, d.oid, 'CONNECT')),
        EXISTS (SELECT FROM pg_stat_activity WHERE datid = d.oid AND usesysid = ANY (logins)),
@@ -76,20 +79,28 @@ pub const WRITING_TRANSACTIONS: &str = "
 SELECT backend_xid::text, pid FROM pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL
 UNION SELECT transaction::text, NULL FROM pg_prepared_xacts WHERE database = current_database()";
 
-/// Lists at most `$3` objects of the current role on which the readers `$1` or the writers `$2` lack their privileges. The
+/// Lists at most `$3` objects of the role `$4` on which the readers `$1` or the writers `$2` lack their privileges. The
 /// columns are the schema, the relation or NULL, whether it is a sequence, and whether it is a table that can be locked.
+///
+/// If `$5` is false, lists only objects without an ACL. An owner that has taken the groups out of its default privileges
+/// creates such objects itself, to withhold them. So their kind must still be `shared` by default.
 pub const UNSHARED_OBJECTS: &str = "
 WITH groups AS MATERIALIZED (SELECT r.oid AS readers, w.oid AS writers FROM pg_roles r, pg_roles w
-                              WHERE r.rolname = $1 AND w.rolname = $2)
+                              WHERE r.rolname = $1 AND w.rolname = $2),
+     shared AS (SELECT defaclobjtype::text FROM pg_default_acl, groups
+                 WHERE pg_get_userbyid(defaclrole) = $4 AND defaclnamespace = 0
+                   AND ARRAY(SELECT grantee FROM aclexplode(defaclacl)) @> ARRAY[readers, writers])
 SELECT nspname::text, NULL, false, false FROM pg_namespace, groups
- WHERE nspname !~ '^pg_' AND pg_get_userbyid(nspowner) IN (current_user, 'pg_database_owner')
+ WHERE nspname !~ '^pg_' AND pg_get_userbyid(nspowner) IN ($4, 'pg_database_owner')
+   AND ($5 OR nspacl IS NULL AND 'n' IN (TABLE shared))
    AND (nspacl @> makeaclitem(readers, nspowner, 'USAGE', false)
         AND nspacl @> makeaclitem(writers, nspowner, 'USAGE', false)) IS NOT TRUE
 UNION ALL
 SELECT nspname::text, relname::text, relkind = 'S',
        relkind IN ('r','p') AND coalesce(has_table_privilege(c.oid, 'UPDATE, DELETE, TRUNCATE'), true)
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, groups
- WHERE relkind IN ('r','p','v','m','f','S') AND relpersistence <> 't' AND pg_get_userbyid(relowner) = current_user
+ WHERE relkind IN ('r','p','v','m','f','S') AND relpersistence <> 't' AND pg_get_userbyid(relowner) = $4
+   AND ($5 OR relacl IS NULL AND CASE relkind WHEN 'S' THEN 'S' ELSE 'r' END IN (TABLE shared))
    AND has_schema_privilege(n.oid, 'USAGE')
    AND (relacl @> makeaclitem(readers, relowner, 'SELECT', false)
         AND relacl @> makeaclitem(writers, relowner, CASE relkind WHEN 'S' THEN 'USAGE' ELSE 'INSERT' END, false)) IS NOT TRUE

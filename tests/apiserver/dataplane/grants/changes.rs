@@ -1,0 +1,124 @@
+//! Grants whose access, tables or admin role change while they are active.
+
+use serde_json::json;
+
+use super::{
+    READ, READER, WRITE, assert_out, grant, may, owner_and_reader, recheck, until_admitted, until_ended,
+    until_entry, until_state,
+};
+use crate::binding::lab::TENANT;
+use crate::dataplane::advice;
+use crate::dataplane::world::{World, on_each};
+use crate::support::{Finished as _, eventually};
+
+const WRITER: (&str, &str) = ("reports", "ReadWrite");
+
+#[test]
+#[ignore = "slow"]
+fn widening_only_adds_and_narrowing_fails_closed() {
+    on_each("grant-widened", |world| {
+        let (_, reader) = owner_and_reader(world);
+        let revocations = || world.server.log().matches("REVOKE CONNECT ON").count();
+        for (obstacle, reason, repair) in [
+            ("ALTER ROLE orders CONNECTION LIMIT 0", "GrantFailed", "ALTER ROLE orders CONNECTION LIMIT -1"),
+            (
+                "GRANT CREATE ON SCHEMA public TO PUBLIC",
+                "PublicCanCreate",
+                "REVOKE CREATE ON SCHEMA public FROM PUBLIC",
+            ),
+        ] {
+            let _session = world.session(&reader, "orders", READ);
+            let before = revocations();
+            world.sql("orders", obstacle);
+            grant(world, &[WRITER]);
+            until_admitted(world, "reports");
+            assert!(may(world, &reader, WRITE));
+            assert_eq!((revocations(), &*world.sessions()), (before, "1"));
+
+            grant(world, &[READER]);
+            until_state(world, "reports", "Waiting", reason);
+            assert_out(world, &reader);
+            world.sql("orders", repair);
+            recheck(world);
+            until_admitted(world, "reports");
+            assert!(may(world, &reader, READ) && !may(world, &reader, WRITE));
+        }
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn guests_get_transferred_tables_but_no_withheld_ones() {
+    on_each("grant-transferred", |world| {
+        let (owner, reader) = owner_and_reader(world);
+        world.sql_as(&owner, r#"REVOKE ALL ON items FROM "orders-readers", "orders-writers""#);
+        world.sql(
+            "orders",
+            "CREATE SCHEMA loaded; CREATE TABLE loaded.items (id serial);
+             CREATE TABLE hidden (); REVOKE ALL ON hidden FROM PUBLIC; ALTER TABLE hidden OWNER TO orders;
+             ALTER SCHEMA loaded OWNER TO orders; ALTER TABLE loaded.items OWNER TO orders",
+        );
+        let until_note = |table: &str| {
+            recheck(world);
+            until_entry(world, "reports", table, |entry| {
+                entry["message"]
+                    .as_str()
+                    .is_some_and(|note| note.contains(table) && note.contains("orders-readers"))
+            });
+        };
+        until_note("hidden");
+        eventually("it is shared", || {
+            may(world, &reader, "SELECT FROM loaded.items, loaded.items_id_seq").then_some(())
+        });
+        assert!(!may(world, &reader, READ) && !may(world, &reader, "TABLE hidden"));
+
+        // This table has no ACL either, but on purpose.
+        world.sql_as(
+            &owner,
+            r#"ALTER DEFAULT PRIVILEGES REVOKE ALL ON TABLES FROM "orders-readers", "orders-writers"; CREATE TABLE bonuses ()"#,
+        );
+        until_note("bonuses");
+        assert!(!may(world, &reader, "TABLE bonuses"));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
+    // Before PostgreSQL 16, any administrator can.
+    let world = &World::new("grant-new-admin", 18);
+    let (_, reader) = owner_and_reader(world);
+    grant(world, &[WRITER]);
+    until_admitted(world, "reports");
+    world.sql(
+        "postgres",
+        r#"CREATE ROLE successor LOGIN CREATEDB CREATEROLE PASSWORD 'secret';
+           GRANT orders, reports, "orders-readers", "orders-writers" TO successor WITH ADMIN OPTION"#,
+    );
+    world.admin_secret(
+        "main",
+        &json!({"username": "successor", "password": "secret", "ca.crt": world.server.authority}),
+    );
+    recheck(world);
+    let follow = |message: String| {
+        assert!(message.contains(r#"The role "administrator" or"#), "{message}");
+        let password = &world.server.administrator_password;
+        world
+            .server
+            .psql_as("administrator", password, "postgres", advice::sql(&message, "REVOKE"))
+            .success();
+        recheck(world);
+    };
+
+    grant(world, &[READER]);
+    let message = until_state(world, "reports", "Waiting", "MembershipRemains");
+    assert_out(world, &reader);
+    follow(message);
+    until_admitted(world, "reports");
+    assert!(may(world, &reader, READ) && !may(world, &reader, WRITE));
+
+    grant(world, &[]);
+    until_ended(world, "reports", &reader);
+    follow(world.until_says(TENANT, "orders", r#"REVOKE "orders-readers""#));
+    assert_eq!(world.sql("postgres", "SELECT pg_has_role('reports', 'orders-readers', 'MEMBER')"), "f");
+}
