@@ -110,6 +110,8 @@ closed_words! {
         DatabaseOpened,
         /// The owner of a new database was allowed to create tables in the schema `public`.
         SchemaGranted,
+        /// The Instance's `connectRole` was allowed to connect to a database.
+        ConnectGranted,
         /// A role's connection limit was set or removed.
         ConnectionLimitSet,
         /// The administrator was granted the ADMIN OPTION on a role.

@@ -62,6 +62,8 @@ pub const HOSTADDR_IS_AN_ADDRESS: &str =
     "must be one IPv4 or IPv6 address, without brackets, port or zone (e.g. '192.0.2.10' or '2001:db8::10')";
 /// Reported when a database name is too long for PostgreSQL, or contains a NUL.
 pub const FITS_THE_SERVER: &str = "must have at most 63 bytes, none of them zero";
+/// Reported for an invalid `spec.connectRole`.
+pub(crate) const ONE_ROLE: &str = "must name one role in at most 63 bytes, none of them zero; public would let every team into every database";
 /// Reported for an invalid namespace name.
 pub const NAMESPACE_NAME: &str = "must be the name of a namespace: lower-case letters, digits and '-', beginning and ending with a letter or digit";
 /// Reported for an invalid Secret key.

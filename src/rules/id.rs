@@ -132,6 +132,7 @@ rules! {
     InstanceHostAddress = "instance/host-address", [Cel, Webhook, Controller], "endpoint.hostaddr is one IPv4 or IPv6 address, and is absent with addressPolicy Resolve.";
     InstanceDatabase = "instance/database", [Cel, Webhook, Controller], "endpoint.database has at most 63 bytes and no zero byte.";
     InstanceAdminCredential = "instance/admin-credential", [Cel, Webhook, Controller], "adminCredentialRef has a valid Secret name and valid Secret keys.";
+    InstanceConnectRole = "instance/connect-role", [Cel, Webhook, Controller], "connectRole is not public, and has at most 63 bytes and no zero byte.";
     InstanceInsecureTransport = "instance/insecure-transport", [Webhook, Controller], "sslMode should verify the server's certificate; disable and require get a warning.";
 
     PodInjection = "pod/injection", [Webhook], "A Pod with the label secrets.codepop.tech/inject gets the variables of every contract that it names, or is refused.";

@@ -49,3 +49,11 @@ pub fn hostaddr_is_an_address() -> Rule {
 pub fn database_fits_the_server() -> Rule {
     rule("size(bytes(self)) <= 63 && !self.contains('\\u0000')", texts::FITS_THE_SERVER)
 }
+
+/// Requires `spec.connectRole` to be a name that a role can have. PostgreSQL reads `public` as all roles.
+pub(crate) fn connect_role_is_one_role() -> Rule {
+    rule(
+        "size(bytes(self)) <= 63 && !self.contains('\\u0000') && self.lowerAscii() != 'public'",
+        texts::ONE_ROLE,
+    )
+}

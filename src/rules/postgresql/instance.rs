@@ -32,6 +32,7 @@ pub const ORDER: &[&str] = &[
     "spec.defaults",
     "spec.defaults.reclaimPolicy",
     "spec.defaults.connectionLimit",
+    "spec.connectRole",
     "status",
 ];
 
@@ -53,6 +54,11 @@ pub fn shape(object: &Value) -> Findings {
         if !grammar(key, limits::NAME_CHARACTERS, secret_key).is_empty() {
             findings.push(invalid(rule, field, key, texts::SECRET_KEY));
         }
+    }
+    if let Some(role) = object.pointer("/spec/connectRole").and_then(Value::as_str)
+        && (role.len() > 63 || role.contains('\0') || role.eq_ignore_ascii_case("public"))
+    {
+        findings.push(invalid(RuleId::InstanceConnectRole, "spec.connectRole", role, texts::ONE_ROLE));
     }
     findings
 }

@@ -12,7 +12,8 @@ use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message};
 use crate::support::statements::statements;
 use crate::support::{COVENANT, program};
 
-const PAGES: [&str; 2] = [
+const PAGES: [&str; 3] = [
+    include_str!("../../../docs/postgresql-servers.md"),
     include_str!("../../../docs/postgresql-sharing.md"),
     include_str!("../../../docs/postgresql-recipes.md"),
 ];
@@ -30,7 +31,7 @@ const NOT_GRANTED: &str = "GRANT CONNECT ON DATABASE";
 
 /// Returns the code blocks of the section `heading`. Panics unless there are exactly `N`, so that no new block goes
 /// untested.
-fn blocks<const N: usize>(heading: &str) -> [&'static str; N] {
+pub(super) fn blocks<const N: usize>(heading: &str) -> [&'static str; N] {
     let (_, rest) =
         PAGES.iter().find_map(|page| page.split_once(&format!("# {heading}\n"))).expect("the heading");
     let section = rest.split("\n##").next().unwrap();

@@ -18,7 +18,7 @@ impl PostgresBackend {
         {
             Ok(access) => {
                 let mut connection = pool.connection_to_inspect(access.clone()).await;
-                let result = server_info(&mut connection).await;
+                let result = server_info(&mut connection, instance).await;
                 if let (Ok(info), Some(session)) = (&result, connection.session()) {
                     changes = self.grant_admin_options(instance, info, session).await;
                 }
@@ -59,13 +59,19 @@ impl PostgresBackend {
     }
 }
 
-async fn server_info(connection: &mut Connection<'_>) -> Result<ServerInfo, Unusable> {
+async fn server_info(connection: &mut Connection<'_>, instance: &Instance) -> Result<ServerInfo, Unusable> {
     // Reconnect, because an open session would hide an expired certificate, a changed password or changed settings.
     connection.close().await;
     let session = connection.administrator().await.map_err(refused)?;
-    let info = session.server_info().await.map_err(query_failed)?;
+    let mut info = session.server_info().await.map_err(query_failed)?;
     let errors = server_faults(&info);
-    let Some(&(reason, _)) = errors.first() else { return Ok(info) };
+    let Some(&(reason, _)) = errors.first() else {
+        if let Some(name) = &instance.spec.connect_role {
+            let found = session.connect_role(name, &info.user, None).await.map_err(query_failed)?;
+            info.connect_role = Some((name.clone(), found));
+        }
+        return Ok(info);
+    };
     let texts: Vec<String> = errors.into_iter().map(|(_, text)| text).collect();
     Err(Unusable::new(reason, format!("The server cannot be used: {}.", texts.join("; "))))
 }

@@ -11,6 +11,8 @@ use super::verify::LoginCheck;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::Verification;
 use crate::controller::database::credentials::Credential;
+use crate::controller::database::grants::open_schema;
+use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::PgErrorKind;
 use crate::controller::database::server::{CatalogRole, needs_connection_limit, twin_name};
@@ -94,7 +96,42 @@ impl Worker<'_> {
             self.grant_public_schema(connection).await?;
             check = self.log_in(connection, credential, ownership).await?;
         }
-        Ok(Verification { connection_limit: self.database.connection_limit, ..check.verification })
+        let mut verification = check.verification;
+        // The team's login works either way, so a failure is only a note.
+        if let Some(role) = &self.instance.spec.connect_role
+            && let Err(stop) = self.admit_connect_role(connection, role).await
+        {
+            let note = format!("The Instance's connectRole {role:?} is not admitted yet: {}", stop.message());
+            verification = verification.with_note(Some(note));
+        }
+        Ok(Verification { connection_limit: self.database.connection_limit, ..verification })
+    }
+
+    /// Grants CONNECT to the Instance's `connectRole`. If that role cannot be used at all, the Instance reports it.
+    async fn admit_connect_role(&self, connection: &mut Connection<'_>, role: &str) -> Result<(), Stop> {
+        let Database { database, login_role: owner, .. } = self.database;
+        let access = connection.access.clone();
+        let session = match connection.login_session() {
+            Some(session) => session,
+            None => connection.administrator().await?,
+        };
+        if !session.connect_role(role, &access.user, Some(database)).await?.awaits(database) {
+            return Ok(());
+        }
+        let waits = |cause| Err(Stop::Failed(DatabaseReason::Provisioning, cause));
+        let Some(session) = connection.login_session() else {
+            return waits("Covenant needs a free connection to check the schemas.".to_owned());
+        };
+        if let Some(schema) = session.open_schemas().await?.first() {
+            return waits(open_schema(schema, database).message);
+        }
+        self.check_leadership()?;
+        session.grant_connect(role, database, owner).await?;
+        self.changed(
+            ChangeKind::ConnectGranted,
+            format!("Let role {role:?} connect to database {database:?}"),
+        );
+        Ok(())
     }
 
     /// Grants the owner of a new database the privileges on the schema `public`. If the administrator may not do so, the

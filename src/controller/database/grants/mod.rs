@@ -20,3 +20,4 @@ mod texts;
 pub(crate) use self::decide::{Comparison, GrantReport, Obstacle};
 pub(crate) use self::guests::{Guest, GuestList};
 pub(crate) use self::status::entries;
+pub(crate) use self::texts::open_schema;

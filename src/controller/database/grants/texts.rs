@@ -59,7 +59,7 @@ pub(super) fn other_owner(database: &str, owner: &str, found: &CatalogDatabase) 
     Obstacle::new(GrantReason::OwnerNotReady, message)
 }
 
-pub(super) fn open_schema(schema: &str, database: &str) -> Obstacle {
+pub(crate) fn open_schema(schema: &str, database: &str) -> Obstacle {
     let (name, database) = (identifier(schema), identifier(database));
     let remedy = if schema == "public" {
         format!(
@@ -72,7 +72,7 @@ pub(super) fn open_schema(schema: &str, database: &str) -> Obstacle {
         )
     };
     let message = format!(
-        "Every role may create objects in the schema {name}, so a guest could run code as the owner. {remedy}"
+        "Every role may create objects in the schema {name}, so another login could run code as the owner. {remedy}"
     );
     Obstacle::new(GrantReason::PublicCanCreate, message)
 }
@@ -107,10 +107,16 @@ pub(super) fn access_remains(role: &GuestRole, database: &str, is_public: bool) 
             "The role {name} can still connect, because every role can. The database's owner runs: REVOKE CONNECT ON \
              DATABASE {database} FROM PUBLIC;"
         )
+    } else if let Some(group) = &role.connects_through {
+        format!(
+            "The role {name} can still connect, as a member of {}. An administrator of the server ends that membership. \
+             Revoking that role's privilege on the database {database} also helps, unless it is the Instance's connectRole.",
+            identifier(group)
+        )
     } else if role.can_connect {
         format!(
-            "The role {name} can still connect, by a privilege that was given by hand to it or to a role that it belongs \
-             to. Revoke that privilege on the database {database}."
+            "The role {name} can still connect, by a privilege that was given by hand. Revoke that privilege on the database \
+             {database}."
         )
     } else {
         format!(

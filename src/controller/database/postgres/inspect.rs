@@ -60,6 +60,7 @@ impl Session {
                 database_owners: databases.iter().map(database_owner).collect::<Result<_, _>>()?,
                 access: access(&client, &databases, &roles).await?,
                 roles,
+                connect_role: None,
             })
         };
         self.within(SHORT, "cannot inspect the server", work).await

@@ -171,6 +171,7 @@ fn guest_role(row: &Row) -> Result<GuestRole, tokio_postgres::Error> {
         can_connect: row.try_get(5)?,
         has_sessions: row.try_get(6)?,
         has_own_privileges: row.try_get(7)?,
+        connects_through: row.try_get(8)?,
     })
 }
 

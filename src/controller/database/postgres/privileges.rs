@@ -46,11 +46,16 @@ impl Session {
     /// Looks for schemas that are open to all, and for objects that the groups of `owner` cannot use.
     pub(crate) async fn survey(&self, owner: &str) -> Result<Survey, PgError> {
         Ok(Survey {
-            open_schemas: self.texts("cannot read the schemas", grants::OPEN_SCHEMAS, &[]).await?,
+            open_schemas: self.open_schemas().await?,
             unreadable: self.first_withheld(owner, Access::ReadOnly).await?,
             unwritable: self.first_withheld(owner, Access::ReadWrite).await?,
             has_transferred_objects: !self.missing_grants(owner, Unshared::Transferred).await?.is_empty(),
         })
+    }
+
+    /// The schemas of the connected database in which every role may create objects.
+    pub(crate) async fn open_schemas(&self) -> Result<Vec<String>, PgError> {
+        self.texts("cannot read the schemas", grants::OPEN_SCHEMAS, &[]).await
     }
 
     async fn first_withheld(&self, owner: &str, access: Access) -> Result<Option<(String, String)>, PgError> {

@@ -1,11 +1,11 @@
-//! Checks and applies the settings of a database and its role: locale, connection limit, schema permissions and ADMIN
-//! OPTION.
+//! Checks and applies the settings of a database and its role: locale, connection limit, schema permissions,
+//! `connectRole` and ADMIN OPTION.
 
-use tokio_postgres::types::Type;
+use tokio_postgres::types::{ToSql, Type};
 
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
-use crate::controller::database::server::Locale;
+use crate::controller::database::server::{ConnectRole, Locale, marker};
 
 impl Session {
     /// Fails if the server would refuse a database with this locale and encoding. It creates nothing.
@@ -52,6 +52,44 @@ impl Session {
     /// this, the server may only warn, so check with [`Self::can_create_tables`] afterwards.
     pub async fn grant_public_schema(&self, role: &str) -> Result<(), PgError> {
         self.run(SHORT, "cannot grant schema public", &statements::grant_public_schema(role)).await
+    }
+
+    /// Looks up an Instance's `connectRole`, and its privilege on `database` or else on all databases.
+    pub(crate) async fn connect_role(
+        &self,
+        role: &str,
+        administrator: &str,
+        database: Option<&str>,
+    ) -> Result<ConnectRole, PgError> {
+        let client = self.client.lock().await;
+        let prefix = marker("");
+        let parameters: [(&(dyn ToSql + Sync), Type); 4] = [
+            (&role, Type::TEXT),
+            (&administrator, Type::TEXT),
+            (&prefix, Type::TEXT),
+            (&database, Type::TEXT),
+        ];
+        let work = async {
+            let rows = client.query_typed(statements::grants::CONNECT_ROLE, &parameters).await?;
+            let Some(row) = rows.first() else { return Ok(ConnectRole::Missing) };
+            let is_own: bool = row.try_get(0)?;
+            if is_own {
+                return Ok(ConnectRole::Own);
+            }
+            let databases: Vec<String> = row.try_get(1)?;
+            Ok(ConnectRole::Usable { databases: databases.into_iter().collect() })
+        };
+        self.within(SHORT, &format!("cannot inspect role \"{role}\""), work).await
+    }
+
+    /// Lets `role` connect to the `database` of `owner`.
+    pub(crate) async fn grant_connect(&self, role: &str, database: &str, owner: &str) -> Result<(), PgError> {
+        self.run(
+            SHORT,
+            "cannot grant the privilege",
+            &statements::grants::grant_connect(role, database, owner),
+        )
+        .await
     }
 
     /// Gives the connected role the ADMIN OPTION on a role. Only for PostgreSQL 14 and 15.

@@ -131,6 +131,30 @@ pub struct ServerInfo {
     pub roles: Vec<MarkedRole>,
     /// The name of each database and group for guests, with a text that changes with its privileges or members.
     pub access: BTreeSet<(String, String)>,
+    /// The name in the Instance's `spec.connectRole`, and that role's state.
+    pub connect_role: Option<(String, ConnectRole)>,
+}
+
+/// What the server has under the name in an Instance's `spec.connectRole`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ConnectRole {
+    /// No role has the name.
+    Missing,
+    /// The administrator, or a role with a marker. A team must not get into the other teams' databases.
+    Own,
+    /// A role that may be given CONNECT.
+    Usable {
+        /// The databases whose owner has given it CONNECT.
+        databases: BTreeSet<String>,
+    },
+}
+
+#[cfg(feature = "controller")]
+impl ConnectRole {
+    /// Whether the role is still to get CONNECT on `database`.
+    pub(crate) fn awaits(&self, database: &str) -> bool {
+        matches!(self, Self::Usable { databases } if !databases.contains(database))
+    }
 }
 
 /// A role whose comment marks it as managed by Covenant.

@@ -57,6 +57,8 @@ pub(crate) struct GuestRole {
     pub(crate) has_connect: bool,
     /// Whether anything lets it connect.
     pub(crate) can_connect: bool,
+    /// Another role from which it inherits CONNECT.
+    pub(crate) connects_through: Option<String>,
     pub(crate) has_sessions: bool,
     /// Whether it has privileges in the database besides those of the groups, or owns large objects there.
     pub(crate) has_own_privileges: bool,

@@ -13,6 +13,7 @@ mod settings;
 #[cfg(feature = "controller")]
 mod tables;
 
+pub(crate) use catalog::ConnectRole;
 pub use catalog::{Catalog, CatalogDatabase, CatalogRole, MarkedRole, ServerInfo};
 pub use endpoint::Endpoint;
 pub(crate) use groups::{GrantCatalog, GuestRole, Host, Membership, Survey, group_name};

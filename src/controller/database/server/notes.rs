@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{Endpoint, ServerInfo};
+use super::{ConnectRole, Endpoint, ServerInfo};
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::rules::text::listed;
 
@@ -17,6 +17,15 @@ pub fn setup_notes(server: &ServerInfo, endpoint: &Endpoint, now: Timestamp) -> 
             "the CA of the server's certificate is valid only until {expiry}, and applications cannot connect after that: add \
              the new CA to ca.crt of the administrator's Secret"
         ));
+    }
+    match &server.connect_role {
+        Some((name, ConnectRole::Missing)) => {
+            notes.push(format!("the role {name:?} of spec.connectRole does not exist: create it, or correct the name"));
+        }
+        Some((name, ConnectRole::Own)) => notes.push(format!(
+            "the role {name:?} of spec.connectRole gets nothing, because it is one of Covenant's own: name a separate role"
+        )),
+        Some((_, ConnectRole::Usable { .. })) | None => {}
     }
     if endpoint.ssl_mode == SslMode::VerifyCa && endpoint.authorities.is_none() {
         notes.push(

@@ -167,7 +167,9 @@ impl Store {
             state.must_repeat |= has_other_access && state.is_being_checked;
             let differs =
                 |info| has_lost_a_role || !is_confirmed(state.observation(), &database.database, info);
-            if result.as_ref().is_ok_and(|info| has_changed || has_other_access || differs(info)) {
+            if result.as_ref().is_ok_and(|info| {
+                has_changed || has_other_access || differs(info) || lacks_connect_role(database, info)
+            }) {
                 state.next_check = None;
                 affected.insert(database.metadata.key());
             }
@@ -189,6 +191,12 @@ impl Store {
 fn is_named(database: &Database, names: &BTreeSet<String>) -> bool {
     names.contains(&database.database)
         || Access::ALL.iter().any(|access| names.contains(&group_name(&database.login_role, *access)))
+}
+
+/// Whether the Instance's `connectRole` is still to be admitted: the field or the role is new, or the team has revoked it.
+fn lacks_connect_role(database: &Database, info: &ServerInfo) -> bool {
+    !database.is_import()
+        && info.connect_role.as_ref().is_some_and(|(_, role)| role.awaits(&database.database))
 }
 
 /// Returns false if the database was dropped, replaced or given another owner since Covenant last logged in to it. `info` is

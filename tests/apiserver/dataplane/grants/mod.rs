@@ -1,6 +1,7 @@
 //! Grants on real servers, with an administrator that is no superuser. The Tenant `orders` shares its database.
 
 mod changes;
+mod connect_role;
 mod crashes;
 mod lifecycle;
 mod obstacles;

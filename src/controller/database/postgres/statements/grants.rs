@@ -19,7 +19,9 @@ SELECT r.rolname::text, shobj_description(r.oid, 'pg_authid'),
        EXISTS (SELECT FROM pg_stat_activity WHERE datid = d.oid AND usesysid = ANY (logins)),
        EXISTS (SELECT FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid = ANY (logins) AND dbid = d.oid
                   AND (deptype = 'a' OR classid = 'pg_largeobject'::regclass))
-           OR coalesce(has_database_privilege(r.oid, d.oid, 'CREATE'), false)
+           OR coalesce(has_database_privilege(r.oid, d.oid, 'CREATE'), false),
+       (SELECT min(pg_get_userbyid(grantee)::text) FROM aclexplode(d.datacl), unnest(logins) AS login
+         WHERE privilege_type = 'CONNECT' AND grantee <> ALL (logins) AND pg_has_role(login, nullif(grantee, 0), 'USAGE'))
   FROM pg_roles r LEFT JOIN pg_database d ON d.datname = $1,
        LATERAL (SELECT r.oid || ARRAY(SELECT member FROM pg_auth_members
                                        WHERE roleid = r.oid AND pg_get_userbyid(member) = '_' || r.rolname) AS logins) AS own
@@ -106,6 +108,14 @@ SELECT nspname::text, relname::text, relkind = 'S',
         AND relacl @> makeaclitem(writers, relowner, CASE relkind WHEN 'S' THEN 'USAGE' ELSE 'INSERT' END, false)) IS NOT TRUE
  LIMIT $3";
 
+/// Looks up the role `$1`. The columns are whether it is the administrator `$2` or has a comment that starts with `$3`, and
+/// the databases whose owner has given it CONNECT. Unless `$4` is NULL, only that database is considered.
+pub const CONNECT_ROLE: &str = "
+SELECT rolname = $2 OR coalesce(starts_with(shobj_description(r.oid, 'pg_authid'), $3), false),
+       ARRAY(SELECT datname::text FROM pg_database
+              WHERE ($4 IS NULL OR datname = $4) AND datacl @> makeaclitem(r.oid, datdba, 'CONNECT', false))
+  FROM pg_roles r WHERE rolname = $1";
+
 /// The quoted names of the readers and the writers of `owner`.
 fn groups(owner: &str) -> [String; 2] {
     [Access::ReadOnly, Access::ReadWrite].map(|access| name(&group_name(owner, access)))
@@ -179,6 +189,16 @@ pub fn admit(role: &str, joined: &[String], host: &Host, has_options: bool) -> S
          GRANT TEMPORARY ON DATABASE {database} TO {writers}",
         names(joined),
         name(&host.owner)
+    )
+}
+
+/// Lets `role` connect. This works in a session of the owner, even if the team has made its database read-only by default.
+pub fn grant_connect(role: &str, database: &str, owner: &str) -> String {
+    format!(
+        "SET TRANSACTION READ WRITE; SET LOCAL ROLE {}; GRANT CONNECT ON DATABASE {} TO {}",
+        name(owner),
+        name(database),
+        name(role)
     )
 }
 
