@@ -12,7 +12,8 @@ use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message};
 use crate::support::statements::statements;
 use crate::support::{COVENANT, program};
 
-const PAGES: [&str; 3] = [
+const PAGES: [&str; 4] = [
+    include_str!("../../../docs/postgresql-takeover.md"),
     include_str!("../../../docs/postgresql-servers.md"),
     include_str!("../../../docs/postgresql-sharing.md"),
     include_str!("../../../docs/postgresql-recipes.md"),

@@ -6,6 +6,7 @@ mod crashes;
 mod lifecycle;
 mod obstacles;
 mod privileges;
+mod takeover;
 
 use serde_json::{Value, json};
 
