@@ -77,13 +77,17 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
     });
 }
 
-/// Runs the SQL that a status message suggests: first the part for the team's login, then the part for a superuser.
+/// Runs the SQL that a status message suggests: first the part for the team's login, then the rest as the role that it names.
 fn follow_advice(world: &World, message: &str) {
-    let (first, by_superuser) = message.split_once(" superuser runs: ").unwrap_or((message, ""));
+    let (first, rest) = message.split_once(" runs: ").unwrap_or((message, ""));
     if let Some((_, by_team)) = first.split_once("delivered login, run: ") {
-        world.sql_as(&world.secret("shop"), by_team.trim_end_matches(" Then a"));
+        world.sql_as(&world.secret("shop"), by_team.split(" Then a").next().unwrap());
     }
-    world.sql("postgres", by_superuser);
+    if first.ends_with("superuser") {
+        world.sql("postgres", rest);
+    } else {
+        world.sql_as(&world.administrator(), rest);
+    }
 }
 
 #[test]

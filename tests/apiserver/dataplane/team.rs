@@ -105,6 +105,12 @@ impl World {
         self.lab.kubectl(&["delete", "pod", name, "-n", &self.lab.namespace], None);
     }
 
+    /// The login of the admin role, in the shape of a Secret.
+    pub fn administrator(&self) -> Value {
+        let server = &self.server;
+        json!({"username": server.administrator, "password": server.administrator_password, "database": "postgres"})
+    }
+
     /// Runs statements with the login in a Secret, and returns their output.
     #[track_caller]
     pub fn sql_as(&self, secret: &Value, statements: &str) -> String {

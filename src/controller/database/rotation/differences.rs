@@ -102,6 +102,8 @@ struct Difference {
     /// Statements that the team can run with the login in its Secret. They must run before `by_administrator`.
     by_team: Vec<String>,
     by_administrator: Vec<String>,
+    /// Whether CREATEROLE is not enough to run `by_administrator`.
+    needs_superuser: bool,
 }
 
 impl Logins<'_> {
@@ -151,7 +153,7 @@ impl Logins<'_> {
     /// database, and removes the parameter from both roles.
     fn move_to_database(&self, name: &str) -> Difference {
         let mut difference = Difference { name: identifier(name), ..Difference::default() };
-        let Difference { name: quoted, by_team, by_administrator } = &mut difference;
+        let Difference { name: quoted, by_team, by_administrator, .. } = &mut difference;
         if self.current.effective(name).is_some() {
             by_team.push(format!("ALTER DATABASE {} SET {quoted} FROM CURRENT", identifier(self.database)));
         }
@@ -175,7 +177,8 @@ impl Logins<'_> {
         let value = if source.context.is_some() { source.sql() } else { HIDDEN.to_owned() };
         let name = identifier(&source.name);
         let statement = format!("{} SET {name} = {value}", self.alter(target, is_in_database));
-        Difference { name, by_administrator: vec![statement], ..Difference::default() }
+        let needs_superuser = source.context.as_deref() != Some("user");
+        Difference { name, by_administrator: vec![statement], needs_superuser, ..Difference::default() }
     }
 
     fn attributes(&self) -> impl Iterator<Item = Difference> {
@@ -189,6 +192,7 @@ impl Logins<'_> {
             Some(Difference {
                 name: name.to_owned(),
                 by_administrator: vec![statement],
+                needs_superuser: name == "REPLICATION",
                 ..Difference::default()
             })
         };
@@ -224,8 +228,14 @@ fn fixes(differences: &[Difference]) -> String {
         sentences.push(format!(" In a new session of the delivered login, run: {by_team};"));
     }
     if !by_administrator.is_empty() {
-        let who = if by_team.is_empty() { "A" } else { "Then a" };
-        sentences.push(format!(" {who} superuser runs: {by_administrator};"));
+        let needs_superuser = differences.iter().any(|difference| difference.needs_superuser);
+        let who = match (by_team.is_empty(), needs_superuser) {
+            (true, true) => "A superuser",
+            (true, false) => "An administrator",
+            (false, true) => "Then a superuser",
+            (false, false) => "Then an administrator",
+        };
+        sentences.push(format!(" {who} runs: {by_administrator};"));
     }
     if by_administrator.contains(HIDDEN) {
         sentences.push(format!(" For {HIDDEN}, use the other role's value, which psql shows with \\drds."));

@@ -1,4 +1,4 @@
-//! Grants whose access, tables or admin role change while they are active.
+//! Grants whose access, tables, settings or admin role change while they are active.
 
 use serde_json::json;
 
@@ -8,8 +8,9 @@ use super::{
 };
 use crate::binding::lab::TENANT;
 use crate::dataplane::advice;
+use crate::dataplane::team::rotation;
 use crate::dataplane::world::{World, on_each};
-use crate::support::{Finished as _, eventually};
+use crate::support::eventually;
 
 const WRITER: (&str, &str) = ("reports", "ReadWrite");
 
@@ -102,11 +103,7 @@ fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
     recheck(world);
     let follow = |message: String| {
         assert!(message.contains(r#"The role "administrator" or"#), "{message}");
-        let password = &world.server.administrator_password;
-        world
-            .server
-            .psql_as("administrator", password, "postgres", advice::sql(&message, "REVOKE"))
-            .success();
+        world.sql_as(&world.administrator(), advice::sql(&message, "REVOKE"));
         recheck(world);
     };
 
@@ -121,4 +118,19 @@ fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
     until_ended(world, "reports", &reader);
     follow(world.until_says(TENANT, "orders", r#"REVOKE "orders-readers""#));
     assert_eq!(world.sql("postgres", "SELECT pg_has_role('reports', 'orders-readers', 'MEMBER')"), "f");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_guests_own_setting_needs_no_superuser_to_survive_a_rotation() {
+    on_each("grant-setting", |world| {
+        let (_, reader) = owner_and_reader(world);
+        world.sql_as(&reader, "ALTER ROLE CURRENT_USER IN DATABASE orders SET search_path = app");
+        world.ask(TENANT, "reports", "rotate", "1");
+        let blocked = rotation(&world.until_rotation("reports", "RotationBlocked", "An administrator runs"));
+        world
+            .sql_as(&world.administrator(), advice::sql(blocked["message"].as_str().unwrap(), "search_path"));
+        recheck(world);
+        assert_eq!(world.sql_as(&world.until_rotated("reports", "1"), "SHOW search_path"), "app");
+    });
 }
