@@ -59,14 +59,17 @@ fn a_new_database_is_ready_only_when_its_role_can_create_a_table() {
             );
             assert!(created.is_success(), "{}", created.stderr);
         };
-        // Imitate Azure, where the schema `public` belongs to a provider's role and the administrator is a member of that
-        // role.
+        // Imitate Azure, where the schema `public` belongs to a provider's role that the administrator must join.
         world.sql(
             "template1",
-            "CREATE ROLE provider; GRANT provider TO administrator; ALTER SCHEMA public OWNER TO provider; \
+            "CREATE ROLE provider; ALTER SCHEMA public OWNER TO provider; \
              REVOKE CREATE ON SCHEMA public FROM PUBLIC",
         );
-        create_table(&world.tenant("portal", &new_database()));
+        world.lab.create(TENANT, "portal", &new_database());
+        let tenant = world.lab.until_reason(TENANT, "portal", "ProvisioningFailed");
+        world.follow_sql("postgres", &message(&tenant), r#"GRANT "provider" TO "administrator""#);
+        world.lab.until_reason(TENANT, "portal", "Ready");
+        create_table(&world.secret("portal"));
 
         world.sql("template1", "ALTER SCHEMA public OWNER TO postgres");
         world.lab.create(TENANT, "wiki", &new_database());

@@ -149,7 +149,13 @@ impl Worker<'_> {
                 );
                 Ok(())
             }
-            _ => Err(Stop::Failed(DatabaseReason::Provisioning, self.cannot_create_tables())),
+            _ => {
+                let message = match session.public_schema_group().await? {
+                    Some(group) => missing_membership(&access.user, &group),
+                    None => self.cannot_create_tables(),
+                };
+                Err(Stop::Failed(DatabaseReason::Provisioning, message))
+            }
         }
     }
 
@@ -160,4 +166,13 @@ impl Worker<'_> {
              in the database {database}: GRANT USAGE, CREATE ON SCHEMA public TO {role}"
         )
     }
+}
+
+fn missing_membership(administrator: &str, group: &str) -> String {
+    let administrator = identifier(administrator);
+    let group = identifier(group);
+    format!(
+        "Covenant cannot let teams create tables in the schema public, because its role {administrator} is not a member of \
+         the schema's owner. Once for all databases, an administrator of the server runs: GRANT {group} TO {administrator};"
+    )
 }

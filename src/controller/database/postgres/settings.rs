@@ -54,6 +54,14 @@ impl Session {
         self.run(SHORT, "cannot grant schema public", &statements::grant_public_schema(role)).await
     }
 
+    /// The role whose membership the session lacks to grant the schema `public`, unless that is a superuser.
+    pub(crate) async fn public_schema_group(&self) -> Result<Option<String>, PgError> {
+        Ok(self
+            .texts("cannot read the owner of schema public", statements::PUBLIC_SCHEMA_GROUP, &[])
+            .await?
+            .pop())
+    }
+
     /// Looks up an Instance's `connectRole`, and its privilege on `database` or else on all databases.
     pub(crate) async fn connect_role(
         &self,

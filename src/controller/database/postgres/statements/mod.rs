@@ -209,6 +209,11 @@ pub const CAN_CREATE_TABLES: &str = "
 SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname IN ('public', $1)
                   AND has_schema_privilege($1::name, oid, 'USAGE') AND has_schema_privilege($1::name, oid, 'CREATE'))";
 
+/// Returns the owner of the schema `public`, if the current user lacks its privileges and could safely be made its member.
+pub const PUBLIC_SCHEMA_GROUP: &str = "
+SELECT rolname::text FROM pg_namespace JOIN pg_roles r ON r.oid = nspowner
+ WHERE nspname = 'public' AND NOT rolsuper AND rolname <> 'pg_database_owner' AND NOT pg_has_role(r.oid, 'USAGE')";
+
 /// Creates a login role with `marker` as its comment. `membership` is a statement from [`grant_role`].
 pub fn create_role(role: &str, verifier: &str, marker: &str, membership: &str) -> String {
     let role = name(role);
