@@ -225,3 +225,15 @@ fn the_entries_that_3bbf7ba_stored_are_read_whole() {
         assert_eq!(credential.evidence, Some(identity));
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_self_signed_certificate_works_unless_it_is_a_cas() {
+    const REMEDY: &str = "basicConstraints=CA:FALSE";
+    let bench = Bench::new(IN_MEMORY);
+    let read = || bench.read(&bench.store(&[&format!("--openbao-ca-file={}", bench.vault.file("tls.crt"))]));
+    bench.vault.self_sign("basicConstraints=CA:TRUE");
+    eventually("the remedy is named", || read().err().filter(|error| error.to_string().contains(REMEDY)));
+    bench.vault.self_sign(REMEDY);
+    eventually("it is accepted", || read().ok());
+}

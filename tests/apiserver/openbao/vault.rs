@@ -123,6 +123,18 @@ impl Vault {
         vault
     }
 
+    /// Makes the server use a new self-signed certificate, which is in the file `tls.crt`.
+    pub fn self_sign(&self, extension: &str) {
+        let mut openssl = Command::new("openssl");
+        openssl.args(
+            "req -x509 -newkey rsa:2048 -nodes -subj /CN=vault -addext subjectAltName=IP:127.0.0.1"
+                .split(' '),
+        );
+        openssl.args(["-addext", extension, "-keyout", &self.file("tls.key"), "-out", &self.file("tls.crt")]);
+        self.processes.output(openssl, "").unwrap().success();
+        self.processes.signal("vault", rustix::process::Signal::HUP);
+    }
+
     pub fn file(&self, name: &str) -> String {
         self.processes.folder().join(name).display().to_string()
     }

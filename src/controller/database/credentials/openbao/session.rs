@@ -170,6 +170,14 @@ impl Session {
     }
 
     fn unreachable(&self, cause: &str) -> StoreError {
+        // rustls has no variant for this error, and passes on only the name that webpki gives it.
+        if cause.contains("CaUsedAsEndEntity") {
+            return StoreError::Unavailable(format!(
+                "OpenBao at {} is not trusted, because its certificate is that of a CA: give the server one with \
+                 basicConstraints=CA:FALSE, and put its issuer into --openbao-ca-file. It may be self-signed",
+                self.address
+            ));
+        }
         StoreError::Unavailable(format!(
             "OpenBao at {} cannot be reached ({cause}): check the server, and the controller's --openbao-address, \
              --openbao-ca-file and NetworkPolicy",
