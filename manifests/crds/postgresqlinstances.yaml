@@ -108,6 +108,21 @@ spec:
                 required:
                 - name
                 type: object
+              connectRole:
+                description: >-
+                  A role that gets CONNECT on every database that Covenant has provisioned,
+                  usually a group for monitoring logins. It cannot be public or one of Covenant's roles.
+                  Changing or removing this field revokes nothing. At most 63 bytes. Omitted: none.
+                maxLength: 63
+                minLength: 1
+                type: string
+                x-kubernetes-validations:
+                - message: >-
+                    must name one role in at most 63 bytes, none of them zero; public would let
+                    every team into every database
+                  rule: >-
+                    size(bytes(self)) <= 63 && !self.contains('\u0000') && self.lowerAscii() !=
+                    'public'
               defaults:
                 description: >-
                   Values that are copied into each PostgreSQLDatabase that Covenant creates for a

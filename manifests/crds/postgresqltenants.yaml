@@ -169,8 +169,8 @@ spec:
                     access:
                       description: >-
                         ReadOnly: the guest can read all tables and sequences. ReadWrite: it can also
-                        insert, update and delete rows, but cannot create or alter tables. A change ends
-                        the guest's sessions. Required.
+                        insert, update and delete rows, but cannot create or alter tables. A change to
+                        ReadOnly ends the guest's sessions. Required.
                       enum:
                       - ReadOnly
                       - ReadWrite
