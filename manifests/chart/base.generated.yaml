@@ -994,6 +994,21 @@ crds/postgresqlinstances.yaml: |
                   required:
                   - name
                   type: object
+                connectRole:
+                  description: >-
+                    A role that gets CONNECT on every database that Covenant has provisioned,
+                    usually a group for monitoring logins. It cannot be public or one of Covenant's roles.
+                    Changing or removing this field revokes nothing. At most 63 bytes. Omitted: none.
+                  maxLength: 63
+                  minLength: 1
+                  type: string
+                  x-kubernetes-validations:
+                  - message: >-
+                      must name one role in at most 63 bytes, none of them zero; public would let
+                      every team into every database
+                    rule: >-
+                      size(bytes(self)) <= 63 && !self.contains('\u0000') && self.lowerAscii() !=
+                      'public'
                 defaults:
                   description: >-
                     Values that are copied into each PostgreSQLDatabase that Covenant creates for a
@@ -1268,6 +1283,9 @@ crds/postgresqltenants.yaml: |
       - jsonPath: .status.conditions[?(@.type=="Ready")].reason
         name: Reason
         type: string
+      - jsonPath: .status.reclaimPolicy
+        name: Policy
+        type: string
       - jsonPath: .metadata.creationTimestamp
         name: Age
         type: date
@@ -1397,8 +1415,8 @@ crds/postgresqltenants.yaml: |
                       access:
                         description: >-
                           ReadOnly: the guest can read all tables and sequences. ReadWrite: it can also
-                          insert, update and delete rows, but cannot create or alter tables. A change ends
-                          the guest's sessions. Required.
+                          insert, update and delete rows, but cannot create or alter tables. A change to
+                          ReadOnly ends the guest's sessions. Required.
                         enum:
                         - ReadOnly
                         - ReadWrite
@@ -1858,6 +1876,13 @@ crds/postgresqltenants.yaml: |
                     Current phase: Pending, Binding, Bound, Provisioning, Ready, Releasing or Lost.
                     After Pending, only spec.extensions, spec.delivery, spec.rotation and
                     spec.grants can be changed.
+                  maxLength: 63
+                  type: string
+                reclaimPolicy:
+                  description: >-
+                    What deleting this Tenant does: Retain keeps the database, and Delete drops it
+                    with its data. A copy of the Database's `spec.reclaimPolicy`, which the platform
+                    team can change.
                   maxLength: 63
                   type: string
                 revocation:
@@ -2826,6 +2851,8 @@ monitoring/pod-monitor.yaml: |
     podMetricsEndpoints:
       - port: health
         path: /metrics
+        # Keeps the namespace of an object with a problem, which the Pod's namespace would replace.
+        honorLabels: true
 monitoring/prometheus-rule.yaml: |
   # Made from alerts.rules.yml by a test (COVENANT_UPDATE=1); change that file.
   apiVersion: monitoring.coreos.com/v1
@@ -4408,6 +4435,36 @@ rbac/kustomization.yaml: |
     - service-binding.yaml
     - resource-admin.yaml
     - database-repair.yaml
+    - lease-viewer.yaml
+rbac/lease-viewer.yaml: |
+  # Lets `covenant status` see whether the controller is running. The Lease holds only a Pod's name and times. The tool does not
+  # know Covenant's namespace, so it lists by name; a list without that name is refused.
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRole
+  metadata:
+    name: covenant-lease-viewer
+    labels:
+      app.kubernetes.io/name: covenant
+  rules:
+    - apiGroups: [coordination.k8s.io]
+      resources: [leases]
+      resourceNames: [covenant-controller]
+      verbs: [get, list]
+  ---
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRoleBinding
+  metadata:
+    name: covenant-lease-viewer
+    labels:
+      app.kubernetes.io/name: covenant
+  roleRef:
+    apiGroup: rbac.authorization.k8s.io
+    kind: ClusterRole
+    name: covenant-lease-viewer
+  subjects:
+    - apiGroup: rbac.authorization.k8s.io
+      kind: Group
+      name: system:authenticated
 rbac/resource-admin.yaml: |
   # The platform's database administrators: they register servers and databases, set reclaim policies and, with the virtual
   # verb `reopen`, give a released database back for use. They cannot `bind`, nor write any status, and read Tenants only.
@@ -4427,6 +4484,13 @@ rbac/resource-admin.yaml: |
     - apiGroups: [database.ayatori.ddupan.top]
       resources: [postgresqltenants]
       verbs: [get, list, watch]
+    # `covenant status -A` also shows contracts, and the Events of each object.
+    - apiGroups: [secrets.codepop.tech]
+      resources: [secretcontracts]
+      verbs: [get, list]
+    - apiGroups: [""]
+      resources: [events]
+      verbs: [list]
 rbac/service-accounts.yaml: |
   # One account per process. Neither token is mounted unless the Pod asks for it.
   apiVersion: v1
