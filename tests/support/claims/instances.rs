@@ -8,7 +8,6 @@ use super::{Case, case, instance};
 const HOST: (&str, &str) = ("spec.endpoint.host", "must be a DNS name in lower case");
 const LAST_LABEL: (&str, &str) = ("spec.endpoint.host", "whose last label is not all digits");
 const ADDRESS: (&str, &str) = ("spec.endpoint.hostaddr", "must be one IPv4 or IPv6 address");
-const ONE_ROLE: (&str, &str) = ("spec.connectRole", "must name one role");
 const FITS: (&str, &str) = ("spec.endpoint.database", "must have at most 63 bytes");
 
 /// Cases that create an Instance.
@@ -88,9 +87,6 @@ pub fn cases() -> Vec<Case> {
             &[],
         ),
     ];
-    let connect_role = |role: &str| instance(json!({"connectRole": role}));
-    cases.push(case("a group as connectRole", kind, connect_role("Platform logins"), &[]));
-    cases.push(case("public as connectRole", kind, connect_role("public"), &[ONE_ROLE]));
     for address in ["2001:db8::10", "::ffff:10.0.0.1", "0:0:0:0:0:FFFF:10.0.0.1", "::1"] {
         cases.push(case("an address", kind, hostaddr(address), &[]));
     }

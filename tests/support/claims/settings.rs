@@ -1,15 +1,15 @@
-//! Validation test cases for the `locale`, `encoding` and `connectionLimit` fields.
+//! Validation test cases for the `locale`, `encoding`, `connectionLimit` and `connectRole` fields.
 
 use covenant::api::Kind;
 use serde_json::json;
 
-use super::{Case, case, database, edit, tenant};
+use super::{Case, case, database, edit, instance, tenant};
 
 const LOCALE: &str = "must be the name of a locale";
 const IMPORT: &str = "may not be set with source Import";
 const FROZEN: &str = "cannot be changed once the database was observed";
 
-/// Returns the create and update test cases for `locale`, `encoding` and `connectionLimit`.
+/// Returns the create and update test cases for `locale`, `encoding`, `connectionLimit` and `connectRole`.
 pub fn cases() -> Vec<Case> {
     let kind = Kind::PostgreSQLDatabase;
     let settings = json!({"locale": "de_DE.UTF-8@euro", "encoding": "UTF8", "connectionLimit": 5});
@@ -40,5 +40,17 @@ pub fn cases() -> Vec<Case> {
             &[("spec.encoding", FROZEN), ("spec.locale", FROZEN)],
         )
         .with_status(observed),
+        case(
+            "a group as connectRole",
+            Kind::PostgreSQLInstance,
+            instance(json!({"connectRole": "Platform logins"})),
+            &[],
+        ),
+        case(
+            "public as connectRole",
+            Kind::PostgreSQLInstance,
+            instance(json!({"connectRole": "public"})),
+            &[("spec.connectRole", "must name one role")],
+        ),
     ]
 }
