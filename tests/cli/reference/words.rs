@@ -32,7 +32,8 @@ fn reasons() {
     for (heading, words) in groups(false) {
         page.block(&heading);
         if heading.ends_with("covenant scan") {
-            page.block("[Findings](findings.md) shows how to fix each of these.");
+            page.block("See [Findings](findings.md).");
+            continue;
         }
         if words.iter().all(|word| word.next_step.is_empty()) {
             page.table(["Name", "Meaning"], words.into_iter().map(|word| [code(word.word), word.meaning]));

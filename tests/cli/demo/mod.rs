@@ -2,6 +2,8 @@
 //! are not tested here, because `covenant demo --once` verifies them itself.
 #![cfg(all(target_os = "linux", feature = "demo", feature = "webhook", feature = "controller"))]
 
+mod manual;
+
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -75,6 +77,16 @@ impl RunningDemo {
         }
     }
 
+    /// Runs `script` as a user would in a second terminal, and returns all that it prints.
+    fn run_and_stop(mut self, script: &str) -> String {
+        let script = format!("exec 2>&1\n{}{script}", self.setup);
+        let output =
+            Command::new("bash").args(["-c", &script]).env_remove("GITHUB_ACTIONS").output().unwrap();
+        self.send(Signal::INT);
+        self.child.wait().unwrap();
+        String::from_utf8(output.stdout).unwrap()
+    }
+
     fn send(&self, signal: Signal) {
         kill_process(Pid::from_child(&self.child), signal).unwrap();
     }
@@ -141,7 +153,7 @@ fn steps(page: &str) -> Vec<(&str, Option<&str>)> {
 
 /// Returns the commands of the README's first example, which needs a webhook, and their expected output.
 fn refusal_of_the_readme() -> (String, &'static str) {
-    let readme = include_str!("../../README.md");
+    let readme = include_str!("../../../README.md");
     let block = |start| readme.split_once(start).unwrap().1.split_once("```").unwrap().0;
     let (command, output) = block("```console\n$ ").split_once('\n').unwrap();
     (format!("cat >contract.yaml <<'EOF'\n{}EOF\n{command}", block("```yaml\n")), output)
@@ -154,17 +166,11 @@ fn refusal_of_the_readme() -> (String, &'static str) {
 fn tutorial_works_as_written() {
     const END: &str = "end of step, exit code ";
     let (command, refusal) = refusal_of_the_readme();
-    let mut steps = steps(include_str!("../../docs/tutorial.md"));
+    let mut steps = steps(include_str!("../../../docs/tutorial.md"));
     steps.insert(0, (&command, Some(refusal)));
-    let mut up = RunningDemo::start();
     let commands: Vec<_> =
         steps.iter().map(|(commands, _)| format!("{commands}\necho '{END}'$?\n")).collect();
-    let script = format!("exec 2>&1\n{}{}", up.setup, commands.concat());
-    let output = Command::new("bash").args(["-c", &script]).env_remove("GITHUB_ACTIONS").output().unwrap();
-    up.send(Signal::INT);
-    up.child.wait().unwrap();
-
-    let output = String::from_utf8(output.stdout).unwrap();
+    let output = RunningDemo::start().run_and_stop(&commands.concat());
     let mut rest = output.as_str();
     for (commands, expected) in steps {
         let (printed, after) = rest.split_once(END).unwrap_or_else(|| panic!("{commands}\n{rest}"));

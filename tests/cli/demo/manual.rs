@@ -1,0 +1,101 @@
+//! Compares the `console` blocks of the manual with what the programs print in the demo.
+//!
+//! `manual.sh` prepares each situation. Its line `show PAGE` runs the next block of that page, and `skip PAGE WHY` leaves a
+//! page to another test. A block of the page that begins with a comment such as `# web.yaml` is first written to that file. In the expected
+//! output, `…` stands for any text.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt::Write as _;
+use std::path::Path;
+
+use regex::Regex;
+
+use super::RunningDemo;
+
+const MARK: &str = "--- example ---";
+
+/// One `console` block.
+#[derive(Debug, Default)]
+struct Example {
+    commands: String,
+    output: String,
+}
+
+fn examples(page: &str) -> VecDeque<Example> {
+    let block = Regex::new(r"(?ms)^( *)```(\w+)\n(.*?)^ *```").unwrap();
+    let file_name = Regex::new(r"\A# (\S+\.yaml)\n").unwrap();
+    let mut examples = VecDeque::new();
+    let mut next = Example::default();
+    for (_, [indentation, language, text]) in block.captures_iter(page).map(|found| found.extract()) {
+        if let Some((_, [file])) = file_name.captures(text).map(|found| found.extract()) {
+            writeln!(next.commands, "cat >{file} <<'EOF'\n{text}EOF").unwrap();
+        }
+        if language != "console" {
+            continue;
+        }
+        for line in text.lines().map(|line| line.strip_prefix(indentation).unwrap_or(line)) {
+            match line.strip_prefix("$ ") {
+                Some(command) => writeln!(next.commands, "{command}").unwrap(),
+                None => writeln!(next.output, "{line}").unwrap(),
+            }
+        }
+        examples.push_back(std::mem::take(&mut next));
+    }
+    examples
+}
+
+/// Returns the shell script, and the examples that it shows. Fails if it leaves out an example of the manual.
+fn script() -> (String, Vec<Example>) {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let mut pages = BTreeMap::new();
+    for entry in std::fs::read_dir(root.join("docs")).unwrap().map(Result::unwrap) {
+        if entry.path().is_file() {
+            let text = std::fs::read_to_string(entry.path()).unwrap();
+            pages.insert(entry.file_name().into_string().unwrap(), examples(&text));
+        }
+    }
+    let mut script = format!("source='{}'\nhelm='{}'\n", root.display(), crate::tools::HELMS[1].display());
+    let mut shown = Vec::new();
+    for line in std::fs::read_to_string(root.join("tests/cli/demo/manual.sh")).unwrap().lines() {
+        let mut next = |page: &str| pages.get_mut(page).and_then(VecDeque::pop_front).expect(line);
+        match line.split(' ').collect::<Vec<_>>()[..] {
+            ["show", page] => {
+                let example = next(page);
+                writeln!(script, "echo {MARK}\n{}echo {MARK}", example.commands).unwrap();
+                shown.push(example);
+            }
+            ["skip", page, _, ..] => drop(pages.remove(page).expect(line)),
+            _ => writeln!(script, "{line}").unwrap(),
+        }
+    }
+    pages.retain(|_, examples| !examples.is_empty());
+    assert!(pages.is_empty(), "add these examples to manual.sh: {pages:#?}");
+    (script, shown)
+}
+
+/// Ignores white space, because a page wraps long lines and the width of a column can vary.
+fn is_match(expected: &str, printed: &str) -> bool {
+    let squeeze = |text: &str| text.split_whitespace().collect::<String>();
+    let pattern = regex::escape(&squeeze(expected)).replace('…', ".*");
+    Regex::new(&format!("^{pattern}$")).unwrap().is_match(&squeeze(printed))
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_output_in_the_manual_is_real() {
+    let (script, examples) = script();
+    let output = RunningDemo::start().run_and_stop(&script);
+    let parts: Vec<_> = output.split(MARK).collect();
+    assert_eq!(parts.len(), 2 * examples.len() + 1, "the script ended early:\n{output}");
+    let mut differences = String::new();
+    for (Example { commands, output }, [before, printed]) in examples.iter().zip(parts.as_chunks().0) {
+        if !is_match(output, printed) {
+            writeln!(
+                differences,
+                "== after:{before}== ran:\n{commands}== expected:\n{output}== printed:{printed}"
+            )
+            .unwrap();
+        }
+    }
+    assert!(differences.is_empty(), "{differences}");
+}
