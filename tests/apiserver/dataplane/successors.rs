@@ -112,7 +112,15 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
     assert_eq!(world.sql("postgres", COMMENT), described("shop"));
     replace_cluster(&world, &newer, true);
     hand_back(&world, &["next"]);
-    until_refused(&world, &database, "next", "shop");
+    let conflict = until_refused(&world, &database, "next", "shop");
+
+    // The manual's way to leave the database with the recorded Tenant.
+    delete_with_secret(&world, "next");
+    lab.until_reason(DATABASE, &database, "Released");
+    lab.follow(&conflict, "former-uid");
+    lab.run_command(&format!("covenant revoke pgdb/{database} && covenant reopen pgdb/{database}"));
+    assert_eq!(world.sql_as(&world.tenant("shop", &claim(&database)), "TABLE rows"), "shop");
+    assert!(!world.logs_in(&former));
 }
 
 /// The comment is stored in the encoding of the database in which it was written, so it need not be valid UTF-8.
