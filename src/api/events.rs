@@ -89,7 +89,7 @@ closed_words! {
         DeletionBlocked,
         /// A Database was deleted, and its data was kept on the server.
         DatabaseRetained,
-        /// A guest has got the access of a grant. Both the owner and the guest get this Event.
+        /// A guest has got the access of a grant. Both Tenants get this Event.
         GrantActive,
         /// A grant has ended: the guest has no session in the database, and cannot connect.
         GrantEnded,

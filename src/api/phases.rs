@@ -7,7 +7,7 @@ use super::words::closed_words;
 closed_words! {
     /// The phases of a `PostgreSQLInstance`.
     pub enum InstancePhase {
-        /// The controller has not inspected the server yet.
+        /// The controller has not inspected the server yet, or cannot reach it now.
         Pending,
         /// The connection, the server's identity and the administrator's privileges are being verified.
         Validating,
@@ -44,8 +44,8 @@ closed_words! {
     pub enum TenantPhase {
         /// Covenant has not begun to bind the Tenant to a Database. The whole spec can still be edited.
         Pending,
-        /// Covenant has begun to bind the Tenant to a Database. From now on, only spec.extensions, spec.delivery and
-        /// spec.rotation can be changed.
+        /// Covenant has begun to bind the Tenant to a Database. From now on, only spec.extensions, spec.delivery,
+        /// spec.rotation and spec.grants can be changed.
         Binding,
         /// The Tenant is bound to its Database: each object refers to the other.
         Bound,

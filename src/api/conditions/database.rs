@@ -150,7 +150,7 @@ ready_reasons! {
         Released: Degraded
             => "use covenant hand-back for a new Tenant of the same name, or covenant reopen for any other (both need the verb \
                 reopen); or delete it: with reclaimPolicy Retain, its data and names stay on the server",
-        /// False: it is unclear who owns the database. Either the database or its role also belongs to another owner, or the
+        /// False: it is unclear whose data this is. Either the database or its role also belongs to someone else, or the
         /// Database's link to its Tenant was changed without admission checks. An administrator must resolve this; the
         /// message has the details.
         Conflict: Degraded

@@ -107,11 +107,11 @@ closed_words! {
         NoConsent => "check the guest's namespace and name, and have its team set spec.delivery.database",
         /// Waiting: the guest has no verified role of its own yet.
         GuestNotReady => "have the guest's team check its Ready condition",
-        /// Waiting: the owner's database or login cannot be used now.
-        OwnerNotReady => "check the Ready condition of the owner and of its Database",
+        /// Waiting: the granting Tenant's database or login cannot be used now.
+        OwnerNotReady => "check the Ready condition of the granting Tenant and of its Database",
         /// Waiting: the guest is on another Instance.
-        OtherInstance => "create the guest on the owner's Instance",
-        /// Waiting: the database of the owner or of the guest is imported.
+        OtherInstance => "create the guest on the granting Tenant's Instance",
+        /// Waiting: the database of the granting Tenant or of the guest is imported.
         ImportNotSupported => "remove the grant, and give the access with SQL",
         /// Waiting: the guest has a re-opened Database, whose former team may still know the password.
         RevocationRequired => "revoke the guest's password",

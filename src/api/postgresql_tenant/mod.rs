@@ -43,9 +43,9 @@ const EXTENSIONS: usize = 64;
     selectable = ".spec.databaseRef.name",
     selectable = ".spec.provision.instanceRef.name",
     selectable = ".status.databaseRef.uid",
-    doc = "A team's claim for a PostgreSQL database, either a new one on a PostgreSQLInstance or an existing \
-           PostgreSQLDatabase. Once bound, its credential is delivered as a Secret in the claim's namespace. \
-           Deleting the claim releases the database; the Database's reclaim policy decides whether it is dropped.",
+    doc = "A team's request for a PostgreSQL database, either a new one on a PostgreSQLInstance or an existing \
+           PostgreSQLDatabase. Once bound, its credential is delivered as a Secret in the Tenant's namespace. \
+           Deleting the Tenant releases the database; the Database's reclaim policy decides whether it is dropped.",
     validation = rules::default_database_fits(),
     validation = rules::default_login_role_fits(),
     validation = rules::delivery_name_fits(),

@@ -75,7 +75,7 @@ mod tests {
             ),
             (
                 owner("Waiting", "OtherInstance", ""),
-                "Waiting (OtherInstance): create the guest on the owner's Instance",
+                "Waiting (OtherInstance): create the guest on the granting Tenant's Instance",
             ),
         ] {
             assert_eq!(notes(&tenant), [format!("Grant to analytics/reports: ReadOnly, {expected}")]);

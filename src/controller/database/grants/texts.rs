@@ -18,13 +18,13 @@ pub(super) const fn standard(reason: GrantReason) -> &'static str {
             "The guest has no role of its own on the server yet. Its Ready condition says why."
         }
         GrantReason::OwnerNotReady => {
-            "Covenant cannot work on the owner's database now. The Ready condition of the owner or of its Database says why."
+            "Covenant cannot work on the shared database now. The Ready condition of the granting Tenant or of its Database says why."
         }
         GrantReason::OtherInstance => {
             "The guest is on another Instance. A login works only on its own server."
         }
         GrantReason::ImportNotSupported => {
-            "The database of the owner or of the guest is imported, so Covenant could not end this access. Remove the \
+            "The database of the granting Tenant or of the guest is imported, so Covenant could not end this access. Remove the \
              grant, and give the access with SQL."
         }
         GrantReason::RevocationRequired => {

@@ -96,7 +96,7 @@ fn as_guest(planner: &Planner<'_>, own: &Database) -> Option<Step> {
 pub(super) fn declared<'a>(planner: &Planner<'a>, own: &Database) -> Option<Result<&'a GrantStatus, String>> {
     let (name, owner) = (planner.tenant.metadata.key().1, planner.graph.host_of(own)?.1?);
     let access = owner.grants.get(&name)?;
-    let waits = |cause: &str| Err(format!("The owner's grant to this Tenant is not active yet. {cause}"));
+    let waits = |cause: &str| Err(format!("The grant to this Tenant is not active yet. {cause}"));
     let entry = owner.grant_status(&name).filter(|entry| entry.reason != GrantReason::NoConsent.as_str());
     Some(match entry {
         Some(entry) if entry.reason == GrantReason::RevocationRequired.as_str() => waits(&format!(
