@@ -82,7 +82,9 @@ fn status_and_check_agree_with_the_controller() {
         assert!(output.out.contains(part), "{part:?} is not in {}", output.out);
     }
     let all = covenant(admin, &["status", "--namespace", namespace], "");
-    assert!(all.out.contains(&output.out), "{}", all.out);
+    // The ages of the Events differ between two runs.
+    let report = output.out.split("  Events").next().unwrap();
+    assert!(all.out.contains(report), "{}", all.out);
 
     // A Secret in the input takes precedence over the stored one.
     let long = "https://example.com/a-long-enough-address-of-forty";
