@@ -1293,10 +1293,10 @@ crds/postgresqltenants.yaml: |
       schema:
         openAPIV3Schema:
           description: >-
-            A team's claim for a PostgreSQL database, either a new one on a
-            PostgreSQLInstance or an existing PostgreSQLDatabase. Once bound, its credential is delivered as
-            a Secret in the claim's namespace. Deleting the claim releases the database; the
-            Database's reclaim policy decides whether it is dropped.
+            A team's request for a PostgreSQL database, either a new one on a
+            PostgreSQLInstance or an existing PostgreSQLDatabase. Once bound, its credential is delivered
+            as a Secret in the Tenant's namespace. Deleting the Tenant releases the database;
+            the Database's reclaim policy decides whether it is dropped.
           properties:
             metadata:
               properties:
@@ -3041,170 +3041,233 @@ monitoring/prometheus-rule.yaml: |
               description: The objects concerned keep their last status; the log names them.
               runbook: docs/alerts.md#covenantreconcilefailing
 
+          # Scrape with honor_labels, or the label namespace of the following alerts is that of the controller.
           - alert: CovenantInstanceDown
-            expr: max(covenant_not_ready{kind="PostgreSQLInstance",reason="ServerUnreachable"}) > 0
+            expr: >-
+              max by (kind, namespace, name, reason)
+              (covenant_problem{kind="PostgreSQLInstance",reason="ServerUnreachable"})
             for: 5m
             labels:
               severity: critical
             annotations:
               summary: The server of a PostgreSQLInstance is unreachable.
-              description: No database is created, changed or dropped on it, and applications may not reach theirs.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                No database is created, changed or dropped on it, and applications may not reach theirs.
               runbook: docs/alerts.md#covenantinstancedown
 
+          # An Instance that is being deleted has another reason. Its Tenants then give one alert together.
           - alert: CovenantConnectionNotSecure
-            expr: max by (kind) (covenant_not_ready{reason="ConnectionNotSecure"}) > 0
+            expr: >-
+              max by (kind, namespace, name, reason)
+              (covenant_problem{kind="PostgreSQLInstance",reason="ConnectionNotSecure"}
+              or on (reason) max by (kind, reason) (covenant_problem{kind="PostgreSQLTenant",reason="ConnectionNotSecure"}))
             for: 5m
             labels:
               severity: critical
             annotations:
               summary: The certificate of a PostgreSQL server cannot be verified, or the connection is not secure.
-              description: If the certificate or its CA has expired, applications cannot open new connections.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                If the certificate or its CA has expired, applications cannot open new connections.
               runbook: docs/alerts.md#covenantconnectionnotsecure
 
-          # 0 stands for no known CA.
           - alert: CovenantInstanceCAExpiring
-            expr: min(covenant_instance_ca_expiry_timestamp_seconds > 0) - time() < 14 * 86400
+            expr: min by (name) (covenant_server_ca_expiry_timestamp_seconds) - time() < 14 * 86400
             for: 1h
             labels:
               severity: warning
             annotations:
               summary: The CA of a PostgreSQL server expires within two weeks.
-              description: When it expires, no application can connect; the Ready condition of the Instance has the date.
+              description: >-
+                PostgreSQLInstance {{ $labels.name }}:
+                When it expires, no application can connect; the Ready condition of the Instance has the date.
               runbook: docs/alerts.md#covenantinstancecaexpiring-covenantinstancecaexpiressoon
 
           - alert: CovenantInstanceCAExpiresSoon
-            expr: min(covenant_instance_ca_expiry_timestamp_seconds > 0) - time() < 2 * 86400
+            expr: min by (name) (covenant_server_ca_expiry_timestamp_seconds) - time() < 2 * 86400
             for: 5m
             labels:
               severity: critical
             annotations:
               summary: The CA of a PostgreSQL server expires within two days, or has expired.
-              description: When it expires, no application can connect.
+              description: >-
+                PostgreSQLInstance {{ $labels.name }}:
+                When it expires, no application can connect.
               runbook: docs/alerts.md#covenantinstancecaexpiring-covenantinstancecaexpiressoon
 
+          # A recreated Instance is Ready, and only its Databases report it.
           - alert: CovenantInstanceUnusable
             expr: >-
-              max by (kind, reason)
-              (covenant_not_ready{reason=~"InstanceIdentityChanged|ServerReadOnly|RightsMissing|VersionNotSupported"}) > 0
+              max by (kind, namespace, name, reason)
+              (covenant_problem{kind="PostgreSQLInstance",reason=~"InstanceIdentityChanged|ServerReadOnly|RightsMissing|VersionNotSupported"}
+              or on (reason) covenant_problem{kind="PostgreSQLDatabase",reason="InstanceIdentityChanged"})
             for: 5m
             labels:
               severity: warning
             annotations:
               summary: A PostgreSQL server answers, but Covenant cannot manage it.
-              description: No database is created, changed or dropped on it, and no password is rotated or revoked.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                No database is created, changed or dropped on it, and no password is rotated or revoked.
               runbook: docs/alerts.md#covenantinstanceunusable
 
           - alert: CovenantDatabaseLost
-            expr: max(covenant_not_ready{kind="PostgreSQLDatabase",reason="DatabaseLost"}) > 0
+            expr: >-
+              max by (kind, namespace, name, reason)
+              (covenant_problem{kind="PostgreSQLDatabase",reason="DatabaseLost"})
             for: 1m
             labels:
               severity: critical
             annotations:
               summary: The database or role of a PostgreSQLDatabase is gone from its server.
-              description: Covenant does not create it again; restore it from a backup.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                Covenant does not create it again; restore it from a backup.
               runbook: docs/alerts.md#covenantdatabaselost
 
           - alert: CovenantCredentialUnusable
             expr: >-
-              max by (kind, reason)
-              (covenant_not_ready{kind!="PostgreSQLTenant",reason=~"CredentialRefused|CredentialLost|CredentialNotFound"}) > 0
+              max by (kind, namespace, name, reason)
+              (covenant_problem{reason=~"CredentialRefused|CredentialLost|CredentialNotFound"})
             for: 5m
             labels:
               severity: warning
             annotations:
               summary: A PostgreSQL server refuses a stored credential, or the credential is missing.
-              description: Covenant never resets a password by itself; the Ready condition of the object says what to do.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                Covenant never resets a password by itself; the Ready condition of the object says what to do.
               runbook: docs/alerts.md#covenantcredentialunusable
 
           - alert: CovenantProvisioningFailing
             expr: >-
-              max by (kind, reason)
-              (covenant_not_ready{reason=~"ProvisioningFailed|CredentialStoreFailed|DeliveryFailed"}) > 0
+              max by (kind, namespace, name, reason)
+              (covenant_problem{reason=~"ProvisioningFailed|CredentialStoreFailed|DeliveryFailed"})
             for: 15m
             labels:
               severity: warning
             annotations:
               summary: A database cannot be created, or its password cannot be stored or delivered.
-              description: The controller keeps trying; the Ready condition of the object says what is in the way.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                The controller keeps trying; the Ready condition of the object says what is in the way.
               runbook: docs/alerts.md#covenantprovisioningfailing
 
           - alert: CovenantDeletionBlocked
             expr: >-
-              max by (kind, reason)
-              (covenant_not_ready{reason=~"DropBlocked|DropBlockedBySessions|ConflictOnDelete|DeletionBlocked"}) > 0
+              max by (kind, namespace, name, reason)
+              (covenant_problem{reason=~"DropBlocked|DropBlockedBySessions|ConflictOnDelete|DeletionBlocked"})
             for: 30m
             labels:
               severity: warning
             annotations:
               summary: The deletion of a PostgreSQLDatabase or PostgreSQLInstance does not finish.
-              description: The data is still on the server; the Ready condition of the object says what to do.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                The data is still on the server; the Ready condition of the object says what to do.
               runbook: docs/alerts.md#covenantdeletionblocked
 
           - alert: CovenantDatabaseNotReady
             expr: >-
-              max by (kind, reason) (
-              covenant_not_ready{reason=~"InvalidSpec|Conflict|ImportRefused|InstanceNotFound|InstanceDeleting|DatabaseDeleting"}
-              or covenant_not_ready{reason=~"NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable"}
-              or covenant_not_ready{reason=~"ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing|Dropping"}
-              ) > 0
+              max by (kind, namespace, name, reason)
+              (covenant_problem{kind!="SecretContract",reason=~"InvalidSpec|Conflict|ImportRefused|InstanceNotFound|InstanceDeleting|DatabaseDeleting"}
+              or covenant_problem{reason=~"NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable"}
+              or covenant_problem{condition="Ready",reason=~"ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing|Dropping"})
             for: 1h
             labels:
               severity: warning
             annotations:
               summary: For an hour, a Tenant, Database or Instance has not been Ready.
-              description: Its spec asks for something that it cannot get, or a step does not finish; covenant status -A names it.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                Its spec asks for something that it cannot get, or a step does not finish.
               runbook: docs/alerts.md#covenantdatabasenotready
 
+          # A revocation becomes a problem after one minute.
           - alert: CovenantRevocationPending
-            expr: max(covenant_pending_revocations) > 0
-            for: 10m
+            expr: >-
+              max by (kind, namespace, name, reason)
+              (covenant_problem{reason="RevocationPending"})
+            for: 9m
             labels:
               severity: critical
             annotations:
               summary: The revocation of a password has not been completed.
-              description: The leaked password may still work; covenant status -A shows what the revocation waits for.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                The leaked password may still work; covenant status shows what the revocation waits for.
               runbook: docs/alerts.md#covenantrevocationpending
 
           - alert: CovenantRotationStuck
             expr: >-
-              time() - min by (reason) (covenant_oldest_rotation_start_timestamp_seconds{reason=~"RotationBlocked|DeliveryPending"}) > 3600
-              or
-              time() - min by (reason) (covenant_oldest_rotation_start_timestamp_seconds{reason=~"PodsOutdated|SessionsOpen"}) > 7 * 86400
-            for: 10m
+              max by (kind, namespace, name, reason)
+              (covenant_problem{condition="RotationComplete"}
+              or covenant_problem{reason=~"NewPasswordPending|RetirementPending"})
+            for: 1h
             labels:
               severity: warning
             annotations:
               summary: The rotation of a Tenant's password does not complete.
-              description: The old password still works; the condition RotationComplete of the Tenant says what to do.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                The old password may still work; covenant status says what to do.
               runbook: docs/alerts.md#covenantrotationstuck
 
+          - alert: CovenantGrantFailing
+            expr: >-
+              max by (kind, namespace, name, reason)
+              (covenant_problem{condition=~"Grants|GrantsEnding"})
+            for: 15m
+            labels:
+              severity: warning
+            annotations:
+              summary: A grant does not begin, or does not end.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                A guest lacks its access, or may still have it; status.grants of the owner says what to do.
+              runbook: docs/alerts.md#covenantgrantfailing
+
           - alert: CovenantContractNotReady
-            expr: sum(covenant_contracts{ready!="True"}) > 0
+            expr: >-
+              max by (kind, namespace, name, reason)
+              (covenant_problem{kind="SecretContract",condition="Ready"})
             for: 30m
             labels:
               severity: warning
             annotations:
-              summary: For half an hour, at least one SecretContract has not been Ready.
-              description: A Secret is missing, is invalid or cannot be checked; covenant status -A names it.
+              summary: For half an hour, a SecretContract has not been Ready.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                Its Secret is missing, is invalid or cannot be checked.
               runbook: docs/alerts.md#covenantcontractnotready
 
           - alert: CovenantTenantLost
-            expr: max(covenant_tenants{phase="Lost"}) > 0
+            expr: >-
+              max by (kind, namespace, name, reason)
+              (covenant_problem{kind="PostgreSQLTenant",reason="DatabaseLost"})
             for: 5m
             labels:
               severity: warning
             annotations:
-              summary: A PostgreSQLTenant has lost its Database.
-              description: The Database was removed by force; a new one of that name is not adopted.
+              summary: A PostgreSQLTenant has lost its database.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                The database is gone from its server, or the PostgreSQLDatabase was removed by force.
               runbook: docs/alerts.md#covenanttenantlost
 
           - alert: CovenantRestartStuck
-            expr: sum(increase(covenant_restarts_total{state="Stuck"}[1h])) > 0
+            expr: >-
+              max by (kind, namespace, name, reason)
+              (covenant_problem{condition="PodsCurrent"})
+            for: 5m
             labels:
               severity: warning
             annotations:
-              summary: A workload was restarted because its Secret changed, and the new Pods do not become available.
-              description: The contract has PodsCurrent=False with the reason RolloutStuck.
+              summary: Pods may run with an old Secret, because their restart is stuck, blocked or left to a person.
+              description: >-
+                {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+                Its condition PodsCurrent names the workload, and says what to do.
               runbook: docs/alerts.md#covenantrestartstuck
 openbao/controller.yaml: |
   apiVersion: apps/v1

@@ -47,10 +47,10 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          A team's claim for a PostgreSQL database, either a new one on a
-          PostgreSQLInstance or an existing PostgreSQLDatabase. Once bound, its credential is delivered as
-          a Secret in the claim's namespace. Deleting the claim releases the database; the
-          Database's reclaim policy decides whether it is dropped.
+          A team's request for a PostgreSQL database, either a new one on a
+          PostgreSQLInstance or an existing PostgreSQLDatabase. Once bound, its credential is delivered
+          as a Secret in the Tenant's namespace. Deleting the Tenant releases the database;
+          the Database's reclaim policy decides whether it is dropped.
         properties:
           metadata:
             properties:
