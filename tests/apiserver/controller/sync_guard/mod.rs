@@ -119,16 +119,20 @@ fn only_a_sync_that_spoils_a_good_value_is_refused_and_status_names_the_key() {
         &format!("--field-manager={OPERATOR}/new"),
     ]);
 
+    cluster().patch("secret", &team.namespace, "web", &json!({"stringData": {"bad": "corrected"}}));
     cluster().create(&team.object("external-secrets.io/v1", "ExternalSecret", "web", json!({"spec": {}})));
     let failed = json!({"status": {"conditions": [{"type": "Ready", "status": "False"}]}});
     cluster().patch("externalsecret", &team.namespace, "web/status", &failed);
-    until(&["sctr", &team.namespace, "web"], "ExternalSecretReady", "False", "ExternalSecretNotReady");
+    until(&["sctr", &team.namespace, "web"], "Ready", "False", "ExternalSecretNotReady");
+    let page = include_str!("../../../../docs/sync-guard.md");
+    let (_, example) = page.split_once("$ covenant status sctr/web\n").unwrap();
+    let documented = example.split_once("```").unwrap().0.replace("shop", &team.namespace);
     for (day, message, is_named) in [(1, refusal.as_str(), true), (2, "the vault is sealed", false)] {
         let event = json!({"type": "Warning", "message": message, "lastTimestamp": format!("2026-01-0{day}T00:00:00Z"),
             "involvedObject": {"kind": "ExternalSecret", "namespace": team.namespace, "name": "web"}});
         cluster().create(&team.object("v1", "Event", &format!("web-{day}"), event));
         let status = unwrapped(&team.status("web"));
-        assert_eq!(status.contains(expected), is_named, "{status}");
+        assert_eq!(status.starts_with(&unwrapped(&documented)), is_named, "{status}");
     }
 }
 
