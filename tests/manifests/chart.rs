@@ -205,8 +205,9 @@ fn other_ports_and_the_host_network_match_their_components() {
 #[test]
 fn the_ports_follow_the_flags() {
     let values =
-        json!({"flags": {"metrics-listen": "[::]:9080"}, "webhook": {"flags": {"listen": "0.0.0.0:10250"}}});
-    let found = chart(values).unwrap();
+        |listen| json!({"flags": {"metrics-listen": "[::]:9080"}, "webhook": {"flags": {"listen": listen}}});
+    assert!(chart(values("0.0.0.0:10250")).unwrap_err().contains("Ready and unreachable"));
+    let found = chart(values(":10250")).unwrap();
     for (program, index, port) in [("webhook", 0, 10250), ("webhook", 1, 9080), ("controller", 0, 9080)] {
         let spec = |kind: &str| &found[&format!("{kind}/covenant-{program}")]["spec"];
         assert_eq!(

@@ -21,6 +21,9 @@ flag that names its address, or else from the values. Everything else reads the 
   {{- if $argument -}}
     {{- $address := trimPrefix (print "--" $flag "=") $argument -}}
     {{- $given := regexFind "[0-9]+$" $address | atoi -}}
+    {{- if and (eq $host "0.0.0.0") (not (hasPrefix "0.0.0.0:" $address)) -}}
+      {{- fail "the webhook's flag listen is for IPv4 only, and metrics-listen is not, so it could be Ready and unreachable; write listen as :PORT" -}}
+    {{- end -}}
     {{- $host = trimSuffix (print ":" $given) $address -}}
     {{- if or (not (has $host (list "" "0.0.0.0" "[::]"))) (lt $given 1) (gt $given 65535) -}}
       {{- fail (printf "the %s's flag %s must be :PORT, 0.0.0.0:PORT or [::]:PORT; the Pod could not be reached at %q" $component $flag $address) -}}
