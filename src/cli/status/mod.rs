@@ -166,7 +166,8 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         Output::Text if subjects.is_empty() && targets.iter().all(|target| target.name.is_none()) => {
             let what =
                 if flags.targets.is_empty() { "objects of Covenant's kinds" } else { "objects of this kind" };
-            print(&format!("no {what}{}\n", place(is_namespaced, namespace)))?
+            let readable = if is_complete { "" } else { "readable " };
+            print(&format!("no {readable}{what}{}\n", place(is_namespaced, namespace)))?
         }
         Output::Text => print(&text_with_events(&server, namespace, &subjects))?,
     };

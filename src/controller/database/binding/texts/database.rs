@@ -243,7 +243,10 @@ pub(crate) fn releasing(bound: &TenantRef) -> String {
 }
 
 pub(crate) fn handed_back(new: &TenantRef) -> String {
-    format!("The database is handed back to {}.", tenant(new))
+    format!(
+        "The hand-back to {} is accepted. It gets the database once the server shows whose data it is.",
+        tenant(new)
+    )
 }
 
 pub(crate) fn hand_back_ignored(database: &Database) -> String {
