@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::lab::{DATABASE, INSTANCE, Lab, TENANT, ready, uid};
+use crate::support::eventually;
 
 #[test]
 fn a_new_database_is_bound_in_the_order_of_the_protocol() {
@@ -68,6 +69,8 @@ fn nothing_is_written_while_nothing_changes() {
     lab.until_reason(TENANT, "nobody", "NotAvailable");
     lab.delete(TENANT, "shop0");
     lab.until_gone(TENANT, "shop0");
+    // A new Tenant's wait becomes a problem after half a minute.
+    eventually("its one Event", || lab.events().into_iter().find(|event| event["reason"] == "NotAvailable"));
     lab.check();
     let before = lab.rig.writes().len();
     let seconds = std::env::var("COVENANT_TEST_IDLE_SECONDS").ok().and_then(|text| text.parse().ok());

@@ -239,12 +239,12 @@ fn the_invariant_checker_knows_the_controllers_writes() {
     let ours = || lab.steps().iter().filter(is_ours).count();
     assert_eq!(
         ours(),
-        6,
-        "AddTenantFinalizer to CompleteBinding, and a status for the new generation: {:?}",
+        7,
+        "AddTenantFinalizer to CompleteBinding, and both statuses for the new policy: {:?}",
         lab.steps()
     );
     lab.check();
-    assert_eq!(lab.own_versions(), 6, "and no version of ours is taken for somebody else's");
+    assert_eq!(lab.own_versions(), 7, "and no version of ours is taken for somebody else's");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &name);
     lab.check();

@@ -12,7 +12,7 @@ facts:
     apiVersion: v1
     kind: Secret
     metadata: {name: web}
-    stringData: {tls.crt: a certificate}
+    stringData: {tls.crt: made-up-certificate}
   workloads:
   - apiVersion: apps/v1
     kind: Deployment
