@@ -154,7 +154,7 @@ async fn delete(client: &Client, delivery: &Delivery<'_>, found: &StoredSecret) 
 }
 
 pub(super) fn to_error(place: &str, refusal: &RequestError) -> DeliveryError {
-    // The status does not show transient errors, and a slow or dead webhook can last until somebody repairs it.
+    // The status does not show transient errors, and a slow or dead webhook can last until it is repaired.
     if refusal.is_timeout() || refusal.message.contains("failed calling webhook") {
         return DeliveryError::Refused(format!("{place} cannot be written: {}", refusal.message));
     }
