@@ -39,7 +39,12 @@ fn an_earlier_installation_is_upgraded_restarted_and_removed() {
             sh("kubectl -n covenant-system rollout restart deployment");
             wait_for_rollout("covenant-system");
         });
-        eventually("kubectl get events -A --field-selector reason=DriftCorrected | grep failurePolicy");
+        // Only a leader that has seen `Fail` reports its loss, and the upgrade may have replaced the leader in between. So
+        // apply the overlay again, now that it changes no Pod.
+        eventually(&format!(
+            "kubectl apply -k {OVERLAY}; kubectl get events -A --field-selector reason=DriftCorrected | grep failurePolicy"
+        ));
+        wait_until_enforced();
 
         // Roll out a controller image that does not exist. The old controller Pod must keep working.
         sh("kubectl -n covenant-system set image deployment/covenant-controller controller=covenant:missing");
