@@ -131,8 +131,8 @@ fn blocked(blocker: Blocker, database: &Database) -> Cause {
             });
             let warning = login_advice::hand_back_warning(database).map(|warning| format!(" {warning}"));
             let text = format!(
-                "Covenant has no current password for the role: the stored one was deleted, or a backup had only an older one.{}{} \
-                 To set a new one: {}",
+                "Covenant has no current password for the role: the stored one was deleted, a backup had only an older one, or \
+                 the role was just taken over.{}{} To set a new one: {}",
                 last_seen.unwrap_or_default(),
                 warning.unwrap_or_default(),
                 Request::Rotate.on_database(&database.metadata.name)

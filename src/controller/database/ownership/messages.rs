@@ -21,7 +21,7 @@ impl Ownership {
             Verdict::Foreign(None) => {
                 return Some(format!(
                     "a role {name} exists on the server and was not made for this PostgreSQLDatabase, so it cannot be created. \
-                     Covenant does not know who uses it. Check that, then {OTHER_NAMES}, or import the database"
+                     Covenant does not know who uses it. Check that, then {OTHER_NAMES}, or import or take over the database"
                 ));
             }
             Verdict::Foreign(Some(other)) => {

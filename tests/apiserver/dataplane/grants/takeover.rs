@@ -79,7 +79,7 @@ fn the_script_refuses_a_role_that_reaches_beyond_its_database() {
     let state = "TABLE pg_auth_members; TABLE pg_shdescription; SELECT datname, datdba FROM pg_database";
     for (change, variable, error) in [
         ("", "role administrator", "is the admin role"),
-        ("", "role idle", "must own this database"),
+        ("", "role idle", "must own this database (orders)"),
         ("", "role 'a; b'", "does not exist"),
         ("", "uid ''", "uuid"),
         ("", "group owners", "and no other"),
@@ -89,6 +89,8 @@ fn the_script_refuses_a_role_that_reaches_beyond_its_database() {
         ("ALTER ROLE orders NOSUPERUSER REPLICATION", "role orders", "has SUPERUSER"),
         ("ALTER ROLE orders NOREPLICATION BYPASSRLS", "role orders", "has SUPERUSER"),
         ("ALTER ROLE orders NOBYPASSRLS; GRANT postgres TO orders", "role orders", "has SUPERUSER"),
+        ("REVOKE postgres FROM orders; ALTER ROLE orders CREATEROLE", "role orders", "has CREATEROLE"),
+        ("ALTER ROLE orders NOCREATEROLE; GRANT pg_read_all_data TO orders", "role orders", "in a pg_* role"),
     ] {
         sql(change);
         let before = sql(state);
