@@ -1,32 +1,49 @@
-//! Corrects the advice to restart a workload where the restart would lock it out of its database.
+//! Corrects the advice to restart a workload where the restart would give it a faulty Secret, or lock it out of its
+//! database.
 
 use std::collections::HashMap;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::advice::NEED_RESTART;
 use super::subject::Subject;
-use crate::api::conditions::PodsCondition;
-use crate::api::secret_contract::EffectiveContract;
+use crate::api::conditions::{ConditionStatus, PodsCondition, WorkloadFindingReason};
+use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::cli::server::Server;
 use crate::rules::scan::collect::cluster::{CHANGE_PASSWORD_FIRST, DatabasePasswords};
 use crate::rules::scan::{ObjectRef, SecretName};
+use crate::status::stored;
+
+const CORRECT_FIRST: &str =
+    "new Pods may get a faulty Secret, so correct the other problems before you restart";
 
 pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
     let mut by_namespace = HashMap::new();
     for Subject { object: contract, report, .. } in subjects {
         let Some(namespace) = &report.namespace else { continue };
         let Some(name) = EffectiveContract::of_object(contract).secret_name else { continue };
+        let may_be_faulty = report.stored != ConditionStatus::True || lacks_taken_key(contract);
         for problem in &mut report.problems {
             let needs_restart = problem.condition == PodsCondition::PodsCurrent.as_str()
                 && NEED_RESTART.iter().any(|reason| reason.as_str() == problem.reason);
             let Some(remedy) = problem.remedy.as_mut().filter(|_| needs_restart) else { continue };
+            if may_be_faulty {
+                remedy.step = CORRECT_FIRST;
+                remedy.command = None;
+                continue;
+            }
             let passwords = by_namespace.entry(namespace.clone()).or_insert_with(|| read(server, namespace));
             if passwords.are_in(&SecretName::new(namespace, name)) {
                 remedy.step = CHANGE_PASSWORD_FIRST;
             }
         }
     }
+}
+
+/// Whether a workload of the contract needs a key that the Secret lacks. The contract can be Ready all the same.
+pub(super) fn lacks_taken_key(contract: &Value) -> bool {
+    let SecretContractStatus { workload_findings, .. } = stored(contract);
+    workload_findings.iter().any(|one| one.reason == WorkloadFindingReason::KeyNotInSecret.as_str())
 }
 
 fn read(server: &Server, namespace: &str) -> DatabasePasswords {

@@ -7,10 +7,11 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::requests::{Reading, Tracker};
+use super::restarts::lacks_taken_key;
 use super::subject::Subject;
 use super::{controller, grants};
 use crate::api::Kind;
-use crate::api::conditions::{ConditionStatus, PodsCondition, WorkloadFindingReason};
+use crate::api::conditions::{ConditionStatus, PodsCondition};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
@@ -129,7 +130,7 @@ fn awaited(
 /// Describes what the command is still waiting for, based only on the object's own status.
 fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String> {
     let title = report.title();
-    let SecretContractStatus { conditions, workload_findings, .. } = stored(object);
+    let SecretContractStatus { conditions, .. } = stored(object);
     let pods = conditions.iter().find(|condition| condition.type_ == PodsCondition::PodsCurrent.as_str());
     if report.is_deleted && !report.is_ready() {
         Some(format!("{title} is being deleted"))
@@ -138,8 +139,7 @@ fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String>
         Some(format!("{title} is not Ready ({})", reason.unwrap_or("not evaluated yet")))
     } else if pods.map_or_else(|| names_workloads(object), |pods| pods.status != ConditionStatus::True) {
         Some(format!("PodsCurrent of {title} is not True"))
-    } else if workload_findings.iter().any(|one| one.reason == WorkloadFindingReason::KeyNotInSecret.as_str())
-    {
+    } else if lacks_taken_key(object) {
         // Keep waiting: a Pod that needs a missing key cannot start, and PodsCurrent does not report such Pods.
         Some(format!("a workload of {title} needs a key that the Secret lacks"))
     } else {

@@ -92,3 +92,28 @@ fn only_a_key_that_becomes_empty_blocks_the_restart() {
     app.until("False", "PodsOutdated");
     assert_eq!(app.cluster.get("deployment", &app.namespace, "late")["metadata"]["generation"], 1);
 }
+
+#[test]
+#[ignore = "slow"]
+fn status_advises_no_restart_onto_a_faulty_secret() {
+    let app = Application::new(false);
+    let _controller = Controller::alone(&app.namespace);
+    app.until("Unknown", "NoRecord");
+    let advises_restart = || {
+        let report = app.status(&[]).out;
+        assert!(report.contains("NoRecord"), "{report}");
+        report.contains("rollout restart")
+    };
+    let until_ready = |status: &str| {
+        app.kubectl(&format!("wait sctr/web --for=condition=Ready={status} --timeout=2m"));
+    };
+    assert!(advises_restart());
+
+    app.edit(&json!({"requiredKeys": [{"name": "password", "minLength": 64}]}));
+    until_ready("False");
+    assert!(!advises_restart());
+
+    app.edit(&json!({"requiredKeys": [{"name": "password"}]}));
+    until_ready("True");
+    assert!(advises_restart());
+}
