@@ -29,6 +29,9 @@ pub(super) struct Details {
     logins: Option<String>,
     #[serde(skip)]
     is_import: bool,
+    /// Whether the spec says `Delete`, but the release has frozen `Retain`.
+    #[serde(skip)]
+    is_delete_suspended: bool,
     /// Whether rotations may be scheduled.
     #[serde(skip)]
     has_schedule: bool,
@@ -38,7 +41,9 @@ impl Details {
     /// The facts that a Database has itself, which are enough for a list.
     pub(super) fn of_database(database: &Value) -> Self {
         let mut policy = field(database, "/spec/reclaimPolicy");
-        if policy.is_none() || text_at(database, "/status/release/policy") == ReclaimPolicy::Retain.as_str() {
+        let is_delete_suspended = policy.as_deref() == Some(ReclaimPolicy::Delete.as_str())
+            && text_at(database, "/status/release/policy") == ReclaimPolicy::Retain.as_str();
+        if policy.is_none() || is_delete_suspended {
             policy = Some(ReclaimPolicy::Retain.as_str().to_owned());
         }
         let owner = text_at(database, "/spec/loginRole");
@@ -50,6 +55,7 @@ impl Details {
             user: logins.is_none().then(|| owner.to_owned()),
             logins,
             reclaim_policy: policy,
+            is_delete_suspended,
             is_import: text_at(database, "/spec/source") == Source::Import.as_str(),
             ..Self::default()
         }
@@ -136,6 +142,8 @@ impl Details {
         if kind == Kind::PostgreSQLTenant && self.reclaim_policy.is_some() {
             let effect = if policy == ReclaimPolicy::Delete.as_str() { "drops" } else { "keeps" };
             policy = format!("{policy} (deleting the Tenant {effect} the data)");
+        } else if self.is_delete_suspended {
+            policy = format!("{policy} (the spec's Delete applies again after a hand-back or re-opening)");
         }
         lines.push(("Reclaim policy", policy));
         lines.push(("Password age", known(&self.password_time.map(|time| age(time, now)))));
@@ -168,4 +176,26 @@ fn qualified_name(reference: &Value) -> String {
 
 fn field(object: &Value, pointer: &str) -> Option<String> {
     object.pointer(pointer)?.as_str().map(str::to_owned)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_frozen_policy_says_when_delete_returns() {
+        for (spec, released_with, expected) in [
+            ("Retain", "Retain", "Retain"),
+            ("Delete", "Delete", "Delete"),
+            ("Delete", "Retain", "Retain (the spec's Delete applies again after a hand-back or re-opening)"),
+        ] {
+            let database =
+                json!({"spec": {"reclaimPolicy": spec}, "status": {"release": {"policy": released_with}}});
+            let lines =
+                Details::of_database(&database).lines(Kind::PostgreSQLDatabase, Timestamp::UNIX_EPOCH);
+            assert!(lines.contains(&("Reclaim policy", expected.to_owned())), "{lines:?}");
+        }
+    }
 }
