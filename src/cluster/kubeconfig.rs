@@ -49,7 +49,22 @@ fn read_default() -> Result<Kubeconfig, KubeconfigError> {
     if paths.iter().any(|path| path.exists()) {
         paths.retain(|path| !matches!(path.try_exists(), Ok(false)));
     }
-    paths.iter().try_fold(Kubeconfig::default(), |merged, path| merged.merge(read(path)?))
+    paths.iter().try_fold(Kubeconfig::default(), |merged, path| {
+        merged.merge(read(path).map_err(|error| naming_file(error, path))?)
+    })
+}
+
+/// Adds the file to a parser's error, because `$KUBECONFIG` may list several.
+fn naming_file(error: KubeconfigError, path: &Path) -> KubeconfigError {
+    match error {
+        KubeconfigError::ReadConfig(..) => error,
+        other => KubeconfigError::ReadConfig(io::Error::other(first_line(&other)), path.to_owned()),
+    }
+}
+
+/// The parser quotes the lines around an error, and they may hold a token.
+fn first_line(error: &KubeconfigError) -> String {
+    error.to_string().lines().next().unwrap_or_default().trim_end_matches(':').to_owned()
 }
 
 fn read(path: &Path) -> Result<Kubeconfig, KubeconfigError> {
@@ -125,8 +140,7 @@ fn unusable(path: Option<&Path>, error: KubeconfigError) -> StartError {
     let why = match error {
         KubeconfigError::ReadConfig(cause, _) if path.is_some() => format!("cannot be read: {cause}"),
         KubeconfigError::ReadConfig(cause, file) => format!("{} cannot be read: {cause}", file.display()),
-        // Keep only the first line: the parser quotes the lines around an error, and they may hold a token.
-        other => other.to_string().lines().next().unwrap_or_default().trim_end_matches(':').to_owned(),
+        other => first_line(&other),
     };
     match path {
         Some(path) => StartError::configuration(

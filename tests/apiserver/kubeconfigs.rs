@@ -152,6 +152,7 @@ fn an_unusable_kubeconfig_is_one_line_in_every_program() {
             "\"cloud-auth-plugin\" cannot be run: No such file or directory (os error 2); Install it first.",
         ),
         ("no-list", "no usable kubeconfig"),
+        ("plain:no-list", "no-list cannot be read"),
         ("line-break", "token has a line break"),
         ("provider", "not supported"),
         ("no-scheme", "https://HOST:PORT"),
