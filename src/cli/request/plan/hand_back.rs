@@ -138,12 +138,11 @@ impl Plan for HandBack {
                 .unless_blocked(database);
         }
         let secret = text_at(tenant, "/status/secretName");
+        let not_ready = readiness_note(tenant);
+        let delivery = if not_ready.is_some() { "That Tenant has" } else { "Pods can log in with" };
         Progress::Complete {
-            result: format!(
-                "it belongs to {} again. Pods can log in with the Secret {secret}.",
-                objects.peer_title()
-            ),
-            notes: readiness_note(tenant).into_iter().collect(),
+            result: format!("it belongs to {} again. {delivery} the Secret {secret}.", objects.peer_title()),
+            notes: not_ready.into_iter().collect(),
         }
     }
 }

@@ -190,3 +190,16 @@ fn a_hand_back_is_complete_when_the_new_tenant_has_its_secret() {
         assert_progress(HandBack::plan(&objects(Database, RELEASED)).unwrap(), Database, &versions, expected);
     }
 }
+
+#[test]
+fn a_hand_back_promises_a_login_only_if_the_tenant_is_ready() {
+    let bound = "pgt.metadata.uid=new pgdb.spec.tenantRef.uid=new";
+    for (edits, promises) in
+        [("", true), ("pgt.status.phase=Provisioning pgt.ready=DatabaseNotAccessible", false)]
+    {
+        let mut plan = HandBack::plan(&objects(Database, RELEASED)).unwrap();
+        let progress = format!("{:?}", plan.observe(&objects(Database, &format!("{bound} {edits}"))));
+        assert!(progress.starts_with("Complete"), "{progress}");
+        assert_eq!(progress.contains("Pods can log in"), promises, "{progress}");
+    }
+}

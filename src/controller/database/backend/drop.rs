@@ -6,6 +6,7 @@
 
 use super::ChangeKind;
 use super::job::Worker;
+use super::logins;
 use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::{ConditionStatus, DatabaseReason, READY};
@@ -85,9 +86,7 @@ impl Worker<'_> {
                 }
                 closed?;
                 session.end_sessions_of_closed(roles).await?;
-                let roles: Vec<String> = roles.iter().map(|role| format!("{role:?}")).collect();
-                let what = format!("Closed {} and ended all sessions", roles.join(" and "));
-                self.changed(ChangeKind::LoginClosed, what);
+                self.changed(ChangeKind::LoginClosed, logins::closed(roles));
             }
             DropAction::Rename { with_database, evidence } => {
                 session.rename_for_drop(with_database.then_some(name), role, uid, evidence).await?;

@@ -159,5 +159,6 @@ pub(super) fn with_permission_advice(mut error: PgError, roles: &[&str]) -> PgEr
 
 pub(super) fn closed(roles: &[&str]) -> String {
     let roles: Vec<String> = roles.iter().map(|role| format!("{role:?}")).collect();
-    format!("Closed {} and ended all sessions", roles.join(" and "))
+    let whose = if roles.len() == 1 { "its" } else { "their" };
+    format!("Closed {} and ended {whose} sessions", roles.join(" and "))
 }

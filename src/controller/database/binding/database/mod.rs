@@ -254,7 +254,9 @@ impl<'a> Planner<'a> {
             return Step::Act(Act::Provision);
         }
         let attempt = Some(self.attempt());
-        let ready = Ready::no(DatabaseReason::Provisioning, texts::PROVISIONING);
+        let message =
+            if self.database.is_being_handed_back() { texts::HAND_BACK_CHECKED } else { texts::PROVISIONING };
+        let ready = Ready::no(DatabaseReason::Provisioning, message);
         self.database.report(step, phase, PostgreSQLDatabaseStatus { attempt, ..fields }, ready, self.now)
     }
 

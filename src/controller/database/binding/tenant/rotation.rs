@@ -28,8 +28,8 @@ const NOT_ROTATED: &str = "the requested rotation is not done.";
 
 const NOT_DELIVERED: &str = "the revocation is complete once the new password is delivered.";
 
-const NOT_CONFIRMED: &str = "the requested revocation is confirmed only once the Secret is delivered. To end access \
-    before that, an administrator revokes the password of the PostgreSQLDatabase.";
+const NOT_CONFIRMED: &str = "the requested revocation is confirmed only once the Secret is delivered. After a restore, \
+    it may be an old request that needs nothing. To end access before that, an administrator revokes the password of the PostgreSQLDatabase.";
 
 /// The Database of a Tenant that has had a Secret, if the two name each other.
 fn delivered_from<'a>(planner: &Planner<'a>) -> Option<&'a Database> {

@@ -66,6 +66,7 @@ pub(crate) fn changed_hands(tenant: &str, conflict: &str) -> String {
 }
 
 pub(crate) const PROVISIONING: &str = "The database, its role and its credential are being created.";
+pub(crate) const HAND_BACK_CHECKED: &str = "The database is being checked for its hand-back.";
 pub(crate) const DROP_QUEUED: &str = "it has no connection to the server yet";
 pub(crate) const PASSWORD_CHANGED: &str = "the database was kept, but the server refuses the stored login: its password has \
     changed, or the role was closed. After a restore, an earlier password may work again";

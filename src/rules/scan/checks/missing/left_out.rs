@@ -82,7 +82,7 @@ pub(super) fn in_other_environment(&Case { scope, row, .. }: &Case<'_>) -> Optio
         return None;
     }
     let remedy = format!(
-        "{object} makes it only in {}, another environment: include it there too, or declare the Secret with --made-elsewhere",
+        "{object} makes it only in {}, which that environment leaves out: include it there too, or declare the Secret with --made-elsewhere",
         holder.name
     );
     let explanation = Explanation::new(ScanReason::MakerLeftOut, remedy).related_to(object);
