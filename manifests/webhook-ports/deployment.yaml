@@ -8,7 +8,7 @@ spec:
     spec:
       containers:
         - name: webhook
-          # Choose the two ports here.
+          # Choose two different ports here, from 1024 up.
           ports:
             - {name: https, containerPort: 9443, protocol: TCP}
             - {name: health, containerPort: 9080, protocol: TCP}
