@@ -14,7 +14,7 @@ use super::binding::{
 };
 use super::controller::Shared;
 use super::objects::{Metadata, ObjectKey, Resource};
-use super::store::{Decision, Snapshot};
+use super::store::{Decision, DeliveryResult, Snapshot};
 use crate::api::Kind;
 use crate::api::refs::TenantRef;
 use crate::cluster::events::{self, Importance};
@@ -71,7 +71,7 @@ struct Reconcile<'a> {
     context: Context,
     /// The result of writing the Tenant's Secret in this reconcile. Needed because the controller's in-memory store does not
     /// keep the result of a failed attempt.
-    delivery: Option<Delivery>,
+    delivery: Option<DeliveryResult>,
     /// A write that must not be retried yet, because it failed in this reconcile or is still in backoff from an earlier one.
     failed_write: Option<StepName>,
     /// The error of the last failed request. The reconcile continues so that it can update the status, and then returns this
@@ -301,7 +301,7 @@ impl<'a> Reconcile<'a> {
                     }
                 };
                 shared.update(|store| store.test_if_needed(&job.database, &delivery));
-                self.delivery = Some(delivery);
+                self.delivery = Some(DeliveryResult::new(&tenant, delivery));
             }
             (Act::CheckSecretName, Some(Snapshot::Tenant { wanted: Some(wanted), .. })) => {
                 self.acquire_permit().await;

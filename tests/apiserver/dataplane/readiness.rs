@@ -1,6 +1,8 @@
 //! Tests that a Tenant is Ready only while the login in its Secret works, even after accidents in PostgreSQL or the
 //! credential store.
 
+use std::sync::Arc;
+
 use covenant::pki::{Authority, LeafRequest};
 use covenant::process::clock;
 use jiff::SignedDuration;
@@ -22,6 +24,23 @@ fn world(id: &str) -> World {
 fn until_usable(world: &World) {
     world.lab.until_reason(TENANT, "shop", "Ready");
     assert!(world.logs_in(&world.secret("shop")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_edit_during_a_delivery_is_reported_only_once_the_secret_has_it() {
+    let world = world("edited");
+    let (lab, plane, namespace) = (&world.lab, world.lab.plane(), world.lab.namespace.clone());
+    let edit = |value: &str| json!({"spec": {"delivery": {"labels": {"edit": value}}}});
+    let delivers = |write: &Write, value: &str| write.body["metadata"]["labels"]["edit"] == value;
+    let edit_again = move || drop(plane.patch(TENANT, &namespace, "shop", &edit("second")));
+    lab.rig.on(1, Fault::First(Arc::new(edit_again)), move |write| delivers(write, "first"));
+    lab.patch(TENANT, "shop", &edit("first")).unwrap();
+    lab.until(TENANT, "shop", "both edits are observed", |found| found["status"]["observedGeneration"] == 3);
+
+    let requests = lab.rig.requests();
+    let reported = requests.iter().position(|write| write.body["status"]["observedGeneration"] == 3).unwrap();
+    assert!(requests[..reported].iter().any(|write| delivers(write, "second")));
 }
 
 #[test]

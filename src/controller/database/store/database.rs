@@ -46,12 +46,30 @@ pub(super) struct DatabaseState {
     pub(super) must_repeat: bool,
     /// The number of consecutive checks that did not end in a verified login.
     failures: u32,
-    /// The last successful write of the Tenant's Secret, with the Tenant's UID and generation at that time. `None` if the
-    /// Secret must be checked again.
-    delivery: Option<(String, i64, Delivery)>,
+    /// The last successful write of the Tenant's Secret. `None` if the Secret must be checked again.
+    delivery: Option<DeliveryResult>,
     /// Incremented by each call of `invalidate_delivery`, to detect a call that happens while the Tenant's Secret is being
     /// written.
     epoch: u64,
+}
+
+/// The result of writing a Tenant's Secret. It holds only for the spec from which the Secret was made.
+pub(crate) struct DeliveryResult {
+    uid: String,
+    generation: i64,
+    delivery: Delivery,
+}
+
+impl DeliveryResult {
+    pub(crate) fn new(tenant: &Tenant, delivery: Delivery) -> Self {
+        Self { uid: tenant.metadata.uid.clone(), generation: tenant.metadata.generation, delivery }
+    }
+
+    /// `None` if the Tenant has since been edited or recreated.
+    pub(super) fn of(&self, tenant: &Tenant) -> Option<&Delivery> {
+        let is_current = self.uid == tenant.metadata.uid && self.generation == tenant.metadata.generation;
+        is_current.then_some(&self.delivery)
+    }
 }
 
 impl DatabaseState {
@@ -186,14 +204,8 @@ impl Store {
     /// Returns the cached result of the last write of the Tenant's Secret. Returns `Due` if nothing is cached, or if the
     /// Tenant was recreated or its spec has changed since that write.
     pub(super) fn last_delivery(&self, tenant: &Tenant, database: &Database) -> Delivery {
-        match self.databases.get(&database.metadata.uid).and_then(|state| state.delivery.as_ref()) {
-            Some((uid, generation, delivery))
-                if *uid == tenant.metadata.uid && *generation == tenant.metadata.generation =>
-            {
-                delivery.clone()
-            }
-            _ => Delivery::Due,
-        }
+        let last = self.databases.get(&database.metadata.uid).and_then(|state| state.delivery.as_ref());
+        last.and_then(|last| last.of(tenant)).cloned().unwrap_or(Delivery::Due)
     }
 
     /// Reports the Tenant's Secret as unusable if the controller has rejected the server's certificate. Applications would
@@ -241,8 +253,7 @@ impl Store {
         if let (Delivery::Delivered { .. }, Some(state)) = (&delivery, self.state_of(&job.database))
             && state.epoch == epoch
         {
-            state.delivery =
-                Some((tenant.metadata.uid.clone(), tenant.metadata.generation, delivery.clone()));
+            state.delivery = Some(DeliveryResult::new(tenant, delivery.clone()));
         }
         delivery
     }

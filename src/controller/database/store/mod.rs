@@ -16,6 +16,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::time::{Duration, Instant};
 
 use self::database::DatabaseState;
+pub(super) use self::database::DeliveryResult;
 pub(super) use self::routine::LOGIN_PAUSE;
 use self::server::ServerState;
 pub(super) use self::snapshot::Snapshot;
@@ -113,7 +114,7 @@ impl Store {
         &self,
         key: &ObjectKey,
         context: &mut Context,
-        delivery: Option<&Delivery>,
+        delivery: Option<&DeliveryResult>,
         now: Instant,
     ) -> Decision {
         let (graph, time) = (&self.graph, clock::now());
@@ -123,6 +124,7 @@ impl Store {
         let mut scope = Scope::Access;
         let (step, next_check) = match object {
             Object::Tenant(tenant) => {
+                let delivery = delivery.and_then(|result| result.of(tenant));
                 (context.observation, context.delivery) = match graph.database_of(tenant) {
                     Some(database) => (
                         self.last_observation(database),
