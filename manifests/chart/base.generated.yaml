@@ -2242,6 +2242,20 @@ crds/secretcontracts.yaml: |
                     only if `policy.requireRotationPolicy` is true. Omitted: RotationPolicySatisfied is
                     True with reason NotConfigured.
                   properties:
+                    ignoreKeys:
+                      description: >-
+                        Keys whose change alone makes no Pod outdated, such as a hash that gets a new
+                        salt at each refresh: at most 256, without duplicates. They are still validated,
+                        can still block a restart, and count together with a new `revoked-at` annotation.
+                        Applies to PodsCurrent even without `restartOnChange`. Omitted or empty: no key
+                        is ignored.
+                      items:
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      maxItems: 256
+                      type: array
+                      x-kubernetes-list-type: set
                     maxAge:
                       description: >-
                         Maximum time since the Secret was last rotated, according to its rotation
@@ -2462,6 +2476,32 @@ crds/secretcontracts.yaml: |
                       maxItems: 256
                       type: array
                       x-kubernetes-list-type: atomic
+                    envFromKeys:
+                      description: >-
+                        The keys that Pods have taken through `envFrom`, and whose removal blocks a
+                        restart. Absent if there are more than 256.
+                      items:
+                        maxLength: 253
+                        type: string
+                      maxItems: 256
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    faultTime:
+                      description: >-
+                        The time of the last change that added to `faultyKeys`. Only Pods from before
+                        that time are protected by a block.
+                      format: date-time
+                      type: string
+                    faultyKeys:
+                      description: >-
+                        The keys that break a rule, or that were emptied or removed while Pods still
+                        have them.
+                      items:
+                        maxLength: 253
+                        type: string
+                      maxItems: 256
+                      type: array
+                      x-kubernetes-list-type: atomic
                     fingerprint:
                       description: >-
                         An HMAC of the Secret's content, used to detect changes. Without the
@@ -2469,12 +2509,28 @@ crds/secretcontracts.yaml: |
                         different fingerprints in another contract or after another change.
                       maxLength: 128
                       type: string
+                    ignoredChangedTime:
+                      description: When an ignored key last changed.
+                      format: date-time
+                      type: string
+                    ignoredFingerprint:
+                      description: Like `fingerprint`, for the ignored keys.
+                      maxLength: 128
+                      type: string
+                    ignoredKeys:
+                      description: The covered keys that `rotation.ignoreKeys` leaves out of `fingerprint`.
+                      items:
+                        maxLength: 253
+                        type: string
+                      maxItems: 256
+                      type: array
+                      x-kubernetes-list-type: atomic
                     immutable:
                       description: Whether the Secret is immutable.
                       type: boolean
                     keys:
                       description: >-
-                        The keys that the fingerprint covers: those that the contract lists, and those
+                        The keys that the fingerprints cover: those that the contract lists, and those
                         that its containers take. Absent: all keys of the Secret.
                       items:
                         maxLength: 253
@@ -2499,6 +2555,12 @@ crds/secretcontracts.yaml: |
                         detects this by a new value in the Secret's `revoked-at` annotation. If true,
                         Covenant restarts workloads without the usual delay.
                       type: boolean
+                    replacedRevokedTime:
+                      description: >-
+                        The time of the last change that replaced a revoked password. Pods from before
+                        that time are restarted without the usual delay, even if other changes followed.
+                      format: date-time
+                      type: string
                     restarts:
                       description: >-
                         Whether Covenant should restart the workloads for the Secret's last change.
@@ -2643,6 +2705,27 @@ crds/secretcontracts.yaml: |
                   items:
                     description: Reports whether the Pods of one workload run with the Secret's current content.
                     properties:
+                      block:
+                        description: Why this contract keeps all contracts from restarting the workload.
+                        properties:
+                          endTime:
+                            description: >-
+                              When the block ends: `--restart-delay` after the repair. Absent until the fault
+                              is repaired.
+                            format: date-time
+                            type: string
+                          message:
+                            description: >-
+                              What would happen to new Pods, and how to correct it. Absent once the fault is
+                              repaired.
+                            maxLength: 1024
+                            type: string
+                          preventsStart:
+                            description: >-
+                              Whether new Pods could not start. Such a block holds back even the replacement
+                              of a revoked password.
+                            type: boolean
+                        type: object
                       kind:
                         description: Kind of the workload.
                         maxLength: 63
@@ -2698,6 +2781,12 @@ crds/secretcontracts.yaml: |
                             minimum: 0
                             type: integer
                         type: object
+                      waitingSince:
+                        description: >-
+                          The time of the first change whose restart has not begun. The waits of that
+                          restart count from this time.
+                        format: date-time
+                        type: string
                     type: object
                   maxItems: 16
                   type: array

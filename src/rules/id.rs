@@ -71,7 +71,7 @@ rules! {
     ListItemUnique = "*/unique", [Schema, Webhook, Controller], "The items of a set, and the keys of a list-map, are unique.";
 
     ContractSecretName = "contract/secret-name", [Webhook, Controller], "secretRef.name is a valid Secret name.";
-    ContractKeyName = "contract/key-name", [Webhook, Controller], "Each name in requiredKeys is a valid Secret key.";
+    ContractKeyName = "contract/key-name", [Webhook, Controller], "Each name in requiredKeys and rotation.ignoreKeys is a valid Secret key.";
     ContractNonEmptyMaxLength = "contract/non-empty-max-length", [Webhook, Controller], "maxLength is 0 only if nonEmpty is false.";
     ContractLengthBounds = "contract/length-bounds", [Webhook, Controller], "minLength is not above maxLength.";
     ContractPattern = "contract/pattern", [Webhook, Controller], "pattern and forbiddenPattern are Go regular expressions within the limits of the API version.";

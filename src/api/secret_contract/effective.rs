@@ -32,6 +32,8 @@ pub struct EffectiveContract<'a> {
     pub injection_mode: InjectionMode<'a>,
     /// `rotation.restartOnChange`, by default false.
     pub restart_on_change: bool,
+    /// The entries of `rotation.ignoreKeys`.
+    pub ignore_keys: Vec<Indexed<&'a str>>,
     /// `rotation.maxAge`, not yet parsed. `None` means that the Secret's age is not checked.
     pub max_age: Option<&'a str>,
     /// `rotation.rotatedAtAnnotation` as written; [`EffectiveContract::rotated_at`] fills in the default.
@@ -220,6 +222,7 @@ impl<'a> EffectiveContract<'a> {
             injection_mode: raw::text(raw::object(spec, "injection"), "mode")
                 .map_or(InjectionMode::Disabled, InjectionMode::from_word),
             restart_on_change: raw::flag(rotation, "restartOnChange").unwrap_or(false),
+            ignore_keys: raw::texts(rotation, "ignoreKeys").take(limits::KEYS).collect(),
             max_age: raw::text(rotation, "maxAge"),
             rotated_at_annotation: raw::text(rotation, "rotatedAtAnnotation"),
             policy: EffectivePolicy {

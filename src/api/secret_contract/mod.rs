@@ -15,14 +15,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use effective::EffectiveContract;
-pub use pods::{Content, Restart, RestartState, WorkloadStatus};
+pub use pods::{Block, Content, Restart, RestartState, WorkloadStatus};
 pub use status::{ObservedSecret, SecretContractStatus, Violation, WorkloadFinding};
 
 use self::effective::{Consumption, Format, WorkloadKind};
 
 /// Validation and evaluation limits. They are fixed for the API version and shared by the webhook, controller and CLI.
 pub mod limits {
-    /// The maximum number of entries in `spec.requiredKeys`.
+    /// The maximum number of entries in `spec.requiredKeys`, and in `spec.rotation.ignoreKeys`.
     pub const KEYS: usize = 256;
     /// The maximum length of a Secret key's name, in bytes.
     pub const KEY_NAME_BYTES: usize = 253;
@@ -284,6 +284,16 @@ pub struct Rotation {
     /// condition reports the progress.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restart_on_change: Option<bool>,
+    /// Keys whose change alone makes no Pod outdated, such as a hash that gets a new salt at each refresh: at most 256,
+    /// without duplicates. They are still validated, can still block a restart, and count together with a new `revoked-at`
+    /// annotation. Applies to PodsCurrent even without `restartOnChange`. Omitted or empty: no key is ignored.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(
+        length(max = limits::KEYS),
+        inner(length(min = 1, max = 253)),
+        extend("x-kubernetes-list-type" = "set")
+    )]
+    pub ignore_keys: Vec<String>,
     /// Maximum time since the Secret was last rotated, according to its rotation annotation. A Go duration such as `720h` or
     /// `24h30m` (there is no unit for days or weeks), longer than zero and at most 87600h (ten years). Omitted: no limit. An
     /// older Secret makes RotationPolicySatisfied False.

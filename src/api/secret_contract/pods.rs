@@ -14,7 +14,7 @@ use super::limits;
 #[serde(rename_all = "camelCase", default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent fields of a stored status")]
 pub struct Content {
-    /// The keys that the fingerprint covers: those that the contract lists, and those that its containers take. Absent: all
+    /// The keys that the fingerprints cover: those that the contract lists, and those that its containers take. Absent: all
     /// keys of the Secret.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
@@ -24,6 +24,31 @@ pub struct Content {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub empty_keys: Option<Vec<String>>,
+    /// The keys that Pods have taken through `envFrom`, and whose removal blocks a restart. Absent if there are more than
+    /// 256.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
+    pub env_from_keys: Vec<String>,
+    /// The keys that break a rule, or that were emptied or removed while Pods still have them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
+    pub faulty_keys: Vec<String>,
+    /// The time of the last change that added to `faultyKeys`. Only Pods from before that time are protected by a block.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>", extend("format" = "date-time"))]
+    pub fault_time: Option<Timestamp>,
+    /// The covered keys that `rotation.ignoreKeys` leaves out of `fingerprint`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
+    pub ignored_keys: Vec<String>,
+    /// Like `fingerprint`, for the ignored keys.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(length(max = 128))]
+    pub ignored_fingerprint: String,
+    /// When an ignored key last changed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>", extend("format" = "date-time"))]
+    pub ignored_changed_time: Option<Timestamp>,
     /// An HMAC of the Secret's content, used to detect changes. Without the controller's fingerprint key, it reveals nothing
     /// about the values. Equal values give different fingerprints in another contract or after another change.
     #[schemars(length(max = 128))]
@@ -50,6 +75,11 @@ pub struct Content {
     /// Secret's `revoked-at` annotation. If true, Covenant restarts workloads without the usual delay.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub replaced_revoked: bool,
+    /// The time of the last change that replaced a revoked password. Pods from before that time are restarted without the
+    /// usual delay, even if other changes followed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>", extend("format" = "date-time"))]
+    pub replaced_revoked_time: Option<Timestamp>,
     /// The last value that the controller saw in the Secret's annotation `secrets.codepop.tech/revoked-at`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>", extend("format" = "date-time"))]
@@ -79,6 +109,30 @@ pub struct WorkloadStatus {
     /// The last restart that Covenant started for this contract.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restart: Option<Restart>,
+    /// The time of the first change whose restart has not begun. The waits of that restart count from this time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>", extend("format" = "date-time"))]
+    pub waiting_since: Option<Timestamp>,
+    /// Why this contract keeps all contracts from restarting the workload.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub block: Option<Block>,
+}
+
+/// A fault of one contract's Secret that a restart would bring to a workload, whichever contract starts that restart.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Block {
+    /// What would happen to new Pods, and how to correct it. Absent once the fault is repaired.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(length(max = 1024))]
+    pub message: String,
+    /// Whether new Pods could not start. Such a block holds back even the replacement of a revoked password.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub prevents_start: bool,
+    /// When the block ends: `--restart-delay` after the repair. Absent until the fault is repaired.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>", extend("format" = "date-time"))]
+    pub end_time: Option<Timestamp>,
 }
 
 impl fmt::Display for WorkloadStatus {

@@ -7,7 +7,7 @@ use super::written;
 use crate::api::Message;
 use crate::api::raw::Indexed;
 use crate::api::secret_contract::effective::{EffectiveContract, EffectiveWorkload, WORKLOAD_API_VERSIONS};
-use crate::format::{dns_label, dns_subdomain, qualified_name};
+use crate::format::{dns_label, dns_subdomain, qualified_name, secret_key};
 use crate::rules::duration;
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
@@ -87,6 +87,12 @@ fn check_workload(workload: &EffectiveWorkload<'_>, findings: &mut Findings) {
 }
 
 fn rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
+    for Indexed { index, value } in &contract.ignore_keys {
+        for detail in grammar(value, limits::NAME_CHARACTERS, secret_key) {
+            let field = FieldPath::dotted("spec.rotation.ignoreKeys").keyed_item(*index, value);
+            findings.push(Finding::invalid(RuleId::ContractKeyName, field, Shown::text(value), detail));
+        }
+    }
     if let Some(age) = contract.max_age {
         let field = || FieldPath::dotted("spec.rotation.maxAge");
         duration::validate(age, duration::Zero::Refused, RuleId::ContractMaxAge, field, findings);

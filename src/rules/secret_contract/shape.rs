@@ -42,6 +42,7 @@ pub const ORDER: &[&str] = &[
     "spec.injection.mode",
     "spec.rotation",
     "spec.rotation.restartOnChange",
+    "spec.rotation.ignoreKeys",
     "spec.rotation.maxAge",
     "spec.rotation.rotatedAtAnnotation",
     "spec.policy",

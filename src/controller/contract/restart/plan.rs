@@ -123,6 +123,7 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
             reason: reason.as_str().to_owned(),
             message: text::cut(message, MAX_MESSAGE_BYTES),
             restart: workload.restart,
+            ..WorkloadStatus::default()
         });
     }
     planner.requeue_at(progress::slot_until(&planner.plan.workloads, now));

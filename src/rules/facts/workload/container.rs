@@ -21,6 +21,8 @@ pub struct Container {
     pub volume_mounts: Vec<VolumeMount>,
     /// Whether the container's or the Pod's `securityContext` forces a non-root user. If false, the image may still set one.
     pub non_root: bool,
+    /// Whether the container has `restartPolicy: Always`, which makes an init container a native sidecar.
+    pub restarts_always: bool,
 }
 
 /// One entry of `env`.
@@ -99,6 +101,7 @@ impl Container {
             env_from: objects(item, "envFrom").filter_map(EnvFrom::of_item).collect(),
             volume_mounts: objects(item, "volumeMounts").map(VolumeMount::of_item).collect(),
             non_root: is_non_root([raw::object(item, "securityContext"), context]),
+            restarts_always: raw::text(item, "restartPolicy") == Some("Always"),
         }
     }
 }

@@ -28,6 +28,8 @@ pub struct Rollout {
     pub is_running: bool,
     /// Whether all Pods have the current template and are available.
     pub is_complete: bool,
+    /// Whether the workload asks for no Pods: it is scaled to zero, or is a DaemonSet that matches no node.
+    pub wants_no_pods: bool,
 }
 
 /// Why a change of the pod template would not replace all Pods.
@@ -48,7 +50,8 @@ impl Rollout {
         let [metadata, spec, status] =
             ["metadata", "spec", "status"].map(|part| raw::object(Some(object), part));
         let number = |parent, name| raw::integer(parent, name).unwrap_or_default();
-        let (desired, counts) = if raw::text(Some(object), "kind") == Some("DaemonSet") {
+        let is_daemon_set = raw::text(Some(object), "kind") == Some("DaemonSet");
+        let (desired, counts) = if is_daemon_set {
             let counts = ["currentNumberScheduled", "updatedNumberScheduled", "numberAvailable"];
             (number(status, "desiredNumberScheduled"), counts)
         } else {
@@ -70,6 +73,11 @@ impl Rollout {
             updated: if is_observed { updated } else { 0 },
             is_running,
             is_complete: status.is_some() && !is_running && updated.min(available) >= desired,
+            wants_no_pods: if is_daemon_set {
+                is_observed && desired == 0
+            } else {
+                raw::integer(spec, "replicas") == Some(0)
+            },
         }
     }
 }
