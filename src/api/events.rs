@@ -127,7 +127,7 @@ closed_words! {
         LoginClosed,
         /// A group for the guests of a database was created.
         GroupCreated,
-        /// The groups were given their privileges on all tables of the database, or on those transferred to its owner.
+        /// The groups were given their privileges on all tables of the database.
         GroupsPrepared,
         /// A guest was made a member of a group, and allowed to connect.
         GuestAdmitted,

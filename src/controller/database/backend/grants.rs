@@ -9,7 +9,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::duties::GrantAction;
 use crate::controller::database::ownership::Ownership;
-use crate::controller::database::postgres::{Batch, Login, PgErrorKind, Session, Transactions, Unshared};
+use crate::controller::database::postgres::{Batch, Login, PgErrorKind, Session, Transactions};
 use crate::controller::database::server::{Membership, drop_name, group_name, marker, prepared_marker};
 use crate::rules::text::first_of;
 
@@ -24,9 +24,8 @@ impl Worker<'_> {
             GrantAction::ReadMembers => self.read_members(connection, state).await,
             GrantAction::End(guests) => self.end_access(guests, connection, state).await,
             GrantAction::Survey => self.survey(connection, state).await,
-            GrantAction::ResetGroups => self.reset_groups(connection, state).await,
+            GrantAction::MarkGroups { is_prepared } => self.mark_groups(is_prepared, connection, state).await,
             GrantAction::Prepare => self.prepare(connection, state).await,
-            GrantAction::ShareTransferred => self.share_transferred(connection, state).await,
             GrantAction::Admit(guests) => self.admit(&guests, connection, state).await,
         }
     }
@@ -127,15 +126,23 @@ impl Worker<'_> {
         Ok(())
     }
 
-    async fn reset_groups(&self, connection: &Connection<'_>, state: &RunState) -> Result<(), Stop> {
+    async fn mark_groups(
+        &self,
+        is_prepared: bool,
+        connection: &Connection<'_>,
+        state: &mut RunState,
+    ) -> Result<(), Stop> {
         self.backend.preparations.lock().remove(self.uid());
         let ownership = self.ownership(state);
         let missing: Vec<&str> =
             ownership.groups().filter(|group| group.found.is_none()).map(|group| &*group.name).collect();
         let session = connection.session().ok_or(Stop::Outdated)?;
-        session
-            .mark_groups(&[&ownership.readers.name, &ownership.writers.name], &missing, &marker(self.uid()))
-            .await?;
+        let comment = if is_prepared { prepared_marker(self.uid()) } else { marker(self.uid()) };
+        session.mark_groups(&[&ownership.readers.name, &ownership.writers.name], &missing, &comment).await?;
+        if is_prepared {
+            // No preparation follows, so the survey must say what a new group lacks.
+            state.results.grants.survey = None;
+        }
         for group in missing {
             self.changed(ChangeKind::GroupCreated, format!("Created role {group:?}"));
         }
@@ -151,7 +158,7 @@ impl Worker<'_> {
         let has_defaults = results.catalog.as_ref().is_some_and(|catalog| catalog.has_default_privileges);
         results.catalog.take_if(|_| !has_defaults);
         let open = self.share_future_objects(session, has_defaults).await?;
-        match session.grant_on_existing_objects(owner, Unshared::All).await? {
+        match session.grant_on_existing_objects(owner).await? {
             Batch::Partial => {}
             // The batch could not see the tables that these transactions have created.
             _ if !open.is_empty() => results.delay = Some(waits_for(&open)),
@@ -163,24 +170,6 @@ impl Worker<'_> {
                 self.record_preparation(connection, state).await?;
             }
         }
-        Ok(())
-    }
-
-    async fn share_transferred(
-        &self,
-        connection: &mut Connection<'_>,
-        state: &mut RunState,
-    ) -> Result<(), Stop> {
-        self.check_leadership()?;
-        let owner = &self.database.login_role;
-        let session = self.log_in_as_owner(connection, state).await?;
-        state.results.grants.batches += 1;
-        session.begin_preparation(owner).await?;
-        if let Batch::Partial = session.grant_on_existing_objects(owner, Unshared::Transferred).await? {
-            let what = format!("Shared objects that role {owner:?} has got from another role");
-            self.changed(ChangeKind::GroupsPrepared, what);
-        }
-        state.results.grants.survey = Some(session.survey(owner).await?);
         Ok(())
     }
 

@@ -87,12 +87,7 @@ impl Action {
             | Self::ReadSecret { .. }
             | Self::FindUsers(_)
             | Self::TryDelivery
-            | Self::Grant(
-                GrantAction::ReadMembers
-                | GrantAction::Survey
-                | GrantAction::Prepare
-                | GrantAction::ShareTransferred,
-            )
+            | Self::Grant(GrantAction::ReadMembers | GrantAction::Survey | GrantAction::Prepare)
             | Self::RecordDelivery(_) => false,
             Self::StoreState(_)
             | Self::RecordTenant(_)
@@ -105,7 +100,7 @@ impl Action {
             | Self::CloseLastLogin
             | Self::Retire(_)
             | Self::ClearOwnerPassword
-            | Self::Grant(GrantAction::End(_) | GrantAction::ResetGroups | GrantAction::Admit(_))
+            | Self::Grant(GrantAction::End(_) | GrantAction::MarkGroups { .. } | GrantAction::Admit(_))
             | Self::DropGroup(_)
             | Self::StartDrop
             | Self::EndSessions

@@ -17,12 +17,10 @@ pub(crate) enum GrantAction {
     End(Vec<Membership>),
     /// Log in as the owner, and look at the privileges in its database.
     Survey,
-    /// Create the groups that are missing, and mark both as not prepared.
-    ResetGroups,
+    /// Create the groups that are missing, and record in the comments of both whether the database is prepared.
+    MarkGroups { is_prepared: bool },
     /// Log in as the owner, and give the groups their privileges on future objects and on a batch of existing ones.
     Prepare,
-    /// Log in as the owner, and give the groups a batch of the objects that another role has transferred to it.
-    ShareTransferred,
     /// Grant the membership and CONNECT.
     Admit(Vec<Membership>),
 }
@@ -83,7 +81,9 @@ pub(super) fn end(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
 pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let (ownership, results) = (server.ownership, &server.results.grants);
     let Some(comparison) = compare(cluster, server) else { return unread(cluster, server) };
-    if comparison.entitled().next().is_none() {
+    // The groups are prepared before any guest consents, so that the owner can withhold a table in time.
+    let awaits_preparation = !server.guests.guests.is_empty() && !comparison.is_prepared();
+    if comparison.entitled().next().is_none() && !awaits_preparation {
         return State::Done;
     }
     let is_valid = cluster.tenant.is_some_and(|tenant| tenant.fault.is_none());
@@ -100,33 +100,35 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
     if is_untried(&widened) {
         return run(GrantAction::Admit(widened));
     }
-    let Some(survey) = &results.survey else { return run(GrantAction::Survey) };
+    if results.survey.is_none() {
+        return run(GrantAction::Survey);
+    }
     if let Some(obstacle) = comparison.group_conflict().or_else(|| comparison.open_schema()) {
         return blocked(obstacle);
     }
     if !comparison.is_prepared() {
-        return prepare(server);
-    }
-    if survey.has_transferred_objects && results.batches == 0 {
-        return run(GrantAction::ShareTransferred);
+        return prepare(comparison, &server.results.grants);
     }
     let guests = comparison.to_admit();
     if is_untried(&guests) {
         run(GrantAction::Admit(guests))
-    } else if !guests.is_empty() {
-        blocked(GrantReason::GrantPending)
-    } else if survey.has_transferred_objects {
-        blocked(GrantReason::Preparing)
-    } else {
+    } else if guests.is_empty() {
         State::Done
+    } else {
+        blocked(GrantReason::GrantPending)
     }
 }
 
-fn prepare(server: &ServerView<'_>) -> State {
-    let (ownership, results) = (server.ownership, &server.results.grants);
-    // An outdated record must go before the default privileges return, or a crash in between would look like completion.
-    if ownership.groups().any(|group| group.found.is_none()) || ownership.are_groups_prepared() {
-        return run(GrantAction::ResetGroups);
+fn prepare(comparison: Comparison<'_>, results: &GrantResults) -> State {
+    let ownership = comparison.ownership;
+    let was_prepared = ownership.prepared_groups() > 0;
+    // One group has lost its record, or was dropped. Preparing again would share the tables that were withheld.
+    if was_prepared && comparison.catalog.has_privileges {
+        return run(GrantAction::MarkGroups { is_prepared: true });
+    }
+    // An outdated record must go before the privileges return, or a crash in between would look like completion.
+    if was_prepared || ownership.groups().any(|group| group.found.is_none()) {
+        return run(GrantAction::MarkGroups { is_prepared: false });
     }
     match &results.delay {
         Some(cause) => blocked(Obstacle::new(GrantReason::Preparing, cause)),

@@ -157,9 +157,10 @@ impl<'a> Comparison<'a> {
         guests
     }
 
-    /// Whether the groups were given their privileges, and have not lost them all since.
+    /// Whether the groups were given their privileges, and have not lost them all since. While they have any, a missing one
+    /// may have been revoked on purpose.
     pub(crate) fn is_prepared(self) -> bool {
-        self.ownership.are_groups_prepared() && self.catalog.has_default_privileges
+        self.ownership.prepared_groups() == Access::ALL.len() && self.catalog.has_privileges
     }
 
     /// The obstacle if a role that is not ours has the name of a group.
@@ -209,11 +210,12 @@ impl<'a> Comparison<'a> {
             };
         }
         let state = match (&guest.login, roles.iter().find(|role| guest.is_entitled(role))) {
+            (Err(GrantReason::NoConsent), _) if self.is_prepared() => Err(texts::prepared(self.ownership)),
+            (Err(GrantReason::NoConsent), _) => Err(texts::unprepared(&unadmitted)),
             (Err(reason), _) => Err((*reason).into()),
             (_, None) => Err(GrantReason::GuestNotReady.into()),
             (_, Some(role)) if guest.has_group(role) && role.has_connect && self.is_prepared() => {
-                let group = &self.ownership.group(guest.access).name;
-                Ok(texts::notes(role, guest.access, group, self.survey, self.open_schema()))
+                Ok(texts::notes(role, guest.access, self.ownership, self.survey, self.open_schema()))
             }
             (_, Some(role)) if role.groups.iter().any(|group| *group > guest.access) => {
                 Err(texts::membership_remains(role, self.ownership))

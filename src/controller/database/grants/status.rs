@@ -40,6 +40,13 @@ fn unconfirmed(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> Option<Gr
     let Some(stored) = stored.filter(|stored| stored.role.is_some()) else {
         let guest = guest?;
         let reason = guest.login.as_ref().err().copied().unwrap_or(GrantReason::GrantPending);
+        // The stored message also says whether the groups are prepared.
+        if let Some(stored) = stored
+            && reason == GrantReason::NoConsent
+            && stored.reason == reason.as_str()
+        {
+            return Some(GrantStatus { access: guest.access.to_string(), ..stored.clone() });
+        }
         return Some(declared(
             guest,
             Finding { role: guest.role().map(str::to_owned), state: Err(reason.into()) },

@@ -99,6 +99,7 @@ impl Case {
             ownership: &ownership::decide(&Evidence { claimant, catalog: &self.catalog, predecessors: &[] }),
             catalog: &GrantCatalog {
                 roles: vec![self.role.clone()],
+                has_privileges: true,
                 has_default_privileges: true,
                 elsewhere: Vec::new(),
             },

@@ -1,9 +1,12 @@
 //! The messages about grants. The owner reads them in `status.grants`, and a waiting guest in its Ready condition.
 
 use super::Obstacle;
+use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::api::postgresql_tenant::grants::{Access, GrantReason};
 use crate::controller::database::ownership::{Ownership, Role, database_of_guest, reassigned};
-use crate::controller::database::server::{CatalogDatabase, GuestRole, Survey, replaced_marker};
+use crate::controller::database::server::{
+    CatalogDatabase, GuestRole, Relation, Survey, marked_uid, prepared_marker, replaced_marker,
+};
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::first_of;
 
@@ -39,11 +42,31 @@ pub(super) const fn standard(reason: GrantReason) -> &'static str {
     }
 }
 
+/// The wait for a guest's consent, once the owner can withhold tables.
+pub(super) fn prepared(ownership: &Ownership) -> Obstacle {
+    let message = format!(
+        "{} The roles {} and {} are prepared. To withhold a table, revoke it from them before the guest consents.",
+        standard(GrantReason::NoConsent),
+        identifier(&ownership.readers.name),
+        identifier(&ownership.writers.name)
+    );
+    Obstacle::new(GrantReason::NoConsent, message)
+}
+
+/// The wait for a guest's consent, while `cause` holds up the preparation.
+pub(super) fn unprepared(cause: &Obstacle) -> Obstacle {
+    let message =
+        format!("{} No table can be withheld yet. {}", standard(GrantReason::NoConsent), cause.message);
+    Obstacle::new(GrantReason::NoConsent, message)
+}
+
 pub(super) fn group_conflict(groups: &[&Role], uid: &str) -> Obstacle {
     let statement = |group: &&Role| {
-        let marker =
-            literal(&replaced_marker(group.found.as_ref().and_then(|found| found.comment.as_deref()), uid));
-        format!("COMMENT ON ROLE {} IS {marker};", identifier(&group.name))
+        let comment = group.found.as_ref().and_then(|found| found.comment.as_deref());
+        // A lost marker may have said "prepared", and a second preparation would share the tables that were withheld.
+        let is_lost = comment.and_then(marked_uid).is_none();
+        let marker = if is_lost { prepared_marker(uid) } else { replaced_marker(comment, uid) };
+        format!("COMMENT ON ROLE {} IS {};", identifier(&group.name), literal(&marker))
     };
     let message = format!(
         "Covenant needs {} for the guests, but finds no comment there that names this Database. Rename a role that is \
@@ -131,7 +154,7 @@ pub(super) fn access_remains(role: &GuestRole, database: &str, is_public: bool) 
 pub(super) fn notes(
     role: &GuestRole,
     access: Access,
-    group: &str,
+    ownership: &Ownership,
     survey: Option<&Survey>,
     open: Option<Obstacle>,
 ) -> String {
@@ -141,27 +164,62 @@ pub(super) fn notes(
             identifier(&role.name)
         )
     });
-    let withheld = survey.and_then(|survey| match access {
-        Access::ReadOnly => survey.unreadable.as_ref(),
-        Access::ReadWrite => survey.unwritable.as_ref(),
-    });
-    let cause = if survey.is_some_and(|survey| survey.has_transferred_objects) {
-        "Covenant has yet to share the objects that were transferred to the owner.".to_owned()
-    } else {
-        format!(
-            "Another role owns it, it was withheld, or it was transferred or restored with privileges of its own. To share it, \
-             its owner grants it and its schema to {}.",
-            identifier(group)
-        )
+    let mut notes: Vec<String> = wider.into_iter().chain(open.map(|open| open.message)).collect();
+    if let Some(survey) = survey {
+        let unshared = match access {
+            Access::ReadOnly => &survey.readers,
+            Access::ReadWrite => &survey.writers,
+        };
+        let group = identifier(&ownership.group(access).name);
+        notes.extend(unshared.relation.as_ref().map(|relation| unshared_relation(relation, access, &group)));
+        notes.extend(unshared_kinds(&unshared.future_kinds, access, &ownership.owner.name, &group));
+    }
+    // A statement must not be cut. The last note appears once there is room.
+    while notes.len() > 1 && notes.join(" ").len() > MAX_MESSAGE_BYTES {
+        notes.pop();
+    }
+    notes.join(" ")
+}
+
+/// What `access` allows on a kind of object.
+fn privileges(access: Access, kind: &str) -> &'static str {
+    match (kind, access) {
+        ("SCHEMAS", _) => "USAGE",
+        (_, Access::ReadOnly) => "SELECT",
+        ("SEQUENCES", Access::ReadWrite) => "SELECT, USAGE",
+        (_, Access::ReadWrite) => "SELECT, INSERT, UPDATE, DELETE",
+    }
+}
+
+fn unshared_relation(relation: &Relation, access: Access, group: &str) -> String {
+    let schema = identifier(&relation.schema);
+    let name = format!("{schema}.{}", identifier(&relation.name));
+    let privileges = privileges(access, if relation.is_sequence { "SEQUENCES" } else { "TABLES" });
+    let mut statements = vec![format!("GRANT {privileges} ON {name} TO {group};")];
+    if !relation.is_schema_shared {
+        statements.push(format!("GRANT USAGE ON SCHEMA {schema} TO {group};"));
+    }
+    format!(
+        "The guest lacks privileges on some objects, such as {name}. It was withheld, or another role has created it. If the \
+         guest should have it, its owner runs: {}",
+        statements.join(" ")
+    )
+}
+
+fn unshared_kinds(kinds: &[String], access: Access, owner: &str, group: &str) -> Option<String> {
+    if kinds.is_empty() {
+        return None;
+    }
+    let owner = identifier(owner);
+    let statement = |kind: &String| {
+        let privileges = privileges(access, kind);
+        format!("ALTER DEFAULT PRIVILEGES FOR ROLE {owner} GRANT {privileges} ON {kind} TO {group};")
     };
-    let narrower = withheld.map(|(schema, name)| {
-        format!(
-            "The guest lacks privileges on some objects, such as {}.{}. {cause}",
-            identifier(schema),
-            identifier(name)
-        )
-    });
-    [wider, narrower, open.map(|open| open.message)].into_iter().flatten().collect::<Vec<_>>().join(" ")
+    Some(format!(
+        "The guest gets no new {}. If it should, the owner runs: {}",
+        kinds.join(" or ").to_lowercase(),
+        kinds.iter().map(statement).collect::<Vec<_>>().join(" ")
+    ))
 }
 
 pub(super) fn other_members(roles: &[&GuestRole], ownership: &Ownership) -> Option<String> {

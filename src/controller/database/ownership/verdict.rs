@@ -127,10 +127,10 @@ impl Ownership {
         }
     }
 
-    /// Whether both groups are ours, and their comments say that they have been given their privileges.
-    pub(crate) fn are_groups_prepared(&self) -> bool {
-        self.groups()
-            .all(|group| group.ours().and_then(|group| group.comment.as_deref()).is_some_and(is_prepared))
+    /// How many groups are ours, and have a comment which says that they have been given their privileges.
+    pub(crate) fn prepared_groups(&self) -> usize {
+        let comments = self.groups().filter_map(|group| group.ours()?.comment.as_deref());
+        comments.filter(|comment| is_prepared(comment)).count()
     }
 
     pub(crate) fn our_roles(&self) -> impl Iterator<Item = &Role> {

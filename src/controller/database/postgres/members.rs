@@ -41,11 +41,12 @@ impl Session {
         let own: [Parameter<'_>; 2] = [(&owner, Type::TEXT), (&prefix, Type::TEXT)];
         let work = async {
             let roles = client.query_typed(grants::GUEST_ROLES, &names).await?;
-            let defaults = client.query_typed_one(grants::HAS_DEFAULT_PRIVILEGES, &names).await?;
+            let privileges = client.query_typed_one(grants::HAS_PRIVILEGES, &names).await?;
             let elsewhere = client.query_typed(grants::MEMBERSHIPS, &own).await?;
             Ok(GrantCatalog {
                 roles: roles.iter().map(guest_role).collect::<Result<_, _>>()?,
-                has_default_privileges: defaults.try_get(0)?,
+                has_privileges: privileges.try_get(0)?,
+                has_default_privileges: privileges.try_get(1)?,
                 elsewhere: elsewhere.iter().map(|row| membership(owner, row)).collect::<Result<_, _>>()?,
             })
         };

@@ -22,7 +22,7 @@ mod x509;
 
 pub use error::{PgError, PgErrorKind};
 pub use logins::LoginChange;
-pub(crate) use privileges::{Batch, Transactions, Unshared};
+pub(crate) use privileges::{Batch, Transactions};
 pub use session::Session;
 
 /// The user, password and database for opening a [`Session`].

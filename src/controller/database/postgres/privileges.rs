@@ -13,7 +13,7 @@ use super::PgError;
 use super::session::{SHORT, Session};
 use super::statements::grants;
 use crate::api::postgresql_tenant::grants::Access;
-use crate::controller::database::server::{Survey, group_name};
+use crate::controller::database::server::{Relation, Survey, Unshared, group_name};
 
 /// How long one batch may keep a connection that all teams share.
 const BATCH_TIME: Duration = Duration::from_secs(1);
@@ -22,15 +22,6 @@ const BATCH_SIZE: i64 = 5000;
 
 /// Transactions by their ID, each with its process unless it is prepared.
 pub(crate) type Transactions = BTreeMap<String, Option<i32>>;
-
-/// A selection among the owner's objects on which the groups lack their privileges.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Unshared {
-    All,
-    /// Those that another role has created and given to the owner, so that the default privileges missed them. Only objects
-    /// that have seen no GRANT or REVOKE count, so a withheld table stays withheld.
-    Transferred,
-}
 
 /// How a batch has ended.
 pub(crate) enum Batch {
@@ -47,9 +38,8 @@ impl Session {
     pub(crate) async fn survey(&self, owner: &str) -> Result<Survey, PgError> {
         Ok(Survey {
             open_schemas: self.open_schemas().await?,
-            unreadable: self.first_withheld(owner, Access::ReadOnly).await?,
-            unwritable: self.first_withheld(owner, Access::ReadWrite).await?,
-            has_transferred_objects: !self.missing_grants(owner, Unshared::Transferred).await?.is_empty(),
+            readers: self.unshared(owner, Access::ReadOnly).await?,
+            writers: self.unshared(owner, Access::ReadWrite).await?,
         })
     }
 
@@ -58,15 +48,17 @@ impl Session {
         self.texts("cannot read the schemas", grants::OPEN_SCHEMAS, &[]).await
     }
 
-    async fn first_withheld(&self, owner: &str, access: Access) -> Result<Option<(String, String)>, PgError> {
+    async fn unshared(&self, owner: &str, access: Access) -> Result<Unshared, PgError> {
+        let (action, group) = ("cannot read the privileges", group_name(owner, access));
+        let future_kinds = self.texts(action, grants::UNSHARED_KINDS, &[&group, owner]).await?;
+        let writes = access == Access::ReadWrite;
         let client = self.client.lock().await;
-        let (group, writes) = (group_name(owner, access), access == Access::ReadWrite);
         let work = async {
             let parameters: [(&(dyn ToSql + Sync), Type); 2] = [(&group, Type::TEXT), (&writes, Type::BOOL)];
             let rows = client.query_typed(grants::FIRST_WITHHELD, &parameters).await?;
-            rows.first().map(|row| Ok((row.try_get(0)?, row.try_get(1)?))).transpose()
+            Ok(Unshared { relation: rows.first().map(relation).transpose()?, future_kinds })
         };
-        self.within(SHORT, "cannot read the privileges", work).await
+        self.within(SHORT, action, work).await
     }
 
     /// Sets the session up for the two kinds of grant below.
@@ -91,12 +83,8 @@ impl Session {
 
     /// Gives the groups their privileges on a batch of objects, with one transaction for each. An object that is busy, or was
     /// renamed meanwhile, is left for the next batch.
-    pub(crate) async fn grant_on_existing_objects(
-        &self,
-        owner: &str,
-        which: Unshared,
-    ) -> Result<Batch, PgError> {
-        let statements = self.missing_grants(owner, which).await?;
+    pub(crate) async fn grant_on_existing_objects(&self, owner: &str) -> Result<Batch, PgError> {
+        let statements = self.missing_grants(owner).await?;
         let (started, mut done, mut first_error) = (Instant::now(), 0, None);
         for sql in &statements {
             match self.run(SHORT, "cannot grant a privilege", sql).await {
@@ -116,23 +104,30 @@ impl Session {
         })
     }
 
-    async fn missing_grants(&self, owner: &str, which: Unshared) -> Result<Vec<String>, PgError> {
+    async fn missing_grants(&self, owner: &str) -> Result<Vec<String>, PgError> {
         let client = self.client.lock().await;
         let (readers, writers) = (group_name(owner, Access::ReadOnly), group_name(owner, Access::ReadWrite));
         let work = async {
-            let wants_all = which == Unshared::All;
-            let parameters: [(&(dyn ToSql + Sync), Type); 5] = [
+            let parameters: [(&(dyn ToSql + Sync), Type); 4] = [
                 (&readers, Type::TEXT),
                 (&writers, Type::TEXT),
                 (&BATCH_SIZE, Type::INT8),
                 (&owner, Type::TEXT),
-                (&wants_all, Type::BOOL),
             ];
             let rows = client.query_typed(grants::UNSHARED_OBJECTS, &parameters).await?;
             rows.iter().map(|row| grant_on(owner, row)).collect()
         };
         self.within(SHORT, "cannot list the tables", work).await
     }
+}
+
+fn relation(row: &Row) -> Result<Relation, tokio_postgres::Error> {
+    Ok(Relation {
+        schema: row.try_get(0)?,
+        name: row.try_get(1)?,
+        is_sequence: row.try_get(2)?,
+        is_schema_shared: row.try_get(3)?,
+    })
 }
 
 fn grant_on(owner: &str, object: &Row) -> Result<String, PgError> {

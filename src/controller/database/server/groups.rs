@@ -31,7 +31,9 @@ pub(crate) fn group_name(owner: &str, access: Access) -> String {
 pub(crate) struct GrantCatalog {
     /// The direct members of the groups except the administrator, and the roles that the objects name as guests.
     pub(crate) roles: Vec<GuestRole>,
-    /// Whether the database has any default privilege for a group. `DROP OWNED` removes them all.
+    /// Whether a group has any privilege on an object in the database, or any default privilege there.
+    pub(crate) has_privileges: bool,
+    /// Whether the database has any default privilege for a group.
     pub(crate) has_default_privileges: bool,
     /// Where the Database's own role is a guest.
     pub(crate) elsewhere: Vec<Membership>,
@@ -88,12 +90,27 @@ pub(crate) struct Host {
 pub(crate) struct Survey {
     /// The schemas in which PUBLIC may create objects.
     pub(crate) open_schemas: Vec<String>,
-    /// The schema and name of the first table, view or sequence that readers cannot read.
-    pub(crate) unreadable: Option<(String, String)>,
-    /// Likewise, the first that writers cannot read or write.
-    pub(crate) unwritable: Option<(String, String)>,
-    /// Whether another role has given objects to the owner that the groups are still to get.
-    pub(crate) has_transferred_objects: bool,
+    pub(crate) readers: Unshared,
+    pub(crate) writers: Unshared,
+}
+
+/// What one group lacks in the database.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Unshared {
+    /// The first table, view or sequence that the group cannot use as its access allows.
+    pub(crate) relation: Option<Relation>,
+    /// The kinds of object that the group does not get when the owner creates them: `SCHEMAS`, `SEQUENCES` or `TABLES`.
+    pub(crate) future_kinds: Vec<String>,
+}
+
+/// A table, view or sequence that a group cannot use.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Relation {
+    pub(crate) schema: String,
+    pub(crate) name: String,
+    pub(crate) is_sequence: bool,
+    /// Whether the group may use the schema.
+    pub(crate) is_schema_shared: bool,
 }
 
 #[cfg(test)]

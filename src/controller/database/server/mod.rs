@@ -16,11 +16,9 @@ mod tables;
 pub(crate) use catalog::ConnectRole;
 pub use catalog::{Catalog, CatalogDatabase, CatalogRole, MarkedRole, ServerInfo};
 pub use endpoint::Endpoint;
-pub(crate) use groups::{GrantCatalog, GuestRole, Host, Membership, Survey, group_name};
-#[cfg(feature = "controller")]
-pub(crate) use names::prepared_marker;
+pub(crate) use groups::{GrantCatalog, GuestRole, Host, Membership, Relation, Survey, Unshared, group_name};
 pub use names::{drop_name, marked_uid, marker, twin_name};
-pub(crate) use names::{is_prepared, other_login, replaced_marker};
+pub(crate) use names::{is_prepared, other_login, prepared_marker, replaced_marker};
 pub use notes::setup_notes;
 #[cfg(feature = "controller")]
 pub(crate) use redact::redact;

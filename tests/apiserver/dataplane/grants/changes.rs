@@ -1,16 +1,15 @@
-//! Grants whose access, tables, settings or admin role change while they are active.
+//! Grants whose access, settings or admin role change while they are active.
 
 use serde_json::json;
 
 use super::{
     READ, READER, WRITE, assert_out, grant, may, owner_and_reader, recheck, until_admitted, until_ended,
-    until_entry, until_state,
+    until_state,
 };
 use crate::binding::lab::TENANT;
 use crate::dataplane::advice;
 use crate::dataplane::team::rotation;
 use crate::dataplane::world::{World, on_each};
-use crate::support::eventually;
 
 const WRITER: (&str, &str) = ("reports", "ReadWrite");
 
@@ -44,42 +43,6 @@ fn widening_only_adds_and_narrowing_fails_closed() {
             until_admitted(world, "reports");
             assert!(may(world, &reader, READ) && !may(world, &reader, WRITE));
         }
-    });
-}
-
-#[test]
-#[ignore = "slow"]
-fn guests_get_transferred_tables_but_no_withheld_ones() {
-    on_each("grant-transferred", |world| {
-        let (owner, reader) = owner_and_reader(world);
-        world.sql_as(&owner, r#"REVOKE ALL ON items FROM "orders-readers", "orders-writers""#);
-        world.sql(
-            "orders",
-            "CREATE SCHEMA loaded; CREATE TABLE loaded.items (id serial);
-             CREATE TABLE hidden (); REVOKE ALL ON hidden FROM PUBLIC; ALTER TABLE hidden OWNER TO orders;
-             ALTER SCHEMA loaded OWNER TO orders; ALTER TABLE loaded.items OWNER TO orders",
-        );
-        let until_note = |table: &str| {
-            recheck(world);
-            until_entry(world, "reports", table, |entry| {
-                entry["message"]
-                    .as_str()
-                    .is_some_and(|note| note.contains(table) && note.contains("orders-readers"))
-            });
-        };
-        until_note("hidden");
-        eventually("it is shared", || {
-            may(world, &reader, "SELECT FROM loaded.items, loaded.items_id_seq").then_some(())
-        });
-        assert!(!may(world, &reader, READ) && !may(world, &reader, "TABLE hidden"));
-
-        // This table has no ACL either, but on purpose.
-        world.sql_as(
-            &owner,
-            r#"ALTER DEFAULT PRIVILEGES REVOKE ALL ON TABLES FROM "orders-readers", "orders-writers"; CREATE TABLE bonuses ()"#,
-        );
-        until_note("bonuses");
-        assert!(!may(world, &reader, "TABLE bonuses"));
     });
 }
 

@@ -7,6 +7,7 @@ mod lifecycle;
 mod obstacles;
 mod privileges;
 mod takeover;
+mod withheld;
 
 use serde_json::{Value, json};
 

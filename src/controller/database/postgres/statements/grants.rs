@@ -28,11 +28,13 @@ SELECT r.rolname::text, shobj_description(r.oid, 'pg_authid'),
  WHERE r.rolname <> current_user AND (r.rolname = ANY ($4) OR r.oid IN (SELECT member FROM members))
  ORDER BY 1";
 
-/// Whether the database `$1` has any default privilege for the group `$2` or `$3`.
-pub const HAS_DEFAULT_PRIVILEGES: &str = "
-SELECT EXISTS (SELECT FROM pg_shdepend
-                WHERE dbid = (SELECT oid FROM pg_database WHERE datname = $1) AND classid = 'pg_default_acl'::regclass
-                  AND refobjid IN (SELECT oid FROM pg_roles WHERE rolname IN ($2, $3)))";
+/// Whether the group `$2` or `$3` has any privilege inside the database `$1`, and whether it has a default privilege there.
+pub const HAS_PRIVILEGES: &str = "
+WITH held AS NOT MATERIALIZED (
+    SELECT classid FROM pg_shdepend
+     WHERE dbid = (SELECT oid FROM pg_database WHERE datname = $1) AND refclassid = 'pg_authid'::regclass
+       AND refobjid IN (SELECT oid FROM pg_roles WHERE rolname IN ($2, $3)))
+SELECT EXISTS (TABLE held), EXISTS (SELECT FROM held WHERE classid = 'pg_default_acl'::regclass)";
 
 /// Lists the marked groups of which the role `$1` is a direct member. The columns are that role's comment, the group, and
 /// each database whose owner has the group's marker, with that owner. `$2` is the start of every marker.
@@ -45,11 +47,12 @@ SELECT DISTINCT coalesce(shobj_description(member, 'pg_authid'), ''), g.rolname:
  ORDER BY 2, 3";
 
 /// Lists the groups whose comment starts with `$1`, each with a text that changes with its comment, its members, and the loss
-/// of its default privileges.
+/// of its default privileges or of all its privileges.
 pub const GROUP_VERSIONS: &str = "
 SELECT rolname::text,
        concat(c.xmin, ARRAY(SELECT member FROM pg_auth_members WHERE roleid = g.oid ORDER BY 1),
-              g.oid IN (SELECT refobjid FROM pg_shdepend WHERE classid = 'pg_default_acl'::regclass))
+              g.oid IN (SELECT refobjid FROM pg_shdepend WHERE classid = 'pg_default_acl'::regclass),
+              (SELECT true FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid = g.oid AND dbid <> 0 LIMIT 1))
   FROM pg_roles g JOIN pg_shdescription c ON objoid = g.oid AND classoid = 'pg_authid'::regclass
  WHERE rolname ~ '-(readers|writers)$' AND starts_with(description, $1)";
 
@@ -63,9 +66,11 @@ pub const OPEN_SCHEMAS: &str = "
 SELECT nspname::text FROM pg_namespace WHERE nspname !~ '^pg_' AND has_schema_privilege('public', oid, 'CREATE') ORDER BY 1";
 
 /// Finds the first table, view or sequence that the group `$1` cannot read or, if `$2` is true, cannot write. Objects of
-/// extensions do not count.
+/// extensions do not count. The columns are its schema, its name, whether it is a sequence, and whether the group may use the
+/// schema.
 pub const FIRST_WITHHELD: &str = "
-SELECT nspname::text, relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, pg_roles g
+SELECT nspname::text, relname::text, relkind = 'S', has_schema_privilege(g.oid, n.oid, 'USAGE')
+  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, pg_roles g
  WHERE g.rolname = $1 AND c.oid > 16383 AND relkind IN ('r','p','v','m','f','S') AND relpersistence <> 't'
    AND NOT (has_schema_privilege(g.oid, n.oid, 'USAGE') AND has_table_privilege(g.oid, c.oid, 'SELECT')
             AND CASE WHEN NOT $2 THEN true
@@ -75,6 +80,15 @@ SELECT nspname::text, relname::text FROM pg_class c JOIN pg_namespace n ON n.oid
    AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = c.tableoid AND objid = c.oid AND deptype = 'e')
  ORDER BY 1, 2 LIMIT 1";
 
+/// Lists the kinds of object for which the role `$2` has no default privilege for the group `$1`, if that group exists.
+pub const UNSHARED_KINDS: &str = "
+SELECT kind FROM pg_roles g, (VALUES ('n', 'SCHEMAS'), ('S', 'SEQUENCES'), ('r', 'TABLES')) AS kinds (code, kind)
+ WHERE g.rolname = $1
+   AND NOT EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl)
+                    WHERE pg_get_userbyid(defaclrole) = $2 AND defaclnamespace = 0 AND defaclobjtype::text = code
+                      AND grantee = g.oid)
+ ORDER BY 1";
+
 /// Lists the IDs of the open and the prepared transactions that have written to the connected database, each with its
 /// process, if it has one.
 pub const WRITING_TRANSACTIONS: &str = "
@@ -83,18 +97,11 @@ UNION SELECT transaction::text, NULL FROM pg_prepared_xacts WHERE database = cur
 
 /// Lists at most `$3` objects of the role `$4` on which the readers `$1` or the writers `$2` lack their privileges. The
 /// columns are the schema, the relation or NULL, whether it is a sequence, and whether it is a table that can be locked.
-///
-/// If `$5` is false, lists only objects without an ACL. An owner that has taken the groups out of its default privileges
-/// creates such objects itself, to withhold them. So their kind must still be `shared` by default.
 pub const UNSHARED_OBJECTS: &str = "
 WITH groups AS MATERIALIZED (SELECT r.oid AS readers, w.oid AS writers FROM pg_roles r, pg_roles w
-                              WHERE r.rolname = $1 AND w.rolname = $2),
-     shared AS (SELECT defaclobjtype::text FROM pg_default_acl, groups
-                 WHERE pg_get_userbyid(defaclrole) = $4 AND defaclnamespace = 0
-                   AND ARRAY(SELECT grantee FROM aclexplode(defaclacl)) @> ARRAY[readers, writers])
+                              WHERE r.rolname = $1 AND w.rolname = $2)
 SELECT nspname::text, NULL, false, false FROM pg_namespace, groups
  WHERE nspname !~ '^pg_' AND pg_get_userbyid(nspowner) IN ($4, 'pg_database_owner')
-   AND ($5 OR nspacl IS NULL AND 'n' IN (TABLE shared))
    AND (nspacl @> makeaclitem(readers, nspowner, 'USAGE', false)
         AND nspacl @> makeaclitem(writers, nspowner, 'USAGE', false)) IS NOT TRUE
 UNION ALL
@@ -102,7 +109,6 @@ SELECT nspname::text, relname::text, relkind = 'S',
        relkind IN ('r','p') AND coalesce(has_table_privilege(c.oid, 'UPDATE, DELETE, TRUNCATE'), true)
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, groups
  WHERE relkind IN ('r','p','v','m','f','S') AND relpersistence <> 't' AND pg_get_userbyid(relowner) = $4
-   AND ($5 OR relacl IS NULL AND CASE relkind WHEN 'S' THEN 'S' ELSE 'r' END IN (TABLE shared))
    AND has_schema_privilege(n.oid, 'USAGE')
    AND (relacl @> makeaclitem(readers, relowner, 'SELECT', false)
         AND relacl @> makeaclitem(writers, relowner, CASE relkind WHEN 'S' THEN 'USAGE' ELSE 'INSERT' END, false)) IS NOT TRUE
