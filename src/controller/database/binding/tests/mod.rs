@@ -9,6 +9,7 @@ mod databases;
 mod forged;
 mod instances;
 mod invariants;
+mod messages;
 mod model;
 mod property;
 mod simulation;
