@@ -80,8 +80,8 @@ fn deleting(
         Some((_, fields, ready)) => {
             let is_unusable =
                 !matches!(ready.reason, InstanceReason::Ready | InstanceReason::ServerNotObserved);
-            let cause = is_unusable.then(|| ready.message.trim_end_matches('.'));
-            (fields, Ready::no(InstanceReason::DeletionBlocked, texts::instance::with_note(&in_use, cause)))
+            let cause = is_unusable.then(|| sentence(ready.text().trim_end_matches('.')));
+            (fields, Ready::no(InstanceReason::DeletionBlocked, in_use).with_notes(cause))
         }
     };
     instance.report(InstancePhase::Deleting, fields, ready, now)
@@ -92,7 +92,7 @@ fn observed(
     observation: &InstanceObservation,
     instance: &Instance,
 ) -> Option<(InstancePhase, PostgreSQLInstanceStatus, Ready<InstanceReason>)> {
-    let note = instance.note.as_deref();
+    let note = instance.note.as_deref().map(sentence);
     let mut fields = instance.status.clone();
     let (phase, ready) = match (&instance.fault, observation) {
         (None, InstanceObservation::Due) => return None,
@@ -107,10 +107,8 @@ fn observed(
                 fields.postgresql_version = Some(texts::foreign_within(version, VERSION_BYTES));
                 fields.system_identifier = Some(found);
                 fields.available_extensions.clone_from(extensions);
-                let notes: Vec<&str> = [note, seen.as_deref()].into_iter().flatten().collect();
-                let notes = (!notes.is_empty()).then(|| notes.join(". Note: "));
-                let message = texts::instance::server_ready(notes.as_deref());
-                (InstancePhase::Ready, Ready::yes(InstanceReason::Ready, message))
+                let ready = Ready::yes(InstanceReason::Ready, texts::instance::SERVER_READY);
+                (InstancePhase::Ready, ready.with_notes(note).with_notes(seen.as_deref().map(sentence)))
             }
         }
         // Keep reporting InstanceIdentityChanged until an inspection finds the recorded server, or a server that an
@@ -120,15 +118,18 @@ fn observed(
         }
         (Some(fault), _) => (InstancePhase::Pending, Ready::no(InstanceReason::InvalidSpec, fault.clone())),
         (None, InstanceObservation::Failed { reason, message }) => {
-            let message = texts::instance::with_note(&texts::from_server(message), note);
-            (InstancePhase::Pending, Ready::no(*reason, message))
+            (InstancePhase::Pending, Ready::no(*reason, texts::from_server(message)).with_notes(note))
         }
         (None, InstanceObservation::NotObserved | InstanceObservation::Ready { .. }) => {
-            let message = texts::instance::with_note(texts::instance::SERVER_UNOBSERVED, note);
-            (InstancePhase::Pending, Ready::no(InstanceReason::ServerNotObserved, message))
+            let ready = Ready::no(InstanceReason::ServerNotObserved, texts::instance::SERVER_UNOBSERVED);
+            (InstancePhase::Pending, ready.with_notes(note))
         }
     };
     Some((phase, fields, ready))
+}
+
+fn sentence(text: &str) -> String {
+    format!("{text}.")
 }
 
 /// Reduces a server's system identifier to letters and digits, because it is stored and printed in a suggested command.

@@ -46,6 +46,7 @@ mod guests;
 mod index;
 mod instance;
 mod live;
+mod notes;
 mod observation;
 mod outcome;
 mod pending;

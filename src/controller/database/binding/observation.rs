@@ -3,6 +3,7 @@
 
 use jiff::Timestamp;
 
+use super::notes;
 use crate::api::conditions::{DatabaseReason, InstanceReason, MAX_MESSAGE_BYTES, TenantReason};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::AvailableExtension;
@@ -57,13 +58,11 @@ pub enum Observation {
 }
 
 impl Observation {
-    /// Returns `message` with the verification's warning appended, if there is one.
-    pub(super) fn with_note(&self, message: &str) -> String {
+    /// What the check has found, if it has verified the login.
+    pub(crate) const fn verification(&self) -> Option<&Verification> {
         match self {
-            Self::Verified { verification: Verification { note: Some(note), .. }, .. } => {
-                format!("{message} Note: {note}")
-            }
-            _ => message.to_owned(),
+            Self::Verified { verification, .. } => Some(verification),
+            _ => None,
         }
     }
 
@@ -124,7 +123,7 @@ impl Verification {
         const MAX_BYTES: usize = MAX_MESSAGE_BYTES - 128;
         let note = match (self.note, note) {
             (Some(first), Some(next)) => {
-                let both = format!("{first} Note: {next}");
+                let both = notes::render(&first, &[next.into()]);
                 Some(if both.len() <= MAX_BYTES { both } else { first })
             }
             (first, next) => first.or(next),

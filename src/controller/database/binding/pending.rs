@@ -5,6 +5,7 @@
 
 use jiff::Timestamp;
 
+use super::notes::SEPARATOR;
 use crate::api::conditions::{
     Condition, ConditionStatus, DatabaseCondition, MAX_MESSAGE_BYTES, PasswordChangeReason, READY,
 };
@@ -12,7 +13,6 @@ use crate::rules::commands;
 use crate::rules::conditions::{Wanted, merged};
 
 const TYPE: &str = DatabaseCondition::PasswordChangePending.as_str();
-const NOTE: &str = " Note: ";
 /// The size limit for a note. It leaves room for the start of the Ready message.
 const NOTE_BYTES: usize = MAX_MESSAGE_BYTES - 192;
 
@@ -29,8 +29,8 @@ impl PendingChange {
 
     /// Adds the note of a less urgent change, if both fit after `message`.
     pub(super) fn and(self, other: &Self, message: &str) -> Self {
-        let note = format!("{}{NOTE}{}", self.note, commands::yield_to(other.note.clone(), &self.note));
-        if message.len() + NOTE.len() + note.len() <= MAX_MESSAGE_BYTES {
+        let note = format!("{}{SEPARATOR}{}", self.note, commands::yield_to(other.note.clone(), &self.note));
+        if message.len() + SEPARATOR.len() + note.len() <= MAX_MESSAGE_BYTES {
             Self { note, ..self }
         } else {
             self
@@ -39,9 +39,9 @@ impl PendingChange {
 
     /// Appends the note. It is more urgent than `message`, which gives up its command and its end if necessary.
     pub(super) fn append_to(&self, message: &mut String) {
-        let room = MAX_MESSAGE_BYTES.saturating_sub(NOTE.len() + self.note.len());
+        let room = MAX_MESSAGE_BYTES.saturating_sub(SEPARATOR.len() + self.note.len());
         *message = commands::cut(commands::yield_to(std::mem::take(message), &self.note), room);
-        message.extend([NOTE, &self.note]);
+        message.extend([SEPARATOR, &self.note]);
     }
 
     /// Adds the condition, with its transition time from `stored`. Ready stays the first condition.
@@ -73,7 +73,7 @@ pub(super) fn plain_message(conditions: &[Condition]) -> String {
     let ready = conditions.iter().find(|condition| condition.type_ == READY);
     let message = ready.map_or("", |ready| &ready.message);
     let plain =
-        find(conditions).and_then(|pending| message.strip_suffix(&pending.message)?.strip_suffix(NOTE));
+        find(conditions).and_then(|pending| message.strip_suffix(&pending.message)?.strip_suffix(SEPARATOR));
     plain.unwrap_or(message).to_owned()
 }
 

@@ -1,7 +1,9 @@
-//! Turns a desired status into a write, or into `Step::Idle` if the stored status already matches.
+//! Renders the status of each kind, and turns it into a write, or into `Step::Idle` if the stored status already matches.
+//! Every status that a planner writes passes through here.
 
 use jiff::Timestamp;
 
+use super::notes::{self, Note};
 use super::observation::Observation;
 use super::step::{EventReason, Operation, Status, Step, StepName};
 use super::texts;
@@ -24,20 +26,31 @@ pub(super) struct Ready<R> {
     pub(super) status: ConditionStatus,
     pub(super) reason: R,
     pub(super) message: String,
+    pub(super) notes: Vec<Note>,
 }
 
 impl<R: Copy> Ready<R> {
     /// Converts this to the desired Ready condition. `word` returns the reason as a string.
     fn wanted(&self, word: fn(R) -> &'static str) -> Wanted<'static> {
-        Wanted { type_: READY, status: self.status, reason: word(self.reason), message: self.message.clone() }
+        Wanted { type_: READY, status: self.status, reason: word(self.reason), message: self.text() }
     }
 
     pub(super) fn no(reason: R, message: impl Into<String>) -> Self {
-        Self { status: ConditionStatus::False, reason, message: message.into() }
+        Self { status: ConditionStatus::False, reason, message: message.into(), notes: Vec::new() }
     }
 
     pub(super) fn yes(reason: R, message: impl Into<String>) -> Self {
-        Self { status: ConditionStatus::True, reason, message: message.into() }
+        Self { status: ConditionStatus::True, ..Self::no(reason, message) }
+    }
+
+    pub(super) fn with_notes(mut self, notes: impl IntoIterator<Item = impl Into<Note>>) -> Self {
+        self.notes.extend(notes.into_iter().map(Into::into));
+        self
+    }
+
+    /// The message with its notes.
+    pub(super) fn text(&self) -> String {
+        notes::render(&self.message, &self.notes)
     }
 }
 
@@ -76,19 +89,12 @@ fn reachable(observation: &Observation) -> Option<Wanted<'static>> {
 }
 
 impl Tenant {
-    /// Plans a status write that changes only the conditions and the reclaim policy. Returns `Idle` if they are unchanged.
-    pub(super) fn report_conditions(
-        &self,
-        conditions: Vec<Condition>,
-        reclaim_policy: Option<String>,
-    ) -> Step {
-        if same_ignoring_time(&self.status.conditions, &conditions)
-            && self.status.reclaim_policy == reclaim_policy
-        {
+    /// Plans the write of `status` as it is, or returns `Idle` if nothing would change.
+    pub(super) fn write_status(&self, step: StepName, status: PostgreSQLTenantStatus) -> Step {
+        if is_same(&self.status, &status, |status| &mut status.conditions) {
             return Step::Idle;
         }
-        let status = PostgreSQLTenantStatus { reclaim_policy, conditions, ..self.status.clone() };
-        write(StepName::ReportStatus, &self.metadata, Status::Tenant(status.into()))
+        write(step, &self.metadata, Status::Tenant(status.into()))
     }
 
     /// Plans a status write, or returns `Idle` if nothing would change. The new status is `fields` with the observed
@@ -102,7 +108,7 @@ impl Tenant {
         server: &Observation,
         now: Timestamp,
     ) -> Step {
-        let (stored, generation) = (&self.status, self.metadata.generation);
+        let generation = self.metadata.generation;
         let wanted = [ready.wanted(TenantReason::as_str)].into_iter().chain(reachable(server));
         let status = PostgreSQLTenantStatus {
             observed_generation: Some(generation),
@@ -110,14 +116,19 @@ impl Tenant {
             conditions: merged(&fields.conditions, wanted, generation, now),
             ..fields
         };
-        if is_same(stored, &status, |status| &mut status.conditions) {
-            return Step::Idle;
-        }
-        write(step, &self.metadata, Status::Tenant(status.into()))
+        self.write_status(step, status)
     }
 }
 
 impl Database {
+    /// Plans the write of `status` as it is, or returns `Idle` if nothing would change.
+    pub(super) fn write_status(&self, step: StepName, status: PostgreSQLDatabaseStatus) -> Step {
+        if is_same(&self.status, &status, |status| &mut status.conditions) {
+            return Step::Idle;
+        }
+        write(step, &self.metadata, Status::Database(status.into()))
+    }
+
     /// Plans a status write, or returns `Idle` if nothing would change. The new status is `fields` with the observed
     /// generation, the phase and the conditions filled in.
     pub(super) fn report(
@@ -128,7 +139,7 @@ impl Database {
         ready: Ready<DatabaseReason>,
         now: Timestamp,
     ) -> Step {
-        let (stored, generation) = (&self.status, self.metadata.generation);
+        let generation = self.metadata.generation;
         let wanted = ready.wanted(DatabaseReason::as_str);
         let mut conditions = merged(&fields.conditions, [wanted], generation, now);
         // In the other phases, the reason of Ready says whether the login works.
@@ -139,12 +150,9 @@ impl Database {
             conditions,
             ..fields
         };
-        if is_same(stored, &status, |status| &mut status.conditions) {
-            return Step::Idle;
-        }
-        let write = write(step, &self.metadata, Status::Database(status.into()));
+        let write = self.write_status(step, status);
         if ready.reason == DatabaseReason::Released && self.reason() != Some(ready.reason) {
-            return write.with_event(EventReason::Released, ready.message);
+            return write.with_event(EventReason::Released, ready.text());
         }
         write
     }

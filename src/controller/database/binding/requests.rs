@@ -3,7 +3,7 @@
 //! is down.
 
 use super::graph::{Graph, Object};
-use super::step::{Operation, Status, Step, StepName};
+use super::step::{Step, StepName};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
@@ -37,7 +37,7 @@ pub(super) fn record_on_tenant(tenant: &Tenant, graph: &Graph) -> Option<Step> {
     let pending_requests = if is_import { Requests::default() } else { tenant.pending_requests() };
     (tenant.status.phase.is_some() && pending_requests != tenant.status.pending_requests).then(|| {
         let status = PostgreSQLTenantStatus { pending_requests, ..tenant.status.clone() };
-        record(&tenant.metadata, Status::Tenant(status.into()))
+        tenant.write_status(StepName::RecordRequest, status)
     })
 }
 
@@ -46,34 +46,54 @@ pub(super) fn record_on_database(database: &Database) -> Option<Step> {
     let (stored, pending_requests) = (&database.status, database.pending_requests());
     (stored.phase.is_some() && pending_requests != stored.pending_requests).then(|| {
         let status = PostgreSQLDatabaseStatus { pending_requests, ..stored.clone() };
-        record(&database.metadata, Status::Database(status.into()))
+        database.write_status(StepName::RecordRequest, status)
     })
 }
 
-/// The next write for a `revoke` on a Tenant whose release is recorded, if one is needed. The Tenant may disappear at any
-/// time, so the request is first moved to the Database. Only then is it recorded on the Tenant. A recorded request is
-/// therefore complete once the Database has none pending.
+/// The steps, in order, by which a deleted Tenant hands its `revoke` over to its Database. The Tenant may disappear at any
+/// time, so the Database gets the request first. A request that the Tenant has recorded is therefore complete once the
+/// Database has none pending.
+enum Handover {
+    MoveToDatabase,
+    RecordOnTenant,
+    AwaitRevocation,
+    ReportDone,
+}
+
+impl Handover {
+    const fn next(is_on_tenant: bool, is_on_database: bool) -> Self {
+        if is_on_tenant {
+            if is_on_database { Self::AwaitRevocation } else { Self::ReportDone }
+        } else if is_on_database {
+            Self::RecordOnTenant
+        } else {
+            Self::MoveToDatabase
+        }
+    }
+}
+
+/// The next write for a `revoke` on a Tenant whose release is recorded, if one is needed.
 pub(super) fn record_after_release(tenant: &Tenant, graph: &Graph) -> Option<Step> {
     let value = tenant.pending_requests().revoke.filter(|_| tenant.awaits_revocation())?;
     let mut carrying = graph.carrying(&tenant.metadata.uid);
     let database = carrying.find(|database| database.has_released(tenant) && !database.is_import())?;
     let mut status = tenant.status.clone();
     let is_recorded = status.pending_requests.revoke.as_ref() == Some(&value);
-    match (is_recorded, database.pending_requests().revoke.is_some()) {
-        (false, false) => {
+    match Handover::next(is_recorded, database.pending_requests().revoke.is_some()) {
+        Handover::MoveToDatabase => {
             let pending_requests = after_release(database, Some(tenant));
             let status = PostgreSQLDatabaseStatus { pending_requests, ..database.status.clone() };
-            return Some(record(&database.metadata, Status::Database(status.into())));
+            return Some(database.write_status(StepName::RecordRequest, status));
         }
-        (false, true) => status.pending_requests.revoke = Some(value),
-        (true, true) => return None,
-        (true, false) => {
+        Handover::RecordOnTenant => status.pending_requests.revoke = Some(value),
+        Handover::AwaitRevocation => return None,
+        Handover::ReportDone => {
             let owner = || LoginStatus { username: database.login_role.clone(), ..LoginStatus::default() };
             status.login.get_or_insert_with(owner).revoked = Some(value);
             status.pending_requests.revoke = None;
         }
     }
-    Some(record(&tenant.metadata, Status::Tenant(status.into())))
+    Some(tenant.write_status(StepName::RecordRequest, status))
 }
 
 /// Computes `status.pendingRequests` for a Database whose Tenant is being deleted.
@@ -87,8 +107,4 @@ pub(super) fn after_release(database: &Database, tenant: Option<&Tenant>) -> Req
         if is_repeated { format!("{uid}-{resource_version}") } else { uid.clone() }
     });
     database.pending_requests().or(&Requests { rotate: None, revoke })
-}
-
-fn record(object: &Metadata, status: Status) -> Step {
-    Step::write(StepName::RecordRequest, Operation::ReplaceStatus { object: object.clone(), status })
 }

@@ -106,7 +106,7 @@ fn bound(planner: &Planner<'_>, tenant: &TenantRef, live: &Tenant) -> Decided {
             }
             (_, Some(instance)) if planner.context.observation.verifies(planner.database, instance) => {
                 fields = planner.with_verification(fields);
-                Ready::yes(DatabaseReason::Bound, planner.with_notes(texts::BOUND))
+                planner.verified(DatabaseReason::Bound, texts::BOUND)
             }
             (Observation::NotYet, _) if is_current(planner) => return Break(Step::Idle),
             (Observation::Unreachable { .. }, _)

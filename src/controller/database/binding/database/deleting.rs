@@ -1,7 +1,7 @@
 //! Plans for a Database that is being deleted. The finalizer stays while a Tenant uses the Database. After that, the data is
 //! dropped if the reclaim policy says so, and the finalizer is removed.
 
-use super::{Planner, TenantState, record_release, releasing};
+use super::{Planner, TenantState, record_release, releasing, removal};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
@@ -9,7 +9,7 @@ use crate::api::refs::TenantRef;
 use crate::controller::database::binding::claims::CLAIMS;
 use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::step::{Act, EventReason, Step, StepName, remove_finalizer};
+use crate::controller::database::binding::step::{Act, Step};
 use crate::controller::database::binding::texts;
 use crate::controller::database::duties::{Cause, Duty, Server};
 use crate::controller::database::objects::Tenant;
@@ -90,23 +90,21 @@ fn has_acknowledged_deletion(tenant: &Tenant) -> bool {
 /// being deleted.
 fn finalize(planner: &Planner<'_>) -> Step {
     let database = planner.database;
-    let step =
-        remove_finalizer(StepName::RemoveDatabaseFinalizer, &database.metadata, names::DATABASE_FINALIZER);
     let is_uninstalling = planner.context.crds == Crds::Deleted;
     if database.is_to_be_dropped() && !is_uninstalling {
-        return dropped(planner, &step);
+        return dropped(planner);
     }
     if database.has_started_drop() {
-        return stopped(planner, step);
+        return stopped(planner);
     }
     if !database.has_provisioning_record() && !database.is_import() {
         if is_known_to_be_empty(planner) {
-            return step;
+            return removal::plan(planner, None);
         }
-        return step.with_event(EventReason::DatabaseRetained, texts::possibly_retained(database));
+        return removal::plan(planner, Some(texts::possibly_retained(database)));
     }
     // The write that starts a drop and this one have the same precondition, so no drop can have changed anything.
-    step.with_event(EventReason::DatabaseRetained, texts::retained(database))
+    removal::plan(planner, Some(texts::retained(database)))
 }
 
 /// Whether a Database without a record of provisioning cannot have lost that record in a restore from backup. A restore
@@ -120,21 +118,19 @@ fn is_known_to_be_empty(planner: &Planner<'_>) -> bool {
     database.credential_uid.is_none() && (has_first_tenant || has_released_it)
 }
 
-/// Returns `end` with the Event for a finished drop, if it has finished.
-fn finished(planner: &Planner<'_>, end: &Step) -> Option<Step> {
+/// Removes the finalizer if the drop has finished.
+fn finished(planner: &Planner<'_>) -> Option<Step> {
     let Observation::Dropped { kept_role, kept_database } = &planner.context.observation else { return None };
-    if kept_role.is_none() && !kept_database {
-        return Some(end.clone());
-    }
-    let message = texts::not_dropped(planner.database, kept_role.as_deref(), *kept_database);
-    Some(end.clone().with_event(EventReason::DatabaseRetained, message))
+    let has_kept = kept_role.is_some() || *kept_database;
+    let kept = has_kept.then(|| texts::not_dropped(planner.database, kept_role.as_deref(), *kept_database));
+    Some(removal::plan(planner, kept))
 }
 
 /// Ends a drop that was given up after its start. If the server answers, first looks at what is left.
-fn stopped(planner: &Planner<'_>, end: Step) -> Step {
+fn stopped(planner: &Planner<'_>) -> Step {
     let database = planner.database;
     let can_look = database.is_abandoned && planner.instance().is_ok_and(|instance| instance.fault.is_none());
-    let left = match (finished(planner, &end), planner.server) {
+    let left = match (finished(planner), planner.server) {
         (Some(end), _) => return end,
         (None, Server::Due) if can_look => return Step::Act(Act::Drop),
         (None, Server::Unusable(_)) if can_look && planner.context.observation == Observation::NotYet => {
@@ -145,18 +141,18 @@ fn stopped(planner: &Planner<'_>, end: Step) -> Step {
         }
         (None, _) => None,
     };
-    end.with_event(EventReason::DatabaseRetained, texts::drop_given_up(database, left))
+    removal::plan(planner, Some(texts::drop_given_up(database, left)))
 }
 
-/// Plans the drop, or reports why it cannot proceed. Returns the step `end` once the drop has finished.
-fn dropped(planner: &Planner<'_>, end: &Step) -> Step {
+/// Plans the drop, or reports why it cannot proceed. Removes the finalizer once the drop has finished.
+fn dropped(planner: &Planner<'_>) -> Step {
     let database = planner.database;
     let stay = |reason, message: String| planner.stay(DatabasePhase::Deleting, Ready::no(reason, message));
     let waits = |reason, cause: &str| stay(reason, texts::drop_waits(cause, database));
     if planner.context.crds != Crds::Installed {
         return stay(DatabaseReason::DeletionBlocked, texts::CRDS_UNREADABLE.to_owned()).or_wait();
     }
-    if let Some(end) = finished(planner, end) {
+    if let Some(end) = finished(planner) {
         return end;
     }
     let is_announced = database.is_currently(DatabasePhase::Deleting)

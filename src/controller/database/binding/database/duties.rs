@@ -8,14 +8,11 @@ use std::borrow::Cow;
 use jiff::Timestamp;
 
 use super::{Planner, grants, plan_by_state};
-use crate::api::conditions::{DatabaseReason, PasswordChangeReason, READY, RotationReason};
-use crate::api::phases::DatabasePhase;
+use crate::api::conditions::{PasswordChangeReason, READY, RotationReason};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::controller::database::binding::context::Context;
 use crate::controller::database::binding::graph::Graph;
-use crate::controller::database::binding::observation::{Crds, Observation};
-use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::step::{Act, EventReason, Operation, Status, Step, StepName};
+use crate::controller::database::binding::step::{Act, Operation, Status, Step, StepName};
 use crate::controller::database::binding::{pending, requests, texts};
 use crate::controller::database::duties::{self, Cause, ClusterView, Duties, Duty, Scope, Server, State};
 use crate::controller::database::objects::{Database, REVOKED};
@@ -32,7 +29,7 @@ pub(crate) fn plan_duties(
     if let Some(step) = requests::record_on_database(database) {
         return (step, Scope::Access);
     }
-    let planner = Planner { database, graph, context, server, now };
+    let planner = Planner { database, graph, context, server, duties: &Duties::default(), now };
     let cluster = ClusterView::new(database, graph.bound_tenant(database), Scope::Access, now);
     let is_concerned = cluster.asks_for(Duty::SetPassword) || cluster.needs_checks();
     let untrusted = is_concerned.then(|| planner.instance().err()).flatten();
@@ -40,7 +37,8 @@ pub(crate) fn plan_duties(
     let duties = duties::list(&cluster, server);
 
     let mut plain = without_notes(database, &duties);
-    grants::record(&planner, &duties, &mut plain);
+    let planner = Planner { duties: &duties, ..planner };
+    grants::record(&planner, &mut plain);
     let planner = Planner { database: &plain, ..planner };
     let step = plan_by_state(&planner);
     // A request comes before the state's next write, which may be refused. A routine check waits for that write.
@@ -50,11 +48,7 @@ pub(crate) fn plan_duties(
         Step::Act(Act::Drop) => (step, Scope::Drop(DropCause::Deletion)),
         Step::Act(_) => (step, Scope::Provision),
         _ if duties.next().is_some() || is_check_due => (Step::Act(Act::Provision), Scope::Access),
-        _ => {
-            let step = after_revocation(&planner, &cluster, &duties, step);
-            let step = grants::after_ending(&planner, &duties, step);
-            (with_notes(step, database, &plain.status, &notes(&cluster, &duties), now), Scope::Access)
-        }
+        _ => (with_notes(step, database, &plain.status, &notes(&cluster, &duties), now), Scope::Access),
     }
 }
 
@@ -133,44 +127,8 @@ fn with_notes(
     }
     let mut status = plain.clone();
     add(&mut status);
-    if status == stored.status {
-        return step;
+    match stored.write_status(StepName::ReportStatus, status) {
+        Step::Idle => step,
+        write => write,
     }
-    let (object, status) = (stored.metadata.clone(), Status::Database(status.into()));
-    Step::write(StepName::ReportStatus, Operation::ReplaceStatus { object, status })
-}
-
-/// Keeps the finalizer for a blocked revocation, but only while the server answers. Otherwise an Event says that the
-/// revocation was left undone.
-fn after_revocation(planner: &Planner<'_>, cluster: &ClusterView<'_>, duties: &Duties, step: Step) -> Step {
-    let (database, context) = (planner.database, planner.context);
-    let Some(write) = step.as_write().filter(|write| write.name == StepName::RemoveDatabaseFinalizer) else {
-        return step;
-    };
-    let has_password = database.has_provisioning_record();
-    let is_open = cluster.asks_for(Duty::Revoke)
-        && !(duties.is_done(Duty::Revoke) && duties.is_done(Duty::SetPassword));
-    if !is_open
-        || !has_password
-        || database.is_import()
-        || matches!(context.observation, Observation::Dropped { .. })
-    {
-        return step;
-    }
-    let is_down = matches!(
-        (planner.server, &context.observation),
-        (Server::Unusable(_), Observation::Unreachable { .. })
-    );
-    let instance = planner.graph.instance(&database.instance);
-    let answers = !is_down
-        && instance.is_some_and(|instance| instance.fault.is_none() && !instance.is_another_server());
-    if answers && !database.is_abandoned && context.crds != Crds::Deleted {
-        let ready =
-            Ready::no(DatabaseReason::DeletionBlocked, texts::deletion_waits_for_revocation(database));
-        return planner.stay(DatabasePhase::Deleting, ready);
-    }
-    let kept = write.event.as_ref().map(|event| event.message.as_str());
-    let message =
-        texts::revocation_given_up(kept, duties.is_done(Duty::Revoke) && database.status.identity.is_some());
-    step.with_event(EventReason::DatabaseRetained, message)
 }

@@ -17,6 +17,7 @@ mod duties;
 mod grants;
 mod hand_back;
 mod left;
+mod removal;
 mod unbound;
 
 use std::ops::ControlFlow::{self, Break, Continue};
@@ -75,6 +76,7 @@ struct Planner<'a> {
     graph: &'a Graph,
     context: &'a Context,
     server: Server<'a>,
+    duties: &'a Duties,
     now: Timestamp,
 }
 
@@ -260,16 +262,14 @@ impl<'a> Planner<'a> {
         self.database.report(step, phase, PostgreSQLDatabaseStatus { attempt, ..fields }, ready, self.now)
     }
 
-    /// Appends the note from the last verification to `message`, and a warning if a former Tenant knows the password.
-    fn with_notes(&self, message: &str) -> String {
-        let message = self.context.observation.with_note(message);
-        match &self.context.observation {
-            Observation::Verified { verification, .. } if verification.is_password_inherited => {
-                let command = Request::Revoke.on_database(&self.database.metadata.name);
-                format!("{message} Note: {}", texts::password_is_inherited(&command))
-            }
-            _ => message,
-        }
+    /// The Ready condition of a verified database, with the verification's warnings.
+    fn verified(&self, reason: DatabaseReason, message: &str) -> Ready<DatabaseReason> {
+        let ready = Ready::yes(reason, message);
+        let Some(verification) = self.context.observation.verification() else { return ready };
+        let inherited = verification
+            .is_password_inherited
+            .then(|| texts::password_is_inherited(Request::Revoke.on_database(&self.database.metadata.name)));
+        ready.with_notes(verification.note.clone()).with_notes(inherited)
     }
 
     /// Plans a status write that sets the phase and the Ready condition, and keeps the other fields.

@@ -106,7 +106,7 @@ fn available(planner: &Planner<'_>, instance: &Instance) -> Decided {
     if planner.database.becomes_free() && may_have_completion_in_flight(planner) {
         return Break(Step::Wait);
     }
-    let ready = Ready::yes(DatabaseReason::Available, planner.with_notes(texts::AVAILABLE));
+    let ready = planner.verified(DatabaseReason::Available, texts::AVAILABLE);
     Break(planner.database.report(
         StepName::ReportStatus,
         DatabasePhase::Available,

@@ -19,7 +19,6 @@ use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Decided, Step, StepName};
 use crate::controller::database::binding::{pending, texts};
 use crate::controller::database::objects::{Database, Instance};
-use crate::rules::commands;
 
 pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
     let on_record = planner.carrying.iter().find(|database| planner.tenant.records(database));
@@ -88,7 +87,9 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
         {
             return Step::Act(Act::Deliver);
         }
-        return bound(tenant_reason(*reason), with_endpoint_note(planner, texts::from_server(message)));
+        let ready =
+            Ready::no(tenant_reason(*reason), texts::from_server(message)).with_notes(endpoint_note(planner));
+        return planner.report(StepName::ReportStatus, TenantPhase::Bound, fields, ready);
     }
     if let (Observation::NotYet | Observation::Unreachable { .. }, Some(TenantPhase::Bound)) =
         (&context.observation, planner.tenant.phase())
@@ -110,7 +111,10 @@ fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
         }
         Delivery::Unknown => {
             let conditions = rotation::conditions(planner, database, &planner.tenant.status);
-            return planner.tenant.report_conditions(conditions, planner.reclaim_policy(&fields)).or_wait();
+            let reclaim_policy = planner.reclaim_policy(&fields);
+            let status =
+                PostgreSQLTenantStatus { reclaim_policy, conditions, ..planner.tenant.status.clone() };
+            return planner.tenant.write_status(StepName::ReportStatus, status).or_wait();
         }
         Delivery::Delivered { answered, .. } if database.status.answered().is_pending(answered) => {
             return undelivered(texts::PASSWORD_NOT_DELIVERED.to_owned());
@@ -162,7 +166,8 @@ fn readiness(
 ) -> Ready<TenantReason> {
     let Planner { tenant, context, .. } = planner;
     let awaited = tenant.extensions.iter().find(|wanted| !delivered.installed_extensions.contains(wanted));
-    let mut ready = match (missing, awaited, shared::access(planner, database)) {
+    let verification = context.observation.verification();
+    let ready = match (missing, awaited, shared::access(planner, database)) {
         (Some(message), ..) => Ready::no(TenantReason::ExtensionNotAvailable, texts::from_server(message)),
         (_, Some(name), _) => Ready::no(TenantReason::ExtensionPending, texts::extension_to_come(name)),
         (.., Access::Denied(message)) => Ready::no(TenantReason::DatabaseNotAccessible, message),
@@ -175,30 +180,25 @@ fn readiness(
         }
         (.., Access::Granted) => {
             let message = texts::delivered(delivered.secret_name.as_deref().unwrap_or_default());
-            Ready::yes(TenantReason::Ready, context.observation.with_note(&message))
+            Ready::yes(TenantReason::Ready, message)
+                .with_notes(verification.and_then(|found| found.note.clone()))
         }
     };
-    ready.message = with_endpoint_note(planner, ready.message);
-    if let Some(note) = rotation::note(planner, database, delivered) {
-        ready.message = format!("{} Note: {note}", ready.message);
-    }
-    if let Observation::Verified { verification, .. } = &context.observation
-        && verification.is_password_inherited
-    {
-        let command = Request::Revoke.on_tenant(&tenant.metadata.namespace, &tenant.metadata.name);
-        let note = commands::yield_to(texts::password_is_inherited(&command), &ready.message);
-        ready.message = format!("{} Note: {note}", ready.message);
-    }
+    let inherited = verification.is_some_and(|found| found.is_password_inherited).then(|| {
+        texts::password_is_inherited(
+            Request::Revoke.on_tenant(&tenant.metadata.namespace, &tenant.metadata.name),
+        )
+    });
     ready
+        .with_notes(endpoint_note(planner))
+        .with_notes(rotation::note(planner, database, delivered))
+        .with_notes(inherited)
 }
 
-fn with_endpoint_note(planner: &Planner<'_>, message: String) -> String {
-    match planner.context.delivery {
-        Delivery::Delivered { has_earlier_endpoint: true, .. } => {
-            format!("{message} Note: {}", texts::EARLIER_ENDPOINT)
-        }
-        _ => message,
-    }
+fn endpoint_note(planner: &Planner<'_>) -> Option<String> {
+    let is_earlier =
+        matches!(planner.context.delivery, Delivery::Delivered { has_earlier_endpoint: true, .. });
+    is_earlier.then(|| texts::EARLIER_ENDPOINT.to_owned())
 }
 
 /// The reason and message of a Tenant whose database has not been verified yet.

@@ -8,7 +8,7 @@ use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::grants::{GrantReason, GrantState, GrantStatus};
 use crate::api::postgresql_tenant::requests::Request;
-use crate::controller::database::binding::step::{EventReason, Operation, Status, Step, StepName};
+use crate::controller::database::binding::step::{EventReason, Step, StepName};
 use crate::controller::database::grants::{Obstacle, entries};
 use crate::controller::database::objects::{Database, Tenant};
 use crate::rules::text::first_of;
@@ -25,11 +25,6 @@ pub(super) fn record(planner: &Planner<'_>) -> Option<Step> {
     as_owner(planner, own).or_else(|| as_guest(planner, own))
 }
 
-fn write(tenant: &Tenant, status: PostgreSQLTenantStatus) -> Step {
-    let (object, status) = (tenant.metadata.clone(), Status::Tenant(status.into()));
-    Step::write(StepName::ReportStatus, Operation::ReplaceStatus { object, status })
-}
-
 /// A Tenant that has lost its Database cannot tell whether its grants are still active.
 fn without_database(tenant: &Tenant) -> Option<Step> {
     let mut grants = tenant.status.grants.clone();
@@ -38,8 +33,10 @@ fn without_database(tenant: &Tenant) -> Option<Step> {
         (entry.state, entry.reason, entry.message) =
             (GrantState::Waiting.to_string(), reason.to_string(), message);
     }
-    (grants != tenant.status.grants)
-        .then(|| write(tenant, PostgreSQLTenantStatus { grants, ..tenant.status.clone() }))
+    (grants != tenant.status.grants).then(|| {
+        tenant
+            .write_status(StepName::ReportStatus, PostgreSQLTenantStatus { grants, ..tenant.status.clone() })
+    })
 }
 
 fn as_owner(planner: &Planner<'_>, own: &Database) -> Option<Step> {
@@ -60,7 +57,8 @@ fn as_owner(planner: &Planner<'_>, own: &Database) -> Option<Step> {
     let (ended, begun) = (sentence("Access has ended for", ended), sentence("Access is active for", begun));
     let reason = if begun.is_some() { EventReason::GrantActive } else { EventReason::GrantEnded };
     let message = begun.into_iter().chain(ended).collect::<Vec<_>>().join(" ");
-    let step = write(tenant, PostgreSQLTenantStatus { grants, ..tenant.status.clone() });
+    let step = tenant
+        .write_status(StepName::ReportStatus, PostgreSQLTenantStatus { grants, ..tenant.status.clone() });
     Some(if message.is_empty() { step } else { step.with_event(reason, message) })
 }
 
@@ -71,8 +69,12 @@ fn sentence<'a>(opening: &str, entries: impl Iterator<Item = &'a GrantStatus>) -
 
 fn as_guest(planner: &Planner<'_>, own: &Database) -> Option<Step> {
     let (tenant, stored) = (planner.tenant, planner.tenant.status.granted_access.as_ref());
-    let with =
-        |granted_access| write(tenant, PostgreSQLTenantStatus { granted_access, ..tenant.status.clone() });
+    let with = |granted_access| {
+        tenant.write_status(
+            StepName::ReportStatus,
+            PostgreSQLTenantStatus { granted_access, ..tenant.status.clone() },
+        )
+    };
     if let Some(Ok(GrantStatus { access, .. })) = declared(planner, own) {
         let message =
             format!("The Tenant has {access} access to the database {:?}.", tenant.shared_database(own)?);

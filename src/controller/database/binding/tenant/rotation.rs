@@ -66,6 +66,8 @@ pub(super) fn with_requests(
         status.conditions = conditions(planner, database, &status);
     }
     if let Some(change) = pending_change(planner, &status, &ready) {
+        ready.message = ready.text();
+        ready.notes.clear();
         change.append_to(&mut ready.message);
         change.record(
             &mut status.conditions,
@@ -101,7 +103,7 @@ fn pending_change(
     }
     Some(match &planner.context.observation {
         Observation::Unreachable { message } | Observation::Failed { message, .. } => {
-            texts::blocked_duty(RevocationPending, message, &ready.message)
+            texts::blocked_duty(RevocationPending, message, &ready.text())
         }
         Observation::Verified { verification, .. } if verification.tenant_revocation == pending.revoke => {
             PendingChange::new(NewPasswordPending, NOT_DELIVERED.to_owned())

@@ -6,6 +6,7 @@ use crate::api::names;
 use crate::api::refs::{TenantIdentity, TenantRef};
 use crate::controller::database::binding::claims::{Claim, Holder};
 use crate::controller::database::binding::graph::Graph;
+use crate::controller::database::binding::notes::{Advice, Note};
 use crate::controller::database::objects::{Database, Tenant};
 use crate::controller::database::server::drop_name;
 use crate::rules::{commands, text};
@@ -53,10 +54,11 @@ pub(crate) const BOUND_UNVERIFIED: &str =
 pub(crate) const AVAILABLE: &str = "The database was verified and is free to be bound.";
 pub(crate) const BOUND: &str = "The database is bound and was verified.";
 
-pub(crate) fn password_is_inherited(command: &str) -> String {
-    format!(
-        "the former tenant can still log in, because the re-opening has kept its password. To replace it and end all sessions: {command}"
-    )
+pub(in super::super) fn password_is_inherited(command: String) -> Note {
+    Note {
+        text: "the former tenant can still log in, because the re-opening has kept its password.".to_owned(),
+        advice: Some(Advice { purpose: "To replace it and end all sessions", command }),
+    }
 }
 
 pub(crate) fn changed_hands(tenant: &str, conflict: &str) -> String {

@@ -8,9 +8,6 @@ use crate::controller::database::objects::Database;
 
 pub(crate) const NOT_REVOKED: &str = "the revocation is not done, and the old password may still work";
 
-pub(crate) const GRANTS_GIVEN_UP: &str =
-    "Its grants were not ended: a guest may keep its access until an administrator of the server revokes it.";
-
 /// The size limit for a cause. It leaves room for the start of the main message.
 const CAUSE_BYTES: usize = 704;
 
@@ -57,4 +54,10 @@ pub(crate) fn revocation_given_up(kept: Option<&str>, has_closed_logins: bool) -
          administrator of the server changes it."
     };
     kept.map_or_else(|| revocation.to_owned(), |kept| format!("{kept} {revocation}"))
+}
+
+/// The Event for a Database that is gone although its grants have not ended. `kept` says what else was left.
+pub(crate) fn grants_given_up(kept: Option<&str>) -> String {
+    let grants = "Its grants were not ended: a guest may keep its access until an administrator of the server revokes it.";
+    kept.map_or_else(|| grants.to_owned(), |kept| format!("{kept} {grants}"))
 }

@@ -6,13 +6,8 @@ use crate::rules::text;
 
 pub(crate) const SERVER_UNOBSERVED: &str = "The server has not been contacted.";
 
-pub(crate) fn server_ready(note: Option<&str>) -> String {
-    with_note("The server was reached, identified, and grants the rights that are needed.", note)
-}
-
-pub(crate) fn with_note(message: &str, note: Option<&str>) -> String {
-    note.map_or_else(|| message.to_owned(), |note| format!("{message} Note: {note}."))
-}
+pub(crate) const SERVER_READY: &str =
+    "The server was reached, identified, and grants the rights that are needed.";
 
 pub(crate) fn instance_in_use(databases: &[String], tenants: &[String]) -> String {
     let part = |kind: &str, names: &[String]| {

@@ -1,0 +1,40 @@
+//! The notes that follow a Ready message. They stay data until [`render`] joins them.
+
+use crate::rules::commands;
+
+/// What introduces each note. `covenant status` starts a new line there.
+pub(super) const SEPARATOR: &str = " Note: ";
+
+/// A warning that does not decide the condition.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Note {
+    pub(super) text: String,
+    pub(super) advice: Option<Advice>,
+}
+
+/// A shell command that removes the cause of a note.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Advice {
+    /// The words before the command, such as "To replace it".
+    pub(super) purpose: &'static str,
+    pub(super) command: String,
+}
+
+impl From<String> for Note {
+    fn from(text: String) -> Self {
+        Self { text, advice: None }
+    }
+}
+
+/// Joins `message` and its notes. A reader should have one thing to run, so advice is left out after another command.
+pub(super) fn render(message: &str, notes: &[Note]) -> String {
+    let mut rendered = message.to_owned();
+    for Note { text, advice } in notes {
+        let has_command = commands::has_shell_command(&rendered);
+        rendered.extend([SEPARATOR, text]);
+        if !has_command && let Some(Advice { purpose, command }) = advice {
+            rendered.extend([" ", purpose, ": ", command]);
+        }
+    }
+    rendered
+}
