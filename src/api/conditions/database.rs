@@ -242,8 +242,9 @@ ready_reasons! {
         /// False: the name of the Tenant's Secret is taken by a Secret that was not created for this Tenant. Covenant does
         /// not modify that Secret.
         SecretNameTaken: Degraded => "delete the Secret that is in the way, or set another spec.secretName while the Tenant is Pending",
-        /// False: the External Secrets Operator has not written the current credential into the Secret yet.
-        DeliveryPending: Progressing => "wait a moment; if this persists, ask the platform team whether the operator runs",
+        /// False: the Secret does not have the current credential or all keys yet. Its write waits for the External Secrets
+        /// Operator, an admission webhook or the Instance.
+        DeliveryPending: Progressing => "wait a moment; if this persists, give the message to the platform team",
         /// False: the Secret cannot be written, by the controller or by the External Secrets Operator; the message says why.
         DeliveryFailed: Degraded
             => "correct what the message names, such as a quota; the controller retries automatically",

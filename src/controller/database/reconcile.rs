@@ -3,6 +3,7 @@
 //! The planners in `binding` make all decisions. Every step is idempotent, so a reconcile can stop anywhere and the next one
 //! continues.
 
+use std::convert::Infallible;
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -13,7 +14,7 @@ use super::binding::{
     Act, Context, Crds, Delivery, LiveReads, Object, Outcome, Read, SecretName, Step, StepName, Tried, Write,
 };
 use super::controller::Shared;
-use super::objects::{Metadata, ObjectKey, Resource};
+use super::objects::{Metadata, ObjectKey, Resource, Tenant};
 use super::store::{Decision, DeliveryResult, Snapshot};
 use crate::api::Kind;
 use crate::api::refs::TenantRef;
@@ -32,6 +33,8 @@ const MAX_STEPS: usize = 16;
 const MAX_CONFLICTS: u32 = 5;
 /// The requeue delay after more than `MAX_CONFLICTS` conflicts.
 const CONFLICT_PAUSE: Duration = Duration::from_millis(500);
+/// A write to a Secret that ends within this time changes no condition.
+const SLOW_DELIVERY: Duration = Duration::from_secs(2);
 
 /// Reconciles the objects of one kind.
 pub(super) struct KindReconciler {
@@ -125,17 +128,12 @@ impl<'a> Reconcile<'a> {
                     }
                 }
                 Step::Write(write) if self.failed_write == Some(write.name) => return self.back_off(),
-                // Before a write, re-read the objects that it depends on from the API server. Plan again after each read,
-                // because the result may change the plan.
-                Step::Write(write) => match self.next_read().await {
-                    None => self.write(&write).await,
-                    Some(read) => {
-                        if let Err(error) = self.read(read).await {
-                            self.error = Some(error);
-                            return self.back_off();
-                        }
+                Step::Write(write) => {
+                    if let Err(error) = self.read_or_write(&write).await {
+                        self.error = Some(error);
+                        return self.back_off();
                     }
-                },
+                }
             }
         }
         let cycle = format!("the object is not settled after {MAX_STEPS} steps");
@@ -175,6 +173,35 @@ impl<'a> Reconcile<'a> {
     async fn acquire_permit(&mut self) {
         if self.permit.is_none() {
             self.permit = Some(self.shared.api_permits.acquire(&self.namespace()).await);
+        }
+    }
+
+    /// Before a write, re-reads the objects that it depends on from the API server. The caller plans again after each read,
+    /// because the result may change the plan.
+    async fn read_or_write(&mut self, write: &Write) -> Result<(), RequestError> {
+        match self.next_read().await {
+            Some(read) => self.read(read).await?,
+            None => self.write(write).await,
+        }
+        Ok(())
+    }
+
+    /// Keeps the status true while another admission webhook holds the write to the Secret, whose password may have ended.
+    async fn report_during_delivery(&mut self, tenant: &Tenant, epoch: u64) -> Infallible {
+        loop {
+            tokio::time::sleep(SLOW_DELIVERY).await;
+            // Without a Secret, there is no Ready to take back.
+            if tenant.status.binding.is_none() {
+                continue;
+            }
+            self.delivery = Some(DeliveryResult::new(tenant, epoch, Some(Delivery::Unknown)));
+            while self.steps < MAX_STEPS
+                && self.failed_write.is_none()
+                && let Step::Write(write) = self.plan().step
+                && self.read_or_write(&write).await.is_ok()
+            {}
+            self.permit = None;
+            self.reads.expire();
         }
     }
 
@@ -292,16 +319,21 @@ impl<'a> Reconcile<'a> {
             }
             (Act::Deliver, Some(Snapshot::Tenant { tenant, job, is_verified, epoch, .. })) => {
                 let Some(job) = job else { return Break(()) };
-                let report = backend.deliver(&tenant, &job, is_verified).await;
-                let delivery = match self.announce(&tenant.metadata, report) {
-                    Ok(delivery) => shared.store.lock().record_delivery(&tenant, &job, epoch, delivery),
-                    Err(error) => {
-                        self.error = Some(error);
-                        Delivery::Unknown
-                    }
+                let delivery = backend.deliver(&tenant, &job, is_verified);
+                let report = tokio::select! {
+                    biased;
+                    report = delivery => report,
+                    never = self.report_during_delivery(&tenant, epoch) => match never {},
                 };
-                shared.update(|store| store.test_if_needed(&job.database, &delivery));
-                self.delivery = Some(DeliveryResult::new(&tenant, delivery));
+                self.permit = None;
+                self.reads.expire();
+                let delivery = self.announce(&tenant.metadata, report).unwrap_or_else(|error| {
+                    self.error = Some(error);
+                    Some(Delivery::Unknown)
+                });
+                let result = DeliveryResult::new(&tenant, epoch, delivery);
+                shared.update(|store| store.record_delivery(&job.database, &result));
+                self.delivery = Some(result);
             }
             (Act::CheckSecretName, Some(Snapshot::Tenant { wanted: Some(wanted), .. })) => {
                 self.acquire_permit().await;

@@ -24,8 +24,8 @@ use crate::rules::text;
 /// The maximum number of edited keys that an Event lists.
 const LISTED_KEYS: usize = 5;
 
-const ENDPOINT_UNTESTED: &str = "The Secret is missing or damaged, and the endpoint of the PostgreSQLInstance is not known to \
-    work. The Secret is written again once the PostgreSQLInstance is Ready.";
+const ENDPOINT_UNKNOWN: &str = "the endpoint of the PostgreSQLInstance is not known to work. The Secret is written again once \
+    the PostgreSQLInstance is Ready.";
 
 impl PostgresBackend {
     /// Writes the verified credential to the Tenant's Secret. See [`Backend::deliver`](super::Backend::deliver).
@@ -38,35 +38,31 @@ impl PostgresBackend {
     ) -> Result<Option<Delivery>, RequestError> {
         let Job { database, instance, .. } = job;
         let failed = |reason, message| Ok(Some(Delivery::Failed { reason, message }));
-        let unavailable = |message: String| Err(RequestError::new(ReadFailure::Connection, message));
-        if !is_verified && tenant.status.binding.is_none() {
+        let was_delivered = tenant.status.binding.is_some();
+        if !is_verified && !was_delivered {
             return Ok(Some(Delivery::NotYet));
         }
         let stored = match self.verified_credential(database).await {
             Ok(Some(stored)) => stored,
-            Err(error) if self.lacks_secret(tenant).await => {
-                return failed(TenantReason::DeliveryFailed, error.to_string());
-            }
-            // Return an error, so that the Tenant is retried. The Database's reconcile has not seen this failure, so it will
-            // not enqueue the Tenant when the credential store recovers.
-            Err(error) if is_verified => return unavailable(error.to_string()),
-            Ok(None) if tenant.status.binding.is_some() && self.lacks_secret(tenant).await => {
+            Ok(None) if !was_delivered => return Ok(Some(Delivery::NotYet)),
+            Err(error) if !was_delivered => return failed(TenantReason::DeliveryFailed, error.to_string()),
+            Ok(None) => {
                 let command = Request::Revoke.on_tenant(&tenant.metadata.namespace, &tenant.metadata.name);
-                let message = format!(
-                    "The Secret is gone, and no current password is stored. To set a new one: {command}"
-                );
-                return failed(TenantReason::DeliveryFailed, message);
+                let cause = format!("no current password is stored. To set a new one: {command}");
+                return self.compare(tenant, job, TenantReason::DeliveryFailed, &cause).await;
             }
-            Ok(None) | Err(_) => return Ok(None),
+            Err(error) => {
+                let cause = format!("it cannot be written without the credential store: {error}");
+                return self.compare(tenant, job, TenantReason::DeliveryFailed, &cause).await;
+            }
         };
         let access = match self.pool(instance).access() {
             Some(access) => access,
             None => match Access::read(&self.client, &self.namespace, instance).await {
                 Ok(access) => access.into(),
-                Err(_) if self.lacks_secret(tenant).await => {
-                    return failed(TenantReason::DeliveryPending, ENDPOINT_UNTESTED.to_owned());
+                Err(_) => {
+                    return self.compare(tenant, job, TenantReason::DeliveryPending, ENDPOINT_UNKNOWN).await;
                 }
-                Err(_) => return Ok(None),
             },
         };
         match self.write_tested(tenant, job, &access.endpoint, &stored, changes).await {
@@ -75,8 +71,48 @@ impl PostgresBackend {
             Err(DeliveryError::NameTaken(message)) => failed(TenantReason::SecretNameTaken, message),
             Err(DeliveryError::Pending(message)) => failed(TenantReason::DeliveryPending, message),
             Err(DeliveryError::Refused(message)) => failed(TenantReason::DeliveryFailed, message),
-            Err(DeliveryError::Unavailable(message)) => unavailable(message),
+            Err(DeliveryError::Unavailable(message)) => {
+                let cause = format!("its write is tried again: {message}");
+                if was_delivered
+                    && let Ok(Some(differs)) =
+                        self.compare(tenant, job, TenantReason::DeliveryPending, &cause).await
+                {
+                    return Ok(Some(differs));
+                }
+                Err(RequestError::new(ReadFailure::Connection, message))
+            }
         }
+    }
+
+    /// Reads a Secret that cannot be written because of `cause`. Returns `None` if it has what the spec asks for, taking its
+    /// own login and endpoint as given.
+    async fn compare(
+        &self,
+        tenant: &Tenant,
+        job: &Job,
+        reason: TenantReason,
+        cause: &str,
+    ) -> Result<Option<Delivery>, RequestError> {
+        let name = secret_name(tenant, &job.instance);
+        let state = match stored_secret::read(&self.client, &tenant.metadata.namespace, &name).await {
+            Lookup::Found(secret) => {
+                let fits = delivery::read_back(&secret).is_some_and(|(credential, endpoint)| {
+                    delivery_to(tenant, &name, &job.database, &endpoint, &credential).is_met_by(&secret)
+                });
+                if fits {
+                    return Ok(None);
+                }
+                "differs from what the spec asks for"
+            }
+            Lookup::Absent => "is gone",
+            _ => {
+                return Err(RequestError::new(
+                    ReadFailure::Connection,
+                    format!("Secret {name:?} cannot be read"),
+                ));
+            }
+        };
+        Ok(Some(Delivery::Failed { reason, message: format!("The Secret {state}, and {cause}") }))
     }
 
     /// Writes the Secret with as much of `stored` and of the Instance's `endpoint` as was tested. See `duties::delivery`.
@@ -106,7 +142,11 @@ impl PostgresBackend {
             Some(working) => working,
             None if tenant.status.binding.is_none() || has_answered(instance) => endpoint,
             // Once it is in the Secret, a wrong endpoint would count as the working one.
-            None => return Err(DeliveryError::Pending(ENDPOINT_UNTESTED.to_owned())),
+            None => {
+                return Err(DeliveryError::Pending(format!(
+                    "The Secret is missing or damaged, and {ENDPOINT_UNKNOWN}"
+                )));
+            }
         };
         let has_earlier_endpoint = delivery.endpoint != endpoint;
         let name = delivery_name(&instance.metadata.name, &tenant.metadata.name);
@@ -157,13 +197,6 @@ impl PostgresBackend {
     /// Fails if the admission policy that limits which Secrets this controller may write is missing. A success is cached.
     pub(super) async fn check_guard(&self) -> Result<(), DeliveryError> {
         self.guarded.get_or_try_init(|| delivery::check_guard(&self.client)).await.copied()
-    }
-
-    /// Whether the Tenant never had a Secret, or has lost it.
-    async fn lacks_secret(&self, tenant: &Tenant) -> bool {
-        let Some(delivered) = &tenant.status.binding else { return true };
-        let namespace = &tenant.metadata.namespace;
-        matches!(stored_secret::read(&self.client, namespace, &delivered.name).await, Lookup::Absent)
     }
 
     /// Reads the database's stored credential. `None` if there is none, or if no login with it has been verified yet.

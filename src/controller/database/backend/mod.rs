@@ -80,8 +80,8 @@ pub trait Backend: Send + Sync + 'static {
         Report { result: result.into(), changes }
     }
 
-    /// Writes the verified credential to the Tenant's Secret. Returns `None` if the Secret could not be checked, for example
-    /// because no verified credential is available.
+    /// Writes the verified credential to the Tenant's Secret. Returns `None` if that credential or the server's
+    /// endpoint is unknown, and the Secret has all else that the spec asks for.
     async fn deliver(
         &self,
         tenant: &Tenant,
@@ -115,11 +115,21 @@ pub struct Check {
     /// Whether the check must be repeated: the server has restarted meanwhile, or the API server had other requests
     /// than the job.
     pub(crate) is_outdated: bool,
+    /// Whether the call has closed the login in the Tenant's Secret, or replaced its password.
+    pub(crate) has_ended_login: bool,
+    /// Whether the check has failed, but the server has accepted the login in the Tenant's Secret.
+    pub(crate) is_delivered_login_accepted: bool,
 }
 
 impl From<Observation> for Check {
     fn from(observation: Observation) -> Self {
-        Self { observation, duties: Duties::default(), is_outdated: false }
+        Self {
+            observation,
+            duties: Duties::default(),
+            is_outdated: false,
+            has_ended_login: false,
+            is_delivered_login_accepted: false,
+        }
     }
 }
 

@@ -3,12 +3,14 @@
 use jiff::Timestamp;
 use serde_json::json;
 
+use super::Check;
 use super::deliver::secret_name;
 use super::job::Worker;
 use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::cluster::{stored_secret, workloads};
+use crate::controller::database::binding::Observation;
 use crate::controller::database::credentials::{Credential, Password};
 use crate::controller::database::duties::{Duty, SecretLogin};
 use crate::controller::database::postgres::{Login, PgErrorKind};
@@ -82,30 +84,42 @@ impl Worker<'_> {
 
     /// After provisioning has failed with `stop`, tests whether the application can still log in with the Tenant's Secret.
     ///
-    /// Returns `CredentialRefused` if the server refuses the login, so that the Tenant reports the problem too. Otherwise
-    /// returns `stop` unchanged.
-    pub(super) async fn with_delivered_login_checked(&self, stop: Stop) -> Stop {
-        let Stop::Failed(reason, cause) = &stop else { return stop };
-        let may_be_refused = match reason {
+    /// Reports `CredentialRefused` if the server refuses the login, so that the Tenant reports the problem too. Otherwise
+    /// reports `stop`.
+    pub(super) async fn with_delivered_login_checked(&self, stop: Stop) -> Check {
+        let (is_accepted, is_store_failure) = match &stop {
+            Stop::Failed(reason, _) => {
+                (self.try_delivered_login(*reason).await, *reason == DatabaseReason::CredentialStoreFailed)
+            }
+            Stop::Unreachable(_) | Stop::Outdated => (None, false),
+        };
+        if is_accepted == Some(false) {
+            let message =
+                format!("The server refuses the login in the delivered Secret. Cause: {}", stop.message());
+            return Observation::Failed { reason: DatabaseReason::CredentialRefused, message }.into();
+        }
+        // Without the store, a login that works may still be the wrong one.
+        let is_delivered_login_accepted = is_accepted == Some(true) && !is_store_failure;
+        Check { is_delivered_login_accepted, ..Observation::from(stop).into() }
+    }
+
+    /// Whether the server accepts the login in the Secret. `None` if that is not tried, or has no answer.
+    async fn try_delivered_login(&self, failure: DatabaseReason) -> Option<bool> {
+        let may_be_refused = match failure {
             DatabaseReason::DatabaseLost | DatabaseReason::CredentialRefused => false,
             // Test the login only if a password reset was requested. Otherwise the password in the Tenant's Secret should
             // still be valid, and a credential store outage would cause a needless test login for every database.
             DatabaseReason::CredentialStoreFailed => self.cluster().asks_for(Duty::SetPassword),
             _ => true,
         };
-        let was_delivered = self.tenant.is_some_and(|tenant| tenant.status.binding.is_some());
-        if !may_be_refused || !was_delivered {
-            return stop;
+        if !may_be_refused || self.tenant?.status.binding.is_none() {
+            return None;
         }
         let owner = &self.database.login_role;
         let is_ours = |login: &DeliveredLogin| [owner.clone(), twin_name(owner)].contains(&login.username);
-        let Some(delivered) = self.delivered_login().await.filter(is_ours) else { return stop };
-        let Ok((mut connection, _)) = self.inspect().await else { return stop };
-        if !self.is_refused(&mut connection, &delivered.username, &delivered.password).await {
-            return stop;
-        }
-        let text = format!("The server refuses the login in the delivered Secret. Cause: {cause}");
-        Stop::Failed(DatabaseReason::CredentialRefused, text)
+        let delivered = self.delivered_login().await.filter(is_ours)?;
+        let (mut connection, _) = self.inspect().await.ok()?;
+        self.accepts(&mut connection, &delivered.username, &delivered.password).await
     }
 
     /// Whether the server refuses this login. False if it does not answer.
@@ -115,15 +129,25 @@ impl Worker<'_> {
         user: &str,
         password: &Password,
     ) -> bool {
+        self.accepts(connection, user, password).await == Some(false)
+    }
+
+    /// Whether the server accepts this login. `None` if it does not say.
+    async fn accepts(
+        &self,
+        connection: &mut Connection<'_>,
+        user: &str,
+        password: &Password,
+    ) -> Option<bool> {
         let (owner, database) = (&self.database.login_role, &self.database.database);
         match connection.log_in(&Login { user, password: password.expose(), database }).await {
             // For the owner role, a successful login is enough. Do not check which role the session acts as, because users
             // may have customized the owner's `role` setting in PostgreSQL.
-            Ok(_) if user == owner => false,
+            Ok(_) if user == owner => Some(true),
             // The second login role, used for rotation, has no privileges of its own. Treat the login as refused unless the
             // session acts as the owner role.
-            Ok(session) => session.role_after_reset().await.is_ok_and(|role| role != *owner),
-            Err(error) => is_refusal(error.kind),
+            Ok(session) => session.role_after_reset().await.ok().map(|role| role == *owner),
+            Err(error) => is_refusal(error.kind).then_some(false),
         }
     }
 }
@@ -137,5 +161,6 @@ pub(super) const fn is_refusal(kind: PgErrorKind) -> bool {
             | Kind::NotPermitted
             | Kind::DatabaseClosed
             | Kind::Missing
+            | Kind::NotAvailable
     )
 }

@@ -42,6 +42,7 @@ impl PostgresBackend {
             guests,
             scope,
             created: None,
+            has_ended_login: false,
         };
         let uid = &job.database.metadata.uid;
         let was_cleared = pool.has_cleared_owner(uid);
@@ -79,6 +80,8 @@ struct Run<'a> {
     scope: Scope,
     /// The database that this call has created.
     created: Option<DropCause>,
+    /// See [`Check::has_ended_login`].
+    has_ended_login: bool,
 }
 
 impl<'a> Run<'a> {
@@ -106,12 +109,12 @@ impl<'a> Run<'a> {
                 }
             }
         };
-        let observation = match result {
-            Ok(observation) => observation,
-            Err(stop) if is_drop => stop.into(),
-            Err(stop) => self.worker().with_delivered_login_checked(stop).await.into(),
+        let check = match result {
+            Ok(observation) => observation.into(),
+            Err(stop) if is_drop => Observation::from(stop).into(),
+            Err(stop) => self.worker().with_delivered_login_checked(stop).await,
         };
-        Check { observation, duties, is_outdated: false }
+        Check { duties, has_ended_login: self.has_ended_login, ..check }
     }
 
     /// Runs actions until none is runnable. A failed action blocks only its own duty. Fails if the server or the objects
@@ -163,7 +166,10 @@ impl<'a> Run<'a> {
                 if has_effects {
                     self.worker().check_leadership()?;
                 }
-                self.worker().act(action, &mut connection, &mut state).await
+                let ends_login = action.ends_login();
+                let result = self.worker().act(action, &mut connection, &mut state).await;
+                self.has_ended_login |= ends_login && result.is_ok();
+                result
             };
             is_live = has_effects || matches!(result, Err(Stop::Outdated));
             match result {

@@ -106,6 +106,13 @@ impl Stop {
                     identifier(&database.database)
                 ),
             ),
+            PgErrorKind::NotAvailable => Self::Failed(
+                DatabaseReason::CredentialRefused,
+                format!(
+                    "{text}. A new password does not help. An administrator of the server installs that file, or removes the \
+                     setting of the database or role that loads it, such as session_preload_libraries"
+                ),
+            ),
             PgErrorKind::NotPermitted => Self::Failed(DatabaseReason::CredentialRefused, text),
             PgErrorKind::Missing => Self::Failed(DatabaseReason::DatabaseLost, text),
             _ => Self::Unreachable(text),

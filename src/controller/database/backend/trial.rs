@@ -126,7 +126,7 @@ fn refusal(error: &PgError, name: &str, owner: &str) -> Option<String> {
              it in pg_hba.conf, with the user +{owner} in a line for that database.",
             error.message
         ),
-        PgErrorKind::DatabaseClosed => format!(
+        PgErrorKind::DatabaseClosed | PgErrorKind::NotAvailable => format!(
             "The database {database} of spec.delivery.database refuses the login. Ask an administrator of the server: {}",
             error.message
         ),

@@ -41,6 +41,7 @@
 mod claims;
 mod context;
 mod database;
+mod findings;
 mod graph;
 mod guests;
 mod index;
@@ -62,6 +63,8 @@ mod texts;
 pub use claims::Lease;
 pub use context::Context;
 pub(crate) use database::plan_duties;
+#[cfg(feature = "controller")]
+pub(crate) use findings::{Findings, LoginResult};
 pub use graph::{Graph, Object};
 #[cfg(feature = "controller")]
 pub(crate) use guests::Sharing;
@@ -74,5 +77,7 @@ pub use observation::{
 pub use outcome::{Outcome, Tried};
 pub use step::{Act, Event, EventReason, Operation, Status, Step, StepName, Write};
 pub use tenant::plan as plan_tenant;
+#[cfg(feature = "controller")]
+pub(crate) use tenant::plan_with_findings;
 
 pub use super::compat::binding::*;

@@ -167,7 +167,7 @@ pub enum InstanceObservation {
 pub enum Delivery {
     /// The Secret must be compared with its desired content.
     Due,
-    /// A request failed, so the Secret's state is unknown. The controller will try again to bring the Secret up to date.
+    /// The Secret could not be compared with all of its desired content. The controller will try again to bring the Secret up to date.
     Unknown,
     /// The database has no verified credential yet.
     #[default]

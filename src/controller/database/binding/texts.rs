@@ -301,6 +301,22 @@ pub(super) fn delivered(secret: &str) -> String {
 pub(super) const PASSWORD_NOT_DELIVERED: &str =
     "The password was replaced on the server, and the new one is not in the Secret yet. It is tried again.";
 
+pub(super) const LOGIN_ENDED: &str =
+    "Covenant has ended the former password, and has not logged in with a new one yet. It is tried again.";
+
+/// The message for a Tenant that was not Ready, and whose login or Secret cannot be checked now.
+pub(super) fn not_verified(cause: &str) -> String {
+    from_server(&format!(
+        "The Tenant is Ready once its login and its Secret are verified, which has to wait: {cause}"
+    ))
+}
+
+pub(super) fn grant_has_ended(name: &str) -> String {
+    format!(
+        "The grant for the database \"{name}\" of spec.delivery.database has ended. Its owner can add it to spec.grants again."
+    )
+}
+
 pub(super) const REVOCATION_UNCONFIRMED: &str =
     "A revocation was requested, and the Secret has no new password yet.";
 

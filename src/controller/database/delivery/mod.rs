@@ -6,11 +6,11 @@
 
 mod content;
 mod edits;
-mod endpoint;
 mod external;
 mod guard;
 mod name;
 mod orphan;
+mod read_back;
 mod secret;
 mod withdraw;
 mod write;
@@ -18,6 +18,7 @@ mod write;
 pub use external::ExternalSecret;
 pub use guard::check_guard;
 pub(super) use name::is_name_taken;
+pub(super) use read_back::read_back;
 pub use secret::Delivery;
 pub use withdraw::{Withdrawn, withdraw};
 pub(super) use write::Written;

@@ -122,7 +122,7 @@ impl Delivery<'_> {
     }
 
     /// Serializes the [`DeliveredMetadata`] as JSON. Returns `None` if `spec.delivery` has neither labels nor annotations.
-    fn record(&self) -> Option<String> {
+    pub(super) fn record(&self) -> Option<String> {
         let DeliverySpec { labels, annotations, .. } = self.spec;
         let record = DeliveredMetadata {
             labels: labels.keys().cloned().collect(),

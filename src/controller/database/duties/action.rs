@@ -75,6 +75,11 @@ pub(crate) enum Action {
 }
 
 impl Action {
+    /// Whether the login in the Tenant's Secret stops working.
+    pub(crate) const fn ends_login(&self) -> bool {
+        matches!(self, Self::CloseLogins { .. } | Self::SetPassword { .. } | Self::CloseLastLogin)
+    }
+
     /// Whether the action leads to a closed login, a changed password or access, or lost data. Such an action runs only if
     /// it was decided from objects that were read from the API server while the connection was held.
     pub(crate) const fn needs_live_objects(&self) -> bool {

@@ -39,6 +39,12 @@ pub(super) fn may_be_restored(cluster: &ClusterView<'_>, server: &ServerView<'_>
 pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let database = cluster.database;
     if let Err(cause) = server.stored {
+        // The catalog alone shows that a verified database is gone.
+        if server.ownership.database.found.is_none()
+            && let Err(lost @ Blocker::Lost(_)) = creation(cluster, server)
+        {
+            return State::Blocked(blocked(lost, database));
+        }
         return State::Blocked(Cause::Failed(DatabaseReason::CredentialStoreFailed, cause.to_owned()));
     }
     if let Some(inquiry) = &server.ownership.inquiry {

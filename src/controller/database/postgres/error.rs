@@ -54,7 +54,7 @@ pub enum PgErrorKind {
     Locked,
     /// Other objects depend on the role or the database; the message lists them.
     DependedOn,
-    /// The server does not have the extension.
+    /// The server does not have the extension. For a login, a library that a setting preloads is missing.
     NotAvailable,
     /// The password is correct, but the database does not accept connections.
     DatabaseClosed,
@@ -97,10 +97,12 @@ impl PgError {
         // PgBouncer and RDS Proxy reject our startup options with these codes. PostgreSQL itself accepts the options.
         let pooler_codes = [SqlState::PROTOCOL_VIOLATION, SqlState::FEATURE_NOT_SUPPORTED];
         let is_pooler = error.code().is_some_and(|code| pooler_codes.contains(code));
+        let is_database_missing = error.code() == Some(&SqlState::UNDEFINED_DATABASE);
         let error = Self::from(error);
         let kind = match error.kind {
             _ if is_pooler => PgErrorKind::Pooler,
             PgErrorKind::Closed => PgErrorKind::Unreachable,
+            PgErrorKind::Missing if !is_database_missing => PgErrorKind::Other,
             // PostgreSQL uses one SQLSTATE for a full server and for a connection limit. A full server refuses the login
             // before it asks for the password. So if the password was sent, the cause is a connection limit.
             PgErrorKind::Full if has_sent_password => PgErrorKind::ConnectionLimit,

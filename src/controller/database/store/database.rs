@@ -1,18 +1,18 @@
-//! Tracks, for each database, the result of its last check on the server (an *observation*) and of the last write of its
-//! Tenant's Secret (a *delivery*), and decides when to repeat them.
+//! Tracks, for each database, the result of its last check on the server (an *observation*) and the last answer about its
+//! login, and decides when to repeat the check.
 
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 
+use super::delivery::SecretState;
 use super::request::Request;
 use super::server::version;
 use super::{Affected, RETRY, Store};
-use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::grants::GrantReason;
 use crate::cluster::backoff;
 use crate::controller::database::backend::{Check, Job};
-use crate::controller::database::binding::{Delivery, Observation, Sharing, Verification};
+use crate::controller::database::binding::{LoginResult, Observation, Sharing, Verification};
 use crate::controller::database::duties::{Duties, Duty, Server};
 use crate::controller::database::grants::GrantReport;
 use crate::controller::database::objects::{Database, Resource, Tenant, tenant_key};
@@ -35,6 +35,8 @@ const PREPARATION_PAUSE: Duration = Duration::from_secs(3);
 #[derive(Default)]
 pub(super) struct DatabaseState {
     last: Option<(Request, Observation)>,
+    /// The last answer about the login. A check that could not look leaves it alone.
+    pub(super) login: Option<LoginResult>,
     /// The duties that the last check has left.
     duties: Duties,
     /// When the next check is due. `None` means immediately.
@@ -46,30 +48,7 @@ pub(super) struct DatabaseState {
     pub(super) must_repeat: bool,
     /// The number of consecutive checks that did not end in a verified login.
     failures: u32,
-    /// The last successful write of the Tenant's Secret. `None` if the Secret must be checked again.
-    delivery: Option<DeliveryResult>,
-    /// Incremented by each call of `invalidate_delivery`, to detect a call that happens while the Tenant's Secret is being
-    /// written.
-    epoch: u64,
-}
-
-/// The result of writing a Tenant's Secret. It holds only for the spec from which the Secret was made.
-pub(crate) struct DeliveryResult {
-    uid: String,
-    generation: i64,
-    delivery: Delivery,
-}
-
-impl DeliveryResult {
-    pub(crate) fn new(tenant: &Tenant, delivery: Delivery) -> Self {
-        Self { uid: tenant.metadata.uid.clone(), generation: tenant.metadata.generation, delivery }
-    }
-
-    /// `None` if the Tenant has since been edited or recreated.
-    pub(super) fn of(&self, tenant: &Tenant) -> Option<&Delivery> {
-        let is_current = self.uid == tenant.metadata.uid && self.generation == tenant.metadata.generation;
-        is_current.then_some(&self.delivery)
-    }
+    pub(super) secret: SecretState,
 }
 
 impl DatabaseState {
@@ -87,11 +66,16 @@ impl DatabaseState {
             || self.last.as_ref().is_none_or(|(last, _)| last != request)
     }
 
-    /// Forces the Tenant's Secret to be checked again. Incrementing `epoch` keeps a write that is already in progress from
-    /// marking the Secret as up to date.
-    pub(super) fn invalidate_delivery(&mut self) {
-        self.delivery = None;
-        self.epoch += 1;
+    /// Returns whether the answer about the login has changed.
+    fn record_login(&mut self, observation: &Observation, is_accepted: bool) -> bool {
+        let login = match (LoginResult::of(observation), &self.login) {
+            (Some(login), _) => login,
+            (None, None | Some(LoginResult::Refused(_))) if is_accepted => LoginResult::Accepted,
+            (None, _) => return false,
+        };
+        let has_changed = self.login.as_ref() != Some(&login);
+        self.login = Some(login);
+        has_changed
     }
 }
 
@@ -142,7 +126,7 @@ impl Store {
         check: Check,
         now: Instant,
     ) -> Affected {
-        let Check { observation, duties, is_outdated } = check;
+        let Check { observation, duties, is_outdated, has_ended_login, is_delivered_login_accepted } = check;
         let (database, mut affected) = (&job.database, Affected::new());
         if let Some(server) = self.servers.get_mut(&database.instance) {
             match observation {
@@ -177,16 +161,19 @@ impl Store {
         };
         let pause = if is_outdated { FIRST_RETRY } else { pause.min(grants_interval(&duties)) };
         let is_awaited = job.tenant.as_ref().is_some_and(Tenant::awaits_revocation);
+        let has_other_answer = state.record_login(&observation, is_delivered_login_accepted);
         // The check may have changed the password, so enqueue the Tenant to compare its Secret again.
         if is_verified
             || is_awaited
-            || state.delivery.is_some()
+            || has_other_answer
+            || has_ended_login
+            || state.secret.is_delivered()
             || *state.observation() != observation
             || state.duties.grants != duties.grants
         {
             affected.extend(database.tenant_ref.as_ref().map(tenant_key));
         }
-        state.invalidate_delivery();
+        state.secret.record_check(has_ended_login, is_verified || is_delivered_login_accepted);
         state.last = Some((Request::of(database, job.tenant.as_ref(), sharing), observation));
         state.duties = duties;
         state.next_check = Some(now + pause);
@@ -194,107 +181,11 @@ impl Store {
     }
 
     /// Returns the Database's cached state, creating it if needed. Returns `None` if the Database has been deleted.
-    fn state_of(&mut self, database: &Database) -> Option<&mut DatabaseState> {
+    pub(super) fn state_of(&mut self, database: &Database) -> Option<&mut DatabaseState> {
         let uid = &database.metadata.uid;
         let exists =
             self.graph.get(&database.metadata.key()).is_some_and(|known| known.metadata().uid == *uid);
         exists.then(|| self.databases.entry(uid.clone()).or_default())
-    }
-
-    /// Returns the cached result of the last write of the Tenant's Secret. Returns `Due` if nothing is cached, or if the
-    /// Tenant was recreated or its spec has changed since that write.
-    pub(super) fn last_delivery(&self, tenant: &Tenant, database: &Database) -> Delivery {
-        let last = self.databases.get(&database.metadata.uid).and_then(|state| state.delivery.as_ref());
-        last.and_then(|last| last.of(tenant)).cloned().unwrap_or(Delivery::Due)
-    }
-
-    /// Reports the Tenant's Secret as unusable if the controller has rejected the server's certificate. Applications would
-    /// reject the certificate too, because the Secret gives them the same host and CA. In all other cases, returns
-    /// `delivery` unchanged.
-    pub(super) fn unless_untrusted(&self, delivery: Delivery, database: &Database) -> Delivery {
-        let server = self.servers.get(&database.instance).filter(|server| server.is_certificate_refused);
-        match (&delivery, server.and_then(|server| server.error())) {
-            // The earlier endpoint is no longer checked, so nothing shows that its certificate is any better.
-            (Delivery::Delivered { has_earlier_endpoint: true, .. }, Some(error)) => Delivery::Failed {
-                reason: TenantReason::ConnectionNotSecure,
-                message: format!(
-                    "The Secret keeps the earlier endpoint and CA until the platform team corrects the Instance: {error}"
-                ),
-            },
-            (Delivery::Delivered { .. }, Some(error)) => Delivery::Failed {
-                reason: TenantReason::ConnectionNotSecure,
-                message: format!(
-                    "The Secret cannot be used until the platform team corrects the Instance: {error}"
-                ),
-            },
-            _ => delivery,
-        }
-    }
-
-    /// A counter that increases whenever the Tenant's Secret may have changed. If it increases during a delivery, the
-    /// result of that delivery is not cached.
-    pub(super) fn delivery_epoch(&self, database: &Database) -> u64 {
-        self.databases.get(&database.metadata.uid).map_or(0, |state| state.epoch)
-    }
-
-    /// Records the result of writing the Tenant's Secret with
-    /// [`Backend::deliver`](crate::controller::database::backend::Backend::deliver). Returns the Secret's state for the
-    /// Tenant's status.
-    pub(crate) fn record_delivery(
-        &mut self,
-        tenant: &Tenant,
-        job: &Job,
-        epoch: u64,
-        result: Option<Delivery>,
-    ) -> Delivery {
-        let Some(delivery) = result else { return delivery_in_status(tenant) };
-        // Do not cache the result if `invalidate_delivery` was called while the Secret was being written. The Secret must
-        // then be checked again.
-        if let (Delivery::Delivered { .. }, Some(state)) = (&delivery, self.state_of(&job.database))
-            && state.epoch == epoch
-        {
-            state.delivery = Some(DeliveryResult::new(tenant, delivery.clone()));
-        }
-        delivery
-    }
-
-    /// Schedules a check if `delivery` waits for a login with the stored credential. After a failed check, the next one is
-    /// scheduled already.
-    pub(crate) fn test_if_needed(&mut self, database: &Database, delivery: &Delivery) -> Affected {
-        let is_reader = self
-            .graph
-            .bound_tenant(database)
-            .is_some_and(|tenant| tenant.shared_database(database).is_some());
-        let has_passed = |observation: &Observation| match observation {
-            Observation::Verified { verification, .. } => {
-                verification.shared_database.as_ref().map_or(!is_reader, |shared| shared.refusal.is_none())
-            }
-            _ => false,
-        };
-        match self.state_of(database) {
-            Some(state) if *delivery == Delivery::Untested && has_passed(state.observation()) => {
-                state.next_check = None;
-                [database.metadata.key()].into()
-            }
-            _ => Affected::new(),
-        }
-    }
-
-    /// Forces the Secret of the Tenant with this UID to be checked again. Call this when the Secret may have changed.
-    pub(crate) fn invalidate_delivery(&mut self, tenant_uid: &str) -> Affected {
-        let Self { graph, databases, .. } = self;
-        let bound = graph.carrying(tenant_uid).filter_map(|database| {
-            databases.entry(database.metadata.uid.clone()).or_default().invalidate_delivery();
-            database.tenant_ref.as_ref()
-        });
-        bound.map(tenant_key).collect()
-    }
-
-    /// Forces the Secrets of all Tenants to be checked again.
-    pub(crate) fn invalidate_all_deliveries(&mut self) -> Affected {
-        let tenants = self.graph.databases().filter_map(|database| database.tenant_ref.as_ref());
-        let uids: Vec<String> = tenants.map(|tenant| tenant.uid.clone()).collect();
-        uids.iter().flat_map(|uid| self.invalidate_delivery(uid)).collect()
     }
 }
 
@@ -328,27 +219,4 @@ fn grants_interval(duties: &Duties) -> Duration {
         None => Duration::MAX,
     };
     interval(Duty::EndGrants).min(interval(Duty::Admit))
-}
-
-/// Returns the state of the Tenant's Secret as the Tenant's status last reported it.
-///
-/// This is the fallback when the Secret cannot be checked, for example because the stored credential is unreadable.
-/// Applications can still use the existing Secret in that case.
-fn delivery_in_status(tenant: &Tenant) -> Delivery {
-    let mut reasons =
-        tenant.status.conditions.iter().filter_map(|condition| TenantReason::from_word(&condition.reason));
-    // If the last write of the Tenant's Secret was pending or had failed, the Secret may still be out of date.
-    if reasons.any(|reason| matches!(reason, TenantReason::DeliveryPending | TenantReason::DeliveryFailed)) {
-        return Delivery::Unknown;
-    }
-    match &tenant.status.binding {
-        Some(delivered) => Delivery::Delivered {
-            secret: delivered.name.clone(),
-            credential_url: tenant.status.credential_url.clone(),
-            answered: tenant.status.answered_of_database(),
-            login: tenant.status.login.clone().map(Box::new),
-            has_earlier_endpoint: false,
-        },
-        None => Delivery::NotYet,
-    }
 }

@@ -5,6 +5,7 @@
 //! controller inspects the servers again.
 
 mod database;
+mod delivery;
 mod request;
 mod routine;
 mod server;
@@ -16,16 +17,17 @@ use std::collections::{BTreeSet, HashMap};
 use std::time::{Duration, Instant};
 
 use self::database::DatabaseState;
-pub(super) use self::database::DeliveryResult;
+pub(super) use self::delivery::DeliveryResult;
 pub(super) use self::routine::LOGIN_PAUSE;
 use self::server::ServerState;
 pub(super) use self::snapshot::Snapshot;
 use super::binding::{
-    Context, Crds, Delivery, Graph, InstanceObservation, Object, SecretName, Step, StepName, plan_duties,
-    plan_instance, plan_tenant,
+    Context, Crds, Delivery, Findings, Graph, InstanceObservation, Object, SecretName, Step, StepName,
+    plan_duties, plan_instance, plan_with_findings,
 };
 use super::duties::Scope;
 use super::objects::{ObjectKey, Resource};
+use crate::api::conditions::TenantReason;
 use crate::cluster::request::FailureClass;
 use crate::controller::runtime::engine::Next;
 use crate::controller::runtime::retry;
@@ -124,26 +126,17 @@ impl Store {
         let mut scope = Scope::Access;
         let (step, next_check) = match object {
             Object::Tenant(tenant) => {
-                let delivery = delivery.and_then(|result| result.of(tenant));
-                (context.observation, context.delivery) = match graph.database_of(tenant) {
-                    Some(database) => (
-                        self.last_observation(database),
-                        self.unless_untrusted(
-                            delivery.cloned().unwrap_or_else(|| self.last_delivery(tenant, database)),
-                            database,
-                        ),
-                    ),
-                    None => Default::default(),
+                let database = graph.database_of(tenant);
+                let findings;
+                (context.delivery, findings) = match database {
+                    Some(database) => self.findings(tenant, database, delivery),
+                    None => (Delivery::default(), Findings::default()),
                 };
-                context.grants = graph.database_of(tenant).and_then(|database| self.last_grants(database));
-                // If writing the Tenant's Secret failed, retry on a timer. The cause may be an unrelated Secret with the
-                // same name. The controller does not watch that Secret, so its deletion would trigger no reconcile.
-                let has_failed = matches!(
-                    delivery,
-                    Some(Delivery::Failed { .. } | Delivery::Unknown | Delivery::Untested)
-                ) || context.secret_name == SecretName::Taken;
-                let retry = has_failed.then_some(now + RETRY);
-                (plan_tenant(tenant, graph, context, time), retry)
+                context.observation =
+                    database.map(|database| self.last_observation(database)).unwrap_or_default();
+                context.grants = database.and_then(|database| self.last_grants(database));
+                let retry = needs_retry(context, &findings).then_some(now + RETRY);
+                (plan_with_findings(tenant, graph, context, &findings, time), retry)
             }
             Object::Database(database) => {
                 context.observation = self.observation(database, now);
@@ -209,4 +202,17 @@ impl Store {
     pub(super) fn failed_write(&self, key: &ObjectKey, now: Instant) -> Option<StepName> {
         self.backoffs.get(key).filter(|backoff| backoff.until > now)?.failed_write
     }
+}
+
+/// Whether a Tenant must be reconciled again on a timer, because nothing else would signal that its Secret can be written. For
+/// example, the controller does not watch an unrelated Secret with the same name.
+fn needs_retry(context: &Context, findings: &Findings) -> bool {
+    let has_failed = match &context.delivery {
+        // The next inspection or check enqueues the Tenant.
+        Delivery::Failed { reason: TenantReason::ConnectionNotSecure, .. } => false,
+        Delivery::Unknown if findings.fits_spec => context.observation.verification().is_some(),
+        Delivery::Failed { .. } | Delivery::Unknown | Delivery::Untested => true,
+        Delivery::Due | Delivery::NotYet | Delivery::Delivered { .. } => false,
+    };
+    has_failed || context.secret_name == SecretName::Taken
 }

@@ -8,7 +8,7 @@ use super::{Affected, RETRY, Store};
 use crate::api::conditions::InstanceReason;
 use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::backend::{Inspection, Unusable};
-use crate::controller::database::binding::{InstanceObservation, Observation, Verification};
+use crate::controller::database::binding::{InstanceObservation, LoginResult};
 use crate::controller::database::objects::{Database, Instance, tenant_key};
 use crate::controller::database::ownership;
 use crate::controller::database::provision::server_notes;
@@ -26,8 +26,8 @@ pub(super) struct ServerState {
     inspected: (String, i64),
     observation: InstanceObservation,
     endpoint: Option<Endpoint>,
-    /// Whether the inspection failed because the server's certificate was rejected.
-    pub(super) is_certificate_refused: bool,
+    /// Why the server's certificate was rejected, when an inspection last got to see it.
+    pub(super) certificate_error: Option<String>,
     /// Whether the last inspection has found a server on which logins can be closed, even if it is not fully usable.
     pub(super) can_end_access: bool,
     /// The server's start time at the last successful inspection, used to detect restarts.
@@ -63,6 +63,19 @@ impl ServerState {
     fn record_access(&mut self, info: &ServerInfo) -> BTreeSet<String> {
         let before = std::mem::replace(&mut self.access, info.access.clone());
         before.symmetric_difference(&self.access).map(|(name, _)| name.clone()).collect()
+    }
+
+    fn certificate_error_after(&self, inspection: &Result<ServerInfo, Unusable>) -> Option<String> {
+        let unusable = inspection.as_ref().err()?;
+        if unusable.is_certificate_refused {
+            return Some(unusable.message.clone());
+        }
+        match unusable.reason {
+            InstanceReason::ServerUnreachable | InstanceReason::CredentialNotFound => {
+                self.certificate_error.clone()
+            }
+            _ => None,
+        }
     }
 
     /// The error message of the last inspection, if it failed.
@@ -102,7 +115,7 @@ impl Store {
         let Inspection { endpoint, result } = inspection;
         let server = self.servers.entry(instance.metadata.name.clone()).or_default();
         let has_moved = endpoint.is_some() && endpoint != server.endpoint;
-        let is_certificate_refused = result.as_ref().is_err_and(|unusable| unusable.is_certificate_refused);
+        let certificate_error = server.certificate_error_after(&result);
         // Recheck all databases when the server has restarted. It may have been restored from a backup, which can bring back
         // old passwords without changing the system identifier.
         let has_restarted = result.as_ref().is_ok_and(|info| {
@@ -115,8 +128,8 @@ impl Store {
             || server.can_end_access != can_end_access
             || has_restarted
             || server.error().is_none() != result.is_ok()
-            || server.is_certificate_refused != is_certificate_refused;
-        server.is_certificate_refused = is_certificate_refused;
+            || server.certificate_error.is_some() != certificate_error.is_some();
+        server.certificate_error = certificate_error;
         server.can_end_access = can_end_access;
         let mut dropped_roles = BTreeSet::new();
         if let Ok(info) = &result {
@@ -165,17 +178,21 @@ impl Store {
             let has_other_access = shared.is_some_and(|name| changed_access.contains(name))
                 || (state.has_grants() && is_named(database, &changed_access));
             state.must_repeat |= has_other_access && state.is_being_checked;
-            let differs =
-                |info| has_lost_a_role || !is_confirmed(state.observation(), &database.database, info);
-            if result.as_ref().is_ok_and(|info| {
-                has_changed || has_other_access || differs(info) || lacks_connect_role(database, info)
-            }) {
+            let is_replaced = result
+                .as_ref()
+                .is_ok_and(|info| !is_confirmed(state.login.as_ref(), &database.database, info));
+            // A login to the former database says nothing about this one.
+            if is_replaced {
+                state.login = None;
+            }
+            let differs = has_changed || has_other_access || has_lost_a_role || is_replaced;
+            if result.as_ref().is_ok_and(|info| differs || lacks_connect_role(database, info)) {
                 state.next_check = None;
                 affected.insert(database.metadata.key());
             }
             // The Tenant's Secret contains the endpoint, and its status says whether that is the Instance's.
             if has_moved {
-                state.invalidate_delivery();
+                state.secret.invalidate();
             }
             // Enqueue the Tenant too, because its status shows whether the server is reachable.
             if has_changed {
@@ -203,11 +220,7 @@ fn lacks_connect_role(database: &Database, info: &ServerInfo) -> bool {
 /// the server's current state.
 ///
 /// Returns true if no login has been verified, because a check of the database is then already scheduled.
-fn is_confirmed(observation: &Observation, database: &str, info: &ServerInfo) -> bool {
-    match observation {
-        Observation::Verified { verification: Verification { identity: Some(identity), .. }, .. } => {
-            ownership::is_unchanged(identity, database, info)
-        }
-        _ => true,
-    }
+fn is_confirmed(login: Option<&LoginResult>, database: &str, info: &ServerInfo) -> bool {
+    let Some(LoginResult::Verified(verification)) = login else { return true };
+    verification.identity.as_ref().is_none_or(|identity| ownership::is_unchanged(identity, database, info))
 }

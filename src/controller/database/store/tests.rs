@@ -8,8 +8,8 @@ use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::ObjectName;
-use crate::controller::database::backend::{Inspection, Job, Unusable};
-use crate::controller::database::binding::{Observation, Sharing, Verification};
+use crate::controller::database::backend::{Check, Inspection, Job, Unusable};
+use crate::controller::database::binding::{LoginResult, Observation, Sharing, Verification};
 use crate::controller::database::objects::Tenant;
 use crate::controller::database::server::{Endpoint, MarkedRole, ServerInfo};
 use crate::rules::Installation;
@@ -109,7 +109,10 @@ impl Fixture {
     }
 
     fn deliver(&mut self, epoch: u64) {
-        self.store.record_delivery(&self.tenant, &self.job, epoch, Some(delivered()));
+        self.store.record_delivery(
+            &self.job.database,
+            &DeliveryResult::new(&self.tenant, epoch, Some(delivered())),
+        );
     }
 
     fn observation_after(&self, time: Duration) -> Observation {
@@ -121,7 +124,11 @@ impl Fixture {
     }
 
     fn delivery(&self) -> Delivery {
-        self.store.last_delivery(&self.tenant, &self.job.database)
+        self.store.findings(&self.tenant, &self.job.database, None).0
+    }
+
+    fn findings(&self) -> Findings {
+        self.store.findings(&self.tenant, &self.job.database, None).1
     }
 }
 
@@ -294,17 +301,42 @@ fn a_secret_that_changes_during_a_delivery_is_compared_again() {
 }
 
 #[test]
-fn without_a_credential_the_status_is_kept_unless_outdated() {
-    let Fixture { mut store, job, mut tenant, .. } = Fixture::new();
-    let mut report = |status: Value| {
-        tenant.status = serde_json::from_value(status).unwrap();
-        store.record_delivery(&tenant, &job, 0, None)
-    };
-    assert_eq!(report(json!({})), Delivery::NotYet);
-    assert_eq!(report(json!({"binding": {"name": "shop"}})), delivered());
-    let pending = json!({"type": "Ready", "status": "False", "reason": "DeliveryPending", "message": "",
-        "lastTransitionTime": "2026-01-01T00:00:00Z"});
-    assert_eq!(report(json!({"binding": {"name": "shop"}, "conditions": [pending]})), Delivery::Unknown);
+fn a_check_that_cannot_look_keeps_the_answer_about_the_login() {
+    let mut fixture = Fixture::ready();
+    let failed = |reason| Observation::Failed { reason, message: "why".into() };
+    fixture.observe(failed(DatabaseReason::DatabaseLost));
+    fixture.observe(failed(DatabaseReason::CredentialStoreFailed));
+    fixture.observe(Observation::Unreachable { message: "closed".into() });
+    fixture.inspect(5432, Err(down()));
+    assert_eq!(fixture.findings().login, Some(LoginResult::Lost("why".into())));
+}
+
+#[test]
+fn an_ended_login_counts_until_a_verified_one_is_delivered() {
+    let mut fixture = Fixture::ready();
+    let check =
+        Check { has_ended_login: true, ..Observation::Unreachable { message: "closed".into() }.into() };
+    fixture.store.record_check(&fixture.job, Sharing::default(), check, fixture.now);
+    let before_the_login = fixture.epoch();
+    fixture.deliver(before_the_login);
+    assert!(fixture.findings().is_login_ended);
+    fixture.observe(verified());
+    fixture.deliver(before_the_login);
+    assert!(fixture.findings().is_login_ended);
+    fixture.deliver(fixture.epoch());
+    assert!(!fixture.findings().is_login_ended);
+}
+
+#[test]
+fn an_outage_does_not_clear_a_refused_certificate() {
+    let mut fixture = Fixture::ready();
+    let refused =
+        Unusable { is_certificate_refused: true, reason: InstanceReason::ConnectionNotSecure, ..down() };
+    fixture.inspect(5432, Err(refused));
+    fixture.inspect(5432, Err(down()));
+    assert!(matches!(fixture.delivery(), Delivery::Failed { reason: TenantReason::ConnectionNotSecure, .. }));
+    fixture.inspect(5432, Ok(server_with(1)));
+    assert_eq!(fixture.delivery(), delivered());
 }
 
 #[test]

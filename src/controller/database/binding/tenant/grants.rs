@@ -82,16 +82,29 @@ fn as_guest(planner: &Planner<'_>, own: &Database) -> Option<Step> {
             .then(|| with(Some(access.clone())).with_event(EventReason::GrantActive, message));
     }
     let message = format!("The Tenant's {} access to another Tenant's database has ended.", stored?);
-    // A Database names a role until the server has confirmed that it is out.
-    let is_named = planner
-        .graph
-        .databases_on(&own.instance)
-        .any(|host| host.status.guest_roles.contains(&own.login_role));
-    // That Database may have been abandoned, so the Tenant's own last check must agree.
+    // The host's Database may have been abandoned, so the Tenant's own last check must agree.
     let is_out = !own.status.has_grants
         || tenant.shared_database(own).is_none()
         || tenant.reason() == Some(TenantReason::DatabaseNotAccessible);
-    (!is_named && is_out).then(|| with(None).with_event(EventReason::GrantEnded, message))
+    // This field is what shows that the access has ended, so Ready must report that first.
+    let is_unreported = tenant.reason() == Some(TenantReason::Ready) && has_ended_unchecked(planner, own);
+    (!is_named(planner, own) && is_out && !is_unreported)
+        .then(|| with(None).with_event(EventReason::GrantEnded, message))
+}
+
+/// Whether a Database names the Tenant's role as a guest, as it does until the server has confirmed that the role is out.
+fn is_named(planner: &Planner<'_>, own: &Database) -> bool {
+    planner.graph.databases_on(&own.instance).any(|host| host.status.guest_roles.contains(&own.login_role))
+}
+
+/// Whether Covenant has ended the grant to this Tenant, and the check since then could not try the login.
+pub(super) fn has_ended_unchecked(planner: &Planner<'_>, own: &Database) -> bool {
+    planner.tenant.status.granted_access.is_some()
+        && planner.tenant.shared_database(own).is_some()
+        && planner.context.observation.verification().is_none()
+        && !own.status.has_grants
+        && declared(planner, own).is_none()
+        && !is_named(planner, own)
 }
 
 /// The owner's active entry for this Tenant, or why it is not active. `None` if the owner declares no grant to it.

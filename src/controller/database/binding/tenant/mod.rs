@@ -3,19 +3,22 @@
 //! - `release`: the Tenant is being deleted.
 //! - `unbound`: no Database *carries* the Tenant, that is, has its UID in `spec.tenantRef`.
 //! - `bind`: a Database carries the Tenant, but the Tenant's `status.databaseRef` is still empty.
-//! - `bound`: the Tenant's `status.databaseRef` is set.
+//! - `bound`: the Tenant's `status.databaseRef` is set. If the binding is in order, `evaluate` and `verdicts` decide whether
+//!   the Tenant is Ready, and `status` reports that.
 //! - `restored`: the Tenant was restored from a backup with its predecessor's status.
 //! - `superseded`: the Tenant was restored from a backup before its Database, and got a new Database in the meantime.
 
 mod bind;
 mod bound;
+mod evaluate;
 mod grants;
 mod release;
 mod restored;
 mod rotation;
-mod shared;
+mod status;
 mod superseded;
 mod unbound;
+mod verdicts;
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -23,6 +26,7 @@ use jiff::Timestamp;
 
 use super::claims::{Claim, ClaimState, Claims, Holder};
 use super::context::Context;
+use super::findings::{Findings, LoginResult};
 use super::graph::Graph;
 use super::observation::Observation;
 use super::outcome::{Outcome, Tried};
@@ -37,10 +41,23 @@ use crate::api::postgresql_database::effective::Source;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::controller::database::objects::{Database, Metadata, Target, Tenant};
 
-/// The next step for a Tenant. A write that has failed in this reconcile is not planned again.
+/// The next step for a Tenant, if nothing is known but the last results in `context`.
 pub fn plan(tenant: &Tenant, graph: &Graph, context: &Context, now: Timestamp) -> Step {
+    let findings = Findings { login: LoginResult::of(&context.observation), ..Findings::default() };
+    plan_with_findings(tenant, graph, context, &findings, now)
+}
+
+/// The next step for a Tenant. A write that has failed in this reconcile is not planned again.
+pub(crate) fn plan_with_findings(
+    tenant: &Tenant,
+    graph: &Graph,
+    context: &Context,
+    findings: &Findings,
+    now: Timestamp,
+) -> Step {
     let carrying = graph.carrying(&tenant.metadata.uid).collect();
-    let planner = Planner { tenant, graph, context, carrying, claims: graph.tenant_claims(tenant), now };
+    let planner =
+        Planner { tenant, graph, context, findings, carrying, claims: graph.tenant_claims(tenant), now };
     let Break(step) = decide(&planner);
     let has_failed = |tried: &Tried| {
         let is_same = step.as_write().is_some_and(|write| write.name == tried.step);
@@ -87,6 +104,7 @@ struct Planner<'a> {
     tenant: &'a Tenant,
     graph: &'a Graph,
     context: &'a Context,
+    findings: &'a Findings,
     /// The Databases whose `spec.tenantRef` has the Tenant's UID, sorted by name.
     carrying: Vec<&'a Database>,
     /// The state of the two Leases that reserve the Tenant's database and role names. `None` if the Instance is unknown.

@@ -138,6 +138,9 @@ pub(super) fn conditions(
         .conditions
         .iter()
         .any(|stored| stored.type_ == TYPE && stored.status == ConditionStatus::False);
+    // The server may be unusable for new databases, and still have carried the request out.
+    let is_settled =
+        planner.findings.verification().is_some_and(|verification| verification.rotation_waits.is_none());
     let begun = || {
         if has_overlap && !tenant.requests.wants_rotation(&status.answered()) {
             (
@@ -158,9 +161,6 @@ pub(super) fn conditions(
                 reason => (reason, texts::from_server(&waiting.message)),
             }
         }
-        Observation::Verified { .. } if !is_unfinished => {
-            (RotationReason::Complete, "Only the delivered login is open.".to_owned())
-        }
         Observation::Unreachable { message } | Observation::Failed { message, .. } if is_unfinished => {
             let is_revocation = tenant.requests.wants_revocation(&status.answered());
             let request = if is_revocation { "revocation" } else { "rotation" };
@@ -171,6 +171,9 @@ pub(super) fn conditions(
             RotationReason::RotationBlocked,
             format!("The logins are not verified: {}", texts::from_server(message)),
         ),
+        _ if !is_unfinished && is_settled => {
+            (RotationReason::Complete, "Only the delivered login is open.".to_owned())
+        }
         _ if is_unfinished && !was_unfinished => begun(),
         _ => return status.conditions.clone(),
     };

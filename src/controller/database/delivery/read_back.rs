@@ -1,12 +1,18 @@
-//! Reads the endpoint back from a delivered Secret. After a restart, the controller has no other record of it.
+//! Reads the login and the endpoint back from a delivered Secret. After a restart, or while the credential store fails, the
+//! controller has no other record of them.
 
+use jiff::Timestamp;
 use kube::Client;
 
+use super::secret::is_owned;
 use super::write::read_secret;
 use super::{Delivery, DeliveryError};
+use crate::api::names;
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::cluster::stored_secret::StoredSecret;
 use crate::controller::database::credentials::metadata::Metadata;
+use crate::controller::database::credentials::{Credential, Password};
+use crate::controller::database::rotation::Rotation;
 use crate::controller::database::server::Endpoint;
 
 impl Delivery<'_> {
@@ -23,6 +29,32 @@ impl Delivery<'_> {
         let Some(secret) = read_secret(client, self).await?.filter(is_ours) else { return Ok(None) };
         Ok(endpoint(&secret).filter(|endpoint| agrees_with_uri(&secret, endpoint)))
     }
+
+    /// Whether `secret` is the Tenant's, and has the keys, labels and annotations of this delivery and no former ones.
+    pub(crate) fn is_met_by(&self, secret: &StoredSecret) -> bool {
+        let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
+        let is_labelled =
+            metadata.labels.get(names::TENANT_UID_LABEL).is_some_and(|uid| uid == self.tenant_uid);
+        // A Secret that the External Secrets Operator writes has no such record.
+        let record = metadata.annotation(names::DELIVERED_METADATA_ANNOTATION);
+        (is_labelled || is_owned(secret, self.tenant_uid))
+            && (record.is_none() || record == self.record())
+            && self.data().is_ok_and(|data| self.is_held_by(secret, &data))
+    }
+}
+
+/// The login and the endpoint in `secret`, to compare its other keys with. `None` if a part is missing.
+pub(crate) fn read_back(secret: &StoredSecret) -> Option<(Credential, Endpoint)> {
+    let text = |key| Some(std::str::from_utf8(secret.value(key)?).ok()?.to_owned());
+    let credential = Credential {
+        username: text("username")?,
+        password: Password::new(text("password")?),
+        next: None,
+        rotation: Rotation::default(),
+        evidence: None,
+        changed_at: Timestamp::UNIX_EPOCH,
+    };
+    Some((credential, endpoint(secret)?))
 }
 
 /// False if an edit has changed the endpoint in some keys only. That edit must not spread to the others.

@@ -1,0 +1,144 @@
+//! Turns the backend's results into the [`Verdicts`] on a bound Tenant. Where there is no result, the stored verdict stays.
+
+use super::verdicts::{Verdict, Verdicts};
+use super::{Planner, grants};
+use crate::api::conditions::{InstanceReason, TenantReason};
+use crate::api::postgresql_database::effective::is_rotation_pending;
+use crate::controller::database::binding::findings::LoginResult;
+use crate::controller::database::binding::observation::{Delivery, Observation};
+use crate::controller::database::binding::texts;
+use crate::controller::database::objects::{Database, Instance};
+
+pub(super) fn verdicts(planner: &Planner<'_>, database: &Database) -> Verdicts {
+    let stored = Verdicts::stored(planner.tenant);
+    Verdicts {
+        login: login(planner, stored.login),
+        secret: secret(planner, database, stored.secret),
+        extensions: Some(extensions(planner, stored.extensions)),
+        shared_database: Some(shared_database(planner, database, stored.shared_database)),
+    }
+}
+
+fn login(planner: &Planner<'_>, stored: Option<Verdict>) -> Option<Verdict> {
+    let fails = |reason, message: &str| Some(Verdict::Fails(reason, texts::from_server(message)));
+    // Until there is a Secret, any failure of the Database is the reason why there is none.
+    if let Observation::Failed { message, .. } = &planner.context.observation
+        && planner.tenant.status.binding.is_none()
+        && LoginResult::of(&planner.context.observation).is_none()
+    {
+        return fails(TenantReason::ProvisioningFailed, message);
+    }
+    match &planner.findings.login {
+        Some(LoginResult::Refused(message)) => fails(TenantReason::CredentialRefused, message),
+        Some(LoginResult::Lost(message)) => fails(TenantReason::DatabaseLost, message),
+        // A login also works in a database that has been replaced, or has another owner.
+        Some(LoginResult::Accepted) if stored == Some(Verdict::StillFails(TenantReason::DatabaseLost)) => {
+            stored
+        }
+        Some(LoginResult::Verified(_) | LoginResult::Accepted) => Some(Verdict::Holds),
+        None => stored,
+    }
+}
+
+fn secret(planner: &Planner<'_>, database: &Database, stored: Option<Verdict>) -> Option<Verdict> {
+    let pending = |message: &str| Some(Verdict::Fails(TenantReason::DeliveryPending, message.to_owned()));
+    let is_replaced = is_replaced(planner, database);
+    match &planner.context.delivery {
+        Delivery::Due => None,
+        Delivery::NotYet => {
+            let (reason, message) = awaited_verification(planner, database);
+            Some(Verdict::Fails(reason, message))
+        }
+        Delivery::Delivered { answered, .. } if database.status.answered().is_pending(answered) => {
+            pending(texts::PASSWORD_NOT_DELIVERED)
+        }
+        Delivery::Delivered { .. } if planner.findings.is_login_ended => pending(texts::LOGIN_ENDED),
+        Delivery::Delivered { .. } => Some(Verdict::Holds),
+        Delivery::Failed { reason, message } if is_replaced => {
+            let message = format!("{}. {}", message.trim_end_matches('.'), texts::PASSWORD_NOT_DELIVERED);
+            Some(Verdict::Fails(*reason, message))
+        }
+        Delivery::Failed { reason, message } => Some(Verdict::Fails(*reason, message.clone())),
+        Delivery::Unknown | Delivery::Untested if is_replaced => pending(texts::PASSWORD_NOT_DELIVERED),
+        Delivery::Untested => pending(texts::UNTESTED),
+        // An earlier leader may have carried the revocation out.
+        Delivery::Unknown if planner.tenant.awaits_revocation() && !database.is_import() => {
+            pending(texts::REVOCATION_UNCONFIRMED)
+        }
+        Delivery::Unknown if stored == Some(Verdict::Holds) && !planner.findings.fits_spec => None,
+        Delivery::Unknown => stored,
+    }
+}
+
+/// Whether the password in the Tenant's Secret is known to have been reset or revoked.
+pub(super) fn is_replaced(planner: &Planner<'_>, database: &Database) -> bool {
+    let status = &planner.tenant.status;
+    let is_revoked = planner.findings.verification().is_some_and(|verification| {
+        is_rotation_pending(verification.tenant_revocation.as_deref(), status.answered().revoke.as_deref())
+    });
+    status.binding.is_some()
+        && (planner.findings.is_login_ended
+            || is_revoked
+            || database.status.answered().is_pending(&status.answered_of_database()))
+}
+
+/// The requested extensions that were installed at the last look.
+pub(super) fn installed_extensions<'a>(planner: &Planner<'a>) -> &'a [String] {
+    planner
+        .findings
+        .verification()
+        .map_or(&planner.tenant.status.installed_extensions, |found| &found.extensions)
+}
+
+fn extensions(planner: &Planner<'_>, stored: Option<Verdict>) -> Verdict {
+    let installed = installed_extensions(planner);
+    let Some(name) = planner.tenant.extensions.iter().find(|wanted| !installed.contains(wanted)) else {
+        return Verdict::Holds;
+    };
+    let tried = match planner.findings.verification() {
+        Some(verification) => verification
+            .missing_extensions
+            .as_deref()
+            .map(|message| Verdict::Fails(TenantReason::ExtensionNotAvailable, texts::from_server(message))),
+        None => stored,
+    };
+    tried.unwrap_or_else(|| Verdict::Fails(TenantReason::ExtensionPending, texts::extension_to_come(name)))
+}
+
+fn shared_database(planner: &Planner<'_>, own: &Database, stored: Option<Verdict>) -> Verdict {
+    let denied = |message| Verdict::Fails(TenantReason::DatabaseNotAccessible, message);
+    let Some(name) = planner.tenant.shared_database(own) else { return Verdict::Holds };
+    // CONNECT may have been given by hand, so a login does not prove that a grant is in effect.
+    if let Some(Err(message)) = grants::declared(planner, own) {
+        return denied(message);
+    }
+    if grants::has_ended_unchecked(planner, own) {
+        return denied(texts::grant_has_ended(name));
+    }
+    let tried =
+        planner.findings.verification().and_then(|verification| verification.shared_database.as_ref());
+    // The status may report the end of a grant that an earlier login knew nothing about.
+    let is_newest = planner.context.observation.verification().is_some()
+        || planner.tenant.reason() != Some(TenantReason::DatabaseNotAccessible);
+    match tried.filter(|tried| tried.name == name).map(|tried| &tried.refusal) {
+        Some(Some(refusal)) => denied(texts::from_server(refusal)),
+        Some(None) if is_newest => Verdict::Holds,
+        _ => stored.unwrap_or_else(|| denied(texts::shared_database_untried(name))),
+    }
+}
+
+/// The reason and message of a Tenant whose database has not been verified yet.
+pub(super) fn awaited_verification(planner: &Planner<'_>, database: &Database) -> (TenantReason, String) {
+    let Observation::Unreachable { message } = &planner.context.observation else {
+        return (TenantReason::BindingComplete, texts::binding_complete(&database.metadata.name));
+    };
+    match planner.graph.instance(&database.instance).and_then(Instance::reason) {
+        None | Some(InstanceReason::Ready | InstanceReason::ServerNotObserved) => {
+            (TenantReason::BindingComplete, texts::waits_for_server(message))
+        }
+        Some(reason) => (
+            TenantReason::InstanceNotReady,
+            texts::instance_not_ready(&database.instance, reason.as_str(), message),
+        ),
+    }
+}

@@ -1,0 +1,127 @@
+//! Decides the Ready condition of a bound Tenant.
+//!
+//! Ready is not what remains when no fault is known. Each part needs a *verdict*, which changes only by an answer of the
+//! server, a read of the Secret, or Covenant's own ending of the login. So a failure to look cannot make a Tenant Ready.
+
+use crate::api::conditions::{ConditionStatus, READY, TenantReason};
+use crate::controller::database::objects::Tenant;
+
+/// What is known about one part of a Tenant.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Verdict {
+    Holds,
+    Fails(TenantReason, String),
+    /// The stored status reports this failure, and nothing newer is known.
+    StillFails(TenantReason),
+}
+
+/// The verdicts on all parts. `None` means that nothing is known.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Verdicts {
+    /// Whether the server accepts the login for the Tenant's own database.
+    pub(super) login: Option<Verdict>,
+    /// Whether the Secret has that login, and all that the Tenant's present generation asks for.
+    pub(super) secret: Option<Verdict>,
+    /// Whether the extensions are installed.
+    pub(super) extensions: Option<Verdict>,
+    /// Whether the login can connect to the database in `spec.delivery.database`.
+    pub(super) shared_database: Option<Verdict>,
+}
+
+impl Verdicts {
+    /// The verdict that Ready reports, or `None` if one that it needs is missing.
+    pub(super) fn ready(&self) -> Option<&Verdict> {
+        // The later pair counts only once the first holds. `stored` relies on that.
+        for pair in [[&self.login, &self.secret], [&self.extensions, &self.shared_database]] {
+            if let Some(failure) = pair.into_iter().flatten().find(|verdict| **verdict != Verdict::Holds) {
+                return Some(failure);
+            }
+            if pair.contains(&&None) {
+                return None;
+            }
+        }
+        Some(&Verdict::Holds)
+    }
+
+    /// The verdicts behind the stored Ready condition, for the parts about which this process knows nothing yet.
+    ///
+    /// `secret` is `Holds` even after an edit of the Tenant, so it counts only together with a read of the Secret.
+    pub(super) fn stored(tenant: &Tenant) -> Self {
+        let condition = tenant.status.conditions.iter().find(|condition| condition.type_ == READY);
+        let Some((condition, reason)) = condition.zip(tenant.reason()) else { return Self::default() };
+        let is_current = condition.observed_generation == Some(tenant.metadata.generation);
+        let for_this_spec = |verdict| is_current.then_some(verdict);
+        let delivered = Self { login: Some(Verdict::Holds), secret: Some(Verdict::Holds), ..Self::default() };
+        match reason {
+            TenantReason::DatabaseLost | TenantReason::CredentialRefused => {
+                Self { login: Some(Verdict::StillFails(reason)), ..Self::default() }
+            }
+            TenantReason::DeliveryPending
+            | TenantReason::DeliveryFailed
+            | TenantReason::SecretNameTaken
+            | TenantReason::ConnectionNotSecure => {
+                Self { secret: for_this_spec(Verdict::StillFails(reason)), ..Self::default() }
+            }
+            TenantReason::ExtensionPending => delivered,
+            TenantReason::ExtensionNotAvailable => {
+                Self { extensions: for_this_spec(Verdict::StillFails(reason)), ..delivered }
+            }
+            TenantReason::DatabaseNotAccessible => {
+                Self { shared_database: for_this_spec(Verdict::StillFails(reason)), ..delivered }
+            }
+            TenantReason::Ready if condition.status == ConditionStatus::True => {
+                Self { shared_database: for_this_spec(Verdict::Holds), ..delivered }
+            }
+            _ => Self::default(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Reads one letter for each part: `y` holds, `n` fails, `s` still fails, `?` is unknown.
+    fn verdicts(letters: [char; 4]) -> Verdicts {
+        let verdict = |letter, reason| match letter {
+            'y' => Some(Verdict::Holds),
+            'n' => Some(Verdict::Fails(reason, "why".to_owned())),
+            's' => Some(Verdict::StillFails(reason)),
+            _ => None,
+        };
+        Verdicts {
+            login: verdict(letters[0], TenantReason::DatabaseLost),
+            secret: verdict(letters[1], TenantReason::DeliveryFailed),
+            extensions: verdict(letters[2], TenantReason::ExtensionPending),
+            shared_database: verdict(letters[3], TenantReason::DatabaseNotAccessible),
+        }
+    }
+
+    #[test]
+    fn every_combination_of_verdicts_has_its_row() {
+        const ANY: &str = "yns?";
+        let table = [
+            (["ns", ANY, ANY, ANY], Some(TenantReason::DatabaseLost)),
+            (["y?", "ns", ANY, ANY], Some(TenantReason::DeliveryFailed)),
+            (["?", "y?", ANY, ANY], None),
+            (["y", "?", ANY, ANY], None),
+            (["y", "y", "ns", ANY], Some(TenantReason::ExtensionPending)),
+            (["y", "y", "y?", "ns"], Some(TenantReason::DatabaseNotAccessible)),
+            (["y", "y", "?", "y?"], None),
+            (["y", "y", "y", "?"], None),
+            (["y", "y", "y", "y"], Some(TenantReason::Ready)),
+        ];
+        for number in 0..256 {
+            let letters = [1, 4, 16, 64].map(|place| ANY.chars().nth(number / place % 4).unwrap());
+            let matches =
+                |row: &[&str; 4]| row.iter().zip(letters).all(|(allowed, letter)| allowed.contains(letter));
+            let expected: Vec<_> =
+                table.iter().filter(|(row, _)| matches(row)).map(|(_, reason)| *reason).collect();
+            let found = verdicts(letters).ready().map(|verdict| match verdict {
+                Verdict::Holds => TenantReason::Ready,
+                Verdict::Fails(reason, _) | Verdict::StillFails(reason) => *reason,
+            });
+            assert_eq!(expected, [found], "{letters:?}");
+        }
+    }
+}

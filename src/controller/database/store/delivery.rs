@@ -1,0 +1,182 @@
+//! Tracks the last write of each Tenant's Secret (a *delivery*), and whether the login in that Secret has ended.
+
+use super::database::DatabaseState;
+use super::{Affected, Store};
+use crate::api::conditions::TenantReason;
+use crate::controller::database::binding::{Delivery, Findings, Observation};
+use crate::controller::database::objects::{Database, Tenant, tenant_key};
+
+/// The result of writing a Tenant's Secret. It holds only for the spec from which the Secret was made.
+#[derive(Clone)]
+pub(crate) struct DeliveryResult {
+    uid: String,
+    generation: i64,
+    /// The [`Store::delivery_epoch`] in which the delivery began.
+    epoch: u64,
+    /// As [`Backend::deliver`](crate::controller::database::backend::Backend::deliver) returns it.
+    delivery: Option<Delivery>,
+}
+
+impl DeliveryResult {
+    pub(crate) fn new(tenant: &Tenant, epoch: u64, delivery: Option<Delivery>) -> Self {
+        Self { uid: tenant.metadata.uid.clone(), generation: tenant.metadata.generation, epoch, delivery }
+    }
+
+    const fn is_delivered(&self) -> bool {
+        matches!(self.delivery, Some(Delivery::Delivered { .. }))
+    }
+}
+
+/// The state of one Tenant's Secret.
+#[derive(Default)]
+pub(super) struct SecretState {
+    /// The last successful write. `None` if the Secret must be checked again.
+    delivered: Option<DeliveryResult>,
+    /// Incremented whenever the Secret or its login may have changed, to detect a change during a write.
+    epoch: u64,
+    login: DeliveredLogin,
+}
+
+/// Whether Covenant has ended the login that the Secret holds.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum DeliveredLogin {
+    #[default]
+    Open,
+    Ended,
+    /// It has ended, and another login works. A delivery that begins in this epoch or later brings that one.
+    Replaced(u64),
+}
+
+impl SecretState {
+    pub(super) const fn is_delivered(&self) -> bool {
+        self.delivered.is_some()
+    }
+
+    /// Forces the Secret to be checked again. A write that is already in progress will not mark it as up to date.
+    pub(super) fn invalidate(&mut self) {
+        self.delivered = None;
+        self.epoch += 1;
+    }
+
+    /// Records a check of the database, which may have changed the password.
+    pub(super) fn record_check(&mut self, has_ended_login: bool, has_logged_in: bool) {
+        self.invalidate();
+        if has_ended_login {
+            self.login = DeliveredLogin::Ended;
+        }
+        if has_logged_in && self.login == DeliveredLogin::Ended {
+            self.login = DeliveredLogin::Replaced(self.epoch);
+        }
+    }
+
+    /// Whether `result` may have written the login that has ended since.
+    const fn is_outdated(&self, result: &DeliveryResult) -> bool {
+        matches!(self.login, DeliveredLogin::Replaced(since) if result.epoch < since) && result.is_delivered()
+    }
+}
+
+impl Store {
+    /// The state of the Tenant's Secret, and all that is known about it and its login. `attempt` is the result of this
+    /// reconcile's delivery. A result is void once the Tenant is edited or recreated.
+    pub(super) fn findings(
+        &self,
+        tenant: &Tenant,
+        database: &Database,
+        attempt: Option<&DeliveryResult>,
+    ) -> (Delivery, Findings) {
+        let unchecked = DatabaseState::default();
+        let DatabaseState { secret, login, .. } =
+            self.databases.get(&database.metadata.uid).unwrap_or(&unchecked);
+        let result = attempt.into_iter().chain(&secret.delivered).find(|result| {
+            result.uid == tenant.metadata.uid
+                && result.generation == tenant.metadata.generation
+                && !secret.is_outdated(result)
+        });
+        let delivery = result.map_or(Some(Delivery::Due), |result| self.unless_untrusted(result, database));
+        let findings = Findings {
+            login: login.clone(),
+            is_login_ended: secret.login != DeliveredLogin::Open,
+            fits_spec: delivery.is_none(),
+        };
+        (delivery.unwrap_or(Delivery::Unknown), findings)
+    }
+
+    /// Reports an intact Secret as unusable if the controller has rejected the server's certificate. Applications would reject
+    /// the certificate too, because the Secret gives them the same host and CA.
+    fn unless_untrusted(&self, result: &DeliveryResult, database: &Database) -> Option<Delivery> {
+        let error = self.servers.get(&database.instance).and_then(|server| server.certificate_error.as_ref());
+        let message = match (&result.delivery, error) {
+            // The earlier endpoint is no longer checked, so nothing shows that its certificate is any better.
+            (Some(Delivery::Delivered { has_earlier_endpoint: true, .. }), Some(error)) => format!(
+                "The Secret keeps the earlier endpoint and CA until the platform team corrects the Instance: {error}"
+            ),
+            (Some(Delivery::Delivered { .. }) | None, Some(error)) => {
+                format!("The Secret cannot be used until the platform team corrects the Instance: {error}")
+            }
+            (delivery, _) => return delivery.clone(),
+        };
+        Some(Delivery::Failed { reason: TenantReason::ConnectionNotSecure, message })
+    }
+
+    /// A counter that increases whenever the Tenant's Secret may have changed. If it increases during a delivery, the
+    /// result of that delivery is not cached.
+    pub(super) fn delivery_epoch(&self, database: &Database) -> u64 {
+        self.databases.get(&database.metadata.uid).map_or(0, |state| state.secret.epoch)
+    }
+
+    /// Records the result of writing the Secret of the Database's Tenant.
+    pub(crate) fn record_delivery(&mut self, database: &Database, result: &DeliveryResult) -> Affected {
+        if result.delivery == Some(Delivery::Untested) {
+            return self.test_stored_login(database);
+        }
+        if let Some(DatabaseState { secret, .. }) = self.state_of(database)
+            && result.is_delivered()
+        {
+            if matches!(secret.login, DeliveredLogin::Replaced(since) if result.epoch >= since) {
+                secret.login = DeliveredLogin::Open;
+            }
+            if secret.epoch == result.epoch {
+                secret.delivered = Some(result.clone());
+            }
+        }
+        Affected::new()
+    }
+
+    /// Schedules a check, which logs in with the stored credential. After a failed check, the next one is scheduled already.
+    fn test_stored_login(&mut self, database: &Database) -> Affected {
+        let is_reader = self
+            .graph
+            .bound_tenant(database)
+            .is_some_and(|tenant| tenant.shared_database(database).is_some());
+        let has_passed = |observation: &Observation| match observation {
+            Observation::Verified { verification, .. } => {
+                verification.shared_database.as_ref().map_or(!is_reader, |shared| shared.refusal.is_none())
+            }
+            _ => false,
+        };
+        match self.state_of(database) {
+            Some(state) if has_passed(state.observation()) => {
+                state.next_check = None;
+                [database.metadata.key()].into()
+            }
+            _ => Affected::new(),
+        }
+    }
+
+    /// Forces the Secret of the Tenant with this UID to be checked again. Call this when the Secret may have changed.
+    pub(crate) fn invalidate_delivery(&mut self, tenant_uid: &str) -> Affected {
+        let Self { graph, databases, .. } = self;
+        let bound = graph.carrying(tenant_uid).filter_map(|database| {
+            databases.entry(database.metadata.uid.clone()).or_default().secret.invalidate();
+            database.tenant_ref.as_ref()
+        });
+        bound.map(tenant_key).collect()
+    }
+
+    /// Forces the Secrets of all Tenants to be checked again.
+    pub(crate) fn invalidate_all_deliveries(&mut self) -> Affected {
+        let tenants = self.graph.databases().filter_map(|database| database.tenant_ref.as_ref());
+        let uids: Vec<String> = tenants.map(|tenant| tenant.uid.clone()).collect();
+        uids.iter().flat_map(|uid| self.invalidate_delivery(uid)).collect()
+    }
+}
