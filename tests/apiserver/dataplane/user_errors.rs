@@ -32,7 +32,7 @@ fn a_wrong_instance_names_the_cause() {
     for (name, wrong, reason, hint) in [
         ("port", json!({"/endpoint/port": 1}), "ServerUnreachable", "correct spec.endpoint"),
         ("host", json!({"/endpoint/host": "db.example.com"}), "ConnectionNotSecure", "db.example.com"),
-        ("secret", json!({"/adminCredentialRef/name": "none"}), "CredentialNotFound", "does not exist"),
+        ("secret", json!({"/adminCredentialRef/name": "none"}), "CredentialNotFound", "CA in ca.crt"),
         (
             "keys",
             json!({"/adminCredentialRef/name": "no-keys"}),
@@ -43,7 +43,7 @@ fn a_wrong_instance_names_the_cause() {
             "password",
             json!({"/adminCredentialRef/name": "wrong-password"}),
             "CredentialRefused",
-            "correct the name and password",
+            "line break. The password may also have expired",
         ),
         (
             "authority",

@@ -38,10 +38,16 @@ impl Access {
             Lookup::Found(secret) => Self::of(instance, &secret, &description),
             Lookup::Absent => {
                 let keys = &instance.spec.admin_credential_ref;
-                let text = format!(
+                let mut text = format!(
                     "{description} does not exist: create it with the administrator's name in {} and its password in {}",
                     keys.username_key, keys.password_key
                 );
+                if keys.ca_key.is_some() || instance.spec.endpoint.ssl_mode != SslMode::Disable.as_str() {
+                    text.extend([
+                        ", and the server's CA in ",
+                        keys.ca_key.as_deref().unwrap_or(DEFAULT_CA_KEY),
+                    ]);
+                }
                 Err(not_found(text))
             }
             _ => Err(not_found(format!("{description} cannot be read now"))),

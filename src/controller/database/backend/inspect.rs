@@ -10,6 +10,9 @@ use crate::controller::database::objects::Instance;
 use crate::controller::database::postgres::{PgError, PgErrorKind, Session};
 use crate::controller::database::server::{ServerInfo, roles_without_admin_option, server_faults};
 
+/// The only PostgreSQL port in the controller's shipped NetworkPolicy.
+const ALLOWED_PORT: i32 = 5432;
+
 impl PostgresBackend {
     /// See [`Backend::inspect`](super::Backend::inspect).
     pub(super) async fn inspect_server(&self, instance: &Instance) -> Report<Inspection> {
@@ -62,7 +65,8 @@ impl PostgresBackend {
 async fn server_info(connection: &mut Connection<'_>, instance: &Instance) -> Result<ServerInfo, Unusable> {
     // Reconnect, because an open session would hide an expired certificate, a changed password or changed settings.
     connection.close().await;
-    let session = connection.administrator().await.map_err(refused)?;
+    let session =
+        connection.administrator().await.map_err(|error| login_failed(error, instance.spec.endpoint.port))?;
     let mut info = session.server_info().await.map_err(query_failed)?;
     let errors = server_faults(&info);
     let Some(&(reason, _)) = errors.first() else {
@@ -74,6 +78,19 @@ async fn server_info(connection: &mut Connection<'_>, instance: &Instance) -> Re
     };
     let texts: Vec<String> = errors.into_iter().map(|(_, text)| text).collect();
     Err(Unusable::new(reason, format!("The server cannot be used: {}.", texts.join("; "))))
+}
+
+/// Like [`refused`], for an error of the login. A NetworkPolicy drops packets, which shows only as a timeout.
+fn login_failed(error: PgError, port: i32) -> Unusable {
+    if error.kind != PgErrorKind::TimedOut || port == ALLOWED_PORT {
+        return refused(error);
+    }
+    let message = format!(
+        "{}: check that the server runs, and that the NetworkPolicy covenant-controller allows port {port} (Helm: \
+         controller.extraEgress), or correct spec.endpoint.",
+        error.message
+    );
+    Unusable::new(InstanceReason::ServerUnreachable, message)
 }
 
 /// Like [`refused`], for an error after the login. If the server has rejected a query, the network is not the cause.
@@ -119,7 +136,8 @@ fn refused(error: PgError) -> Unusable {
         ),
         PgErrorKind::PasswordRefused => (
             InstanceReason::CredentialRefused,
-            "correct the name and password in the Secret that spec.adminCredentialRef names; look for a trailing line break",
+            "correct the name and password in the Secret that spec.adminCredentialRef names; look for a trailing line break. \
+             The password may also have expired, or the server may have lost the role",
         ),
         PgErrorKind::LoginNotAllowed => (
             InstanceReason::CredentialRefused,
@@ -142,4 +160,18 @@ fn refused(error: PgError) -> Unusable {
         ),
     };
     Unusable::new(reason, format!("{}: {remedy}.", error.message))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_timeout_on_another_port_names_the_network_policy() {
+        let names_it = |kind, port| {
+            login_failed(PgError { kind, message: String::new() }, port).message.contains("NetworkPolicy")
+        };
+        assert!(names_it(PgErrorKind::TimedOut, 25060));
+        assert!(!names_it(PgErrorKind::TimedOut, 5432) && !names_it(PgErrorKind::PasswordRefused, 25060));
+    }
 }
