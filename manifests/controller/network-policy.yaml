@@ -50,3 +50,8 @@ spec:
           protocol: UDP
         - port: 5353
           protocol: TCP
+        # Gardener's DNS Pods, after translation.
+        - port: 8053
+          protocol: UDP
+        - port: 8053
+          protocol: TCP

@@ -20,6 +20,34 @@ spec:
             description: New contracts and claims and changes of their spec are refused while no webhook answers, and so are Pods that ask for injection; other requests are not affected.
             runbook: docs/alerts.md#covenantwebhookabsent
 
+        # Prometheus may notice a stopped webhook later than the controller does, so this does not wait for that alert to fire.
+        - alert: CovenantWebhookUnreachable
+          expr: >-
+            max(covenant_test_request{result="unreachable"}) == 1
+            unless on () absent_over_time(covenant_webhook_connections[3m])
+            unless on () ALERTS{alertstate="firing",alertname=~"CovenantWebhookAbsent|CovenantCertificateUntrusted|CovenantCertificateExpiresSoon"}
+          for: 5m
+          keep_firing_for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: The API server cannot call covenant-webhook.
+            description: New contracts, Tenants, Databases and Instances are refused, and so are changes of their spec.
+            runbook: docs/alerts.md#covenantwebhookunreachable
+
+        - alert: CovenantWebhookUnconfirmed
+          expr: >-
+            max(covenant_test_request{result="unknown"}) == 1
+            unless on () ALERTS{alertstate="firing",alertname=~"CovenantWebhookAbsent|CovenantCertificateUntrusted|CovenantWebhookUnregistered|CovenantBundleOutOfSync"}
+          for: 30m
+          keep_firing_for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: The controller's test request gets no answer from covenant-webhook.
+            description: Invalid objects may be stored, and an unreachable webhook would not be noticed.
+            runbook: docs/alerts.md#covenantwebhookunconfirmed
+
         - alert: CovenantCertificateUntrusted
           expr: covenant_certificate_trust{state="untrusted"} == 1
           for: 2m
@@ -145,10 +173,23 @@ spec:
             description: No status is updated, nothing is bound or released, and no certificate is renewed.
             runbook: docs/alerts.md#covenantcontrollerleaderless
 
-        # Only the leader inspects the bundle.
+        # Only the leader has the gauges below. Their alerts keep firing until a new leader has them, or until
+        # CovenantControllerLeaderless fires.
+        - alert: CovenantControllerStalled
+          expr: max(covenant_stalled) == 1
+          for: 5m
+          keep_firing_for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: The leading covenant-controller cannot read the objects that it reconciles.
+            description: Their status is not updated, so a stopped server or a pending revocation may give no alert.
+            runbook: docs/alerts.md#covenantcontrollerstalled
+
         - alert: CovenantBundleOutOfSync
-          expr: covenant_ca_bundle_in_sync == 0 and covenant_leader == 1
+          expr: max without (pod, instance) (covenant_ca_bundle_in_sync == 0 and covenant_leader == 1)
           for: 10m
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
@@ -185,20 +226,37 @@ spec:
             description: The objects concerned keep their last status; the log names them.
             runbook: docs/alerts.md#covenantreconcilefailing
 
-        # Scrape with honor_labels, or the label namespace of the following alerts is that of the controller.
+        # Without honor_labels, as on OpenShift, namespace is that of the controller, and exported_namespace that of the object.
         - alert: CovenantInstanceDown
           expr: >-
             max by (kind, namespace, name, reason)
             (covenant_problem{kind="PostgreSQLInstance",reason="ServerUnreachable"})
           for: 5m
+          keep_firing_for: 5m
           labels:
             severity: critical
           annotations:
             summary: The server of a PostgreSQLInstance is unreachable.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
               No database is created, changed or dropped on it, and applications may not reach theirs.
             runbook: docs/alerts.md#covenantinstancedown
+
+        # Covenant cannot tell a wrong password from a server that refuses everybody.
+        - alert: CovenantAdminLoginRefused
+          expr: >-
+            max by (kind, namespace, name, reason)
+            (covenant_problem{kind="PostgreSQLInstance",reason="CredentialRefused"})
+          for: 15m
+          keep_firing_for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: A PostgreSQL server refuses the login of Covenant's administrator.
+            description: >-
+              {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
+              Applications may be refused too, and their logins are not tested meanwhile.
+            runbook: docs/alerts.md#covenantadminloginrefused
 
         # An Instance that is being deleted has another reason. Its Tenants then give one alert together.
         - alert: CovenantConnectionNotSecure
@@ -207,18 +265,20 @@ spec:
             (covenant_problem{kind="PostgreSQLInstance",reason="ConnectionNotSecure"}
             or on (reason) max by (kind, reason) (covenant_problem{kind="PostgreSQLTenant",reason="ConnectionNotSecure"}))
           for: 5m
+          keep_firing_for: 5m
           labels:
             severity: critical
           annotations:
             summary: The certificate of a PostgreSQL server cannot be verified, or the connection is not secure.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
               If the certificate or its CA has expired, applications cannot open new connections.
             runbook: docs/alerts.md#covenantconnectionnotsecure
 
         - alert: CovenantInstanceCAExpiring
           expr: min by (name) (covenant_server_ca_expiry_timestamp_seconds) - time() < 14 * 86400
           for: 1h
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
@@ -231,6 +291,7 @@ spec:
         - alert: CovenantInstanceCAExpiresSoon
           expr: min by (name) (covenant_server_ca_expiry_timestamp_seconds) - time() < 2 * 86400
           for: 5m
+          keep_firing_for: 5m
           labels:
             severity: critical
           annotations:
@@ -243,173 +304,191 @@ spec:
         # A recreated Instance is Ready, and only its Databases report it.
         - alert: CovenantInstanceUnusable
           expr: >-
-            max by (kind, namespace, name, reason)
+            max by (kind, namespace, name, reason, database, instance_name, tenant_namespace, tenant)
             (covenant_problem{kind="PostgreSQLInstance",reason=~"InstanceIdentityChanged|ServerReadOnly|RightsMissing|VersionNotSupported"}
             or on (reason) covenant_problem{kind="PostgreSQLDatabase",reason="InstanceIdentityChanged"})
           for: 5m
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
             summary: A PostgreSQL server answers, but Covenant cannot manage it.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
               No database is created, changed or dropped on it, and no password is rotated or revoked.
             runbook: docs/alerts.md#covenantinstanceunusable
 
         - alert: CovenantDatabaseLost
           expr: >-
-            max by (kind, namespace, name, reason)
+            max by (kind, namespace, name, reason, database, instance_name, tenant_namespace, tenant)
             (covenant_problem{kind="PostgreSQLDatabase",reason="DatabaseLost"})
           for: 1m
+          keep_firing_for: 5m
           labels:
             severity: critical
           annotations:
             summary: The database or role of a PostgreSQLDatabase is gone from its server.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
+              {{ with $labels.tenant }}It concerns the database {{ $labels.database }} of {{ $labels.tenant_namespace }}/{{ . }}.{{ end }}
               Covenant does not create it again; restore it from a backup.
             runbook: docs/alerts.md#covenantdatabaselost
 
+        # `or on (tenant_uid)` leaves a Database out while its Tenant has the same alert.
         - alert: CovenantCredentialUnusable
           expr: >-
-            max by (kind, namespace, name, reason)
-            (covenant_problem{reason=~"CredentialRefused|CredentialLost|CredentialNotFound"})
+            max by (kind, namespace, exported_namespace, name, reason, database, instance_name, tenant_namespace, tenant)
+            (covenant_problem{kind="PostgreSQLTenant",tenant_uid!="",reason=~"CredentialRefused|CredentialLost|CredentialNotFound"}
+            or on (tenant_uid) covenant_problem{reason=~"CredentialRefused|CredentialLost|CredentialNotFound"})
           for: 5m
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
             summary: A PostgreSQL server refuses a stored credential, or the credential is missing.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
               Covenant never resets a password by itself; the Ready condition of the object says what to do.
             runbook: docs/alerts.md#covenantcredentialunusable
 
         - alert: CovenantProvisioningFailing
           expr: >-
-            max by (kind, namespace, name, reason)
-            (covenant_problem{reason=~"ProvisioningFailed|CredentialStoreFailed|DeliveryFailed"})
+            max by (kind, namespace, exported_namespace, name, reason, database, instance_name, tenant_namespace, tenant)
+            (covenant_problem{kind="PostgreSQLTenant",tenant_uid!="",reason=~"ProvisioningFailed|CredentialStoreFailed|DeliveryFailed"}
+            or on (tenant_uid) covenant_problem{reason=~"ProvisioningFailed|CredentialStoreFailed|DeliveryFailed"})
           for: 15m
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
             summary: A database cannot be created, or its password cannot be stored or delivered.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
               The controller keeps trying; the Ready condition of the object says what is in the way.
             runbook: docs/alerts.md#covenantprovisioningfailing
 
         - alert: CovenantDeletionBlocked
           expr: >-
-            max by (kind, namespace, name, reason)
+            max by (kind, namespace, name, reason, database, instance_name, tenant_namespace, tenant)
             (covenant_problem{reason=~"DropBlocked|DropBlockedBySessions|ConflictOnDelete|DeletionBlocked"})
           for: 30m
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
             summary: The deletion of a PostgreSQLDatabase or PostgreSQLInstance does not finish.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
+              {{ with $labels.tenant }}It concerns the database {{ $labels.database }} of {{ $labels.tenant_namespace }}/{{ . }}.{{ end }}
               The data is still on the server; the Ready condition of the object says what to do.
             runbook: docs/alerts.md#covenantdeletionblocked
 
         - alert: CovenantDatabaseNotReady
           expr: >-
-            max by (kind, namespace, name, reason)
-            (covenant_problem{kind!="SecretContract",reason=~"InvalidSpec|Conflict|ImportRefused|InstanceNotFound|InstanceDeleting|DatabaseDeleting"}
-            or covenant_problem{reason=~"NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable"}
-            or covenant_problem{condition="Ready",reason=~"ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing|Dropping"})
+            max by (kind, namespace, exported_namespace, name, reason, database, instance_name, tenant_namespace, tenant)
+            (covenant_problem{kind="PostgreSQLTenant",tenant_uid!="",condition="Ready",reason=~"InvalidSpec|Conflict|ImportRefused|InstanceNotFound|InstanceDeleting|DatabaseDeleting|NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable|ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing|Dropping"}
+            or on (tenant_uid) covenant_problem{kind!="SecretContract",condition="Ready",reason=~"InvalidSpec|Conflict|ImportRefused|InstanceNotFound|InstanceDeleting|DatabaseDeleting|NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable|ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing|Dropping"})
           for: 1h
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
             summary: For an hour, a Tenant, Database or Instance has not been Ready.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
               Its spec asks for something that it cannot get, or a step does not finish.
             runbook: docs/alerts.md#covenantdatabasenotready
 
         # A revocation becomes a problem after one minute.
         - alert: CovenantRevocationPending
           expr: >-
-            max by (kind, namespace, name, reason)
-            (covenant_problem{reason="RevocationPending"})
+            max by (kind, namespace, exported_namespace, name, reason, database, instance_name, tenant_namespace, tenant)
+            (covenant_problem{kind="PostgreSQLTenant",tenant_uid!="",reason="RevocationPending"}
+            or on (tenant_uid) covenant_problem{reason="RevocationPending"})
           for: 9m
+          keep_firing_for: 5m
           labels:
             severity: critical
           annotations:
             summary: The revocation of a password has not been completed.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
               The leaked password may still work; covenant status shows what the revocation waits for.
             runbook: docs/alerts.md#covenantrevocationpending
 
         - alert: CovenantRotationStuck
           expr: >-
-            max by (kind, namespace, name, reason)
-            (covenant_problem{condition="RotationComplete"}
-            or covenant_problem{reason=~"NewPasswordPending|RetirementPending"})
+            max by (kind, namespace, exported_namespace, name, reason, database, instance_name, tenant_namespace, tenant)
+            ((covenant_problem{condition="RotationComplete"}
+            or covenant_problem{kind="PostgreSQLTenant",tenant_uid!="",reason=~"NewPasswordPending|RetirementPending"})
+            or on (tenant_uid) covenant_problem{reason=~"NewPasswordPending|RetirementPending"})
           for: 1h
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
             summary: The rotation of a Tenant's password does not complete.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
               The old password may still work; covenant status says what to do.
             runbook: docs/alerts.md#covenantrotationstuck
 
         - alert: CovenantGrantFailing
           expr: >-
-            max by (kind, namespace, name, reason)
+            max by (kind, namespace, exported_namespace, name, reason, database, instance_name, tenant_namespace, tenant)
             (covenant_problem{condition=~"Grants|GrantsEnding"})
           for: 15m
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
             summary: A grant does not begin, or does not end.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
               A guest lacks its access, or may still have it; status.grants of the owner says what to do.
             runbook: docs/alerts.md#covenantgrantfailing
 
         - alert: CovenantContractNotReady
           expr: >-
-            max by (kind, namespace, name, reason)
+            max by (kind, namespace, exported_namespace, name, reason)
             (covenant_problem{kind="SecretContract",condition="Ready"})
           for: 30m
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
             summary: For half an hour, a SecretContract has not been Ready.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
               Its Secret is missing, is invalid or cannot be checked.
             runbook: docs/alerts.md#covenantcontractnotready
 
         - alert: CovenantTenantLost
           expr: >-
-            max by (kind, namespace, name, reason)
+            max by (kind, namespace, exported_namespace, name, reason, database, instance_name, tenant_namespace, tenant)
             (covenant_problem{kind="PostgreSQLTenant",reason="DatabaseLost"})
           for: 5m
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
             summary: A PostgreSQLTenant has lost its database.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
               The database is gone from its server, or the PostgreSQLDatabase was removed by force.
             runbook: docs/alerts.md#covenanttenantlost
 
         - alert: CovenantRestartStuck
           expr: >-
-            max by (kind, namespace, name, reason)
+            max by (kind, namespace, exported_namespace, name, reason)
             (covenant_problem{condition="PodsCurrent"})
           for: 5m
+          keep_firing_for: 5m
           labels:
             severity: warning
           annotations:
             summary: Pods may run with an old Secret, because their restart is stuck, blocked or left to a person.
             description: >-
-              {{ $labels.kind }} {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
+              {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
               Its condition PodsCurrent names the workload, and says what to do.
             runbook: docs/alerts.md#covenantrestartstuck

@@ -22,7 +22,8 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
   name: covenant-lease-viewer
+# GKE can refuse a binding to all users. Give people a binding of their own, because an upgrade resets this list.
 subjects:
   - apiGroup: rbac.authorization.k8s.io
     kind: Group
-    name: system:authenticated
+    name: system:serviceaccounts

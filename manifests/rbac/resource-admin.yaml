@@ -23,3 +23,8 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
+  # As in covenant-lease-viewer, so that `covenant status` notices a stopped controller.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [covenant-controller]
+    verbs: [get, list]

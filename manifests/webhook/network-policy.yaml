@@ -28,8 +28,7 @@ spec:
         - port: 8080
           protocol: TCP
   egress:
-    # The API server alone, on the Service's port or, after translation, on its own. Its address comes in the environment,
-    # so no name is looked up. Narrow it with an ipBlock as above.
+    # The API server, on the Service's port or, after translation, on its own. Narrow it with an ipBlock as above.
     - ports:
         - port: 443
           protocol: TCP
@@ -40,4 +39,20 @@ spec:
           protocol: TCP
         # MicroK8s
         - port: 16443
+          protocol: TCP
+    # DNS. Gardener and some AKS clusters give the API server's address as a name.
+    - ports:
+        - port: 53
+          protocol: UDP
+        - port: 53
+          protocol: TCP
+        # OpenShift's DNS Pods, after translation.
+        - port: 5353
+          protocol: UDP
+        - port: 5353
+          protocol: TCP
+        # Gardener's DNS Pods, after translation.
+        - port: 8053
+          protocol: UDP
+        - port: 8053
           protocol: TCP

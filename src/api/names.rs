@@ -180,6 +180,9 @@ pub const CLAIM_ENTRY: &str = "claim.database.ayatori.ddupan.top";
 pub const PROTECT_ENTRY: &str = "protect.database.ayatori.ddupan.top";
 /// All entries of the validating webhook configuration, in manifest order.
 pub const WEBHOOK_ENTRIES: [&str; 3] = [CONTRACT_ENTRY, CLAIM_ENTRY, PROTECT_ENTRY];
+/// The Instance in the controller's test request to the webhook. It is a dry run, so no such object exists.
+#[cfg(any(feature = "controller", feature = "webhook"))]
+pub(crate) const CANARY: &str = "covenant-canary";
 /// The only entry of the `MutatingWebhookConfiguration`. It injects variables into new Pods that have the [`INJECT_LABEL`].
 pub const INJECT_ENTRY: &str = "inject.secrets.codepop.tech";
 

@@ -245,6 +245,8 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                 );
             }
             self.check.fail(format!("cannot list {name}: {reason}"));
+        } else {
+            self.check.retrying(Instant::now());
         }
         if is_new(&mut self.logged, &reason) {
             tracing::warn!(namespace = api.namespace(), error = reason, "cannot watch {name}, trying again");

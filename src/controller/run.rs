@@ -220,6 +220,7 @@ impl Controller {
         let admission = watches::admission(&self.client, &contracts.references);
         let kind = Kind::SecretContract;
         let check = self.check(kind.plural(), scope);
+        self.metrics.stalled.follow(&check);
         let own = watches::contracts(contracts.clone(), namespace, check.clone());
         let requeued = requeued.map(engine::urgent).boxed();
         let due = stream::select_all(built_in.into_iter().chain([

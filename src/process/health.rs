@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use axum::Router;
 use axum::extract::{ConnectInfo, Path, RawQuery, State};
@@ -25,6 +26,9 @@ use prometheus_client::registry::Registry;
 use super::metrics;
 use super::telemetry::{self, LogLevel};
 
+/// How long a failed attempt counts as trouble. It is longer than the pause between two attempts.
+const RETRY_WINDOW: Duration = Duration::from_secs(30);
+
 /// The named health checks behind `/livez` or `/readyz`. Clones share the same state.
 #[derive(Clone, Debug, Default)]
 pub struct Checks(Arc<Mutex<BTreeMap<String, Result<(), String>>>>);
@@ -34,6 +38,14 @@ pub struct Checks(Arc<Mutex<BTreeMap<String, Result<(), String>>>>);
 pub struct Check {
     name: String,
     checks: Checks,
+    trouble: Arc<Mutex<Trouble>>,
+}
+
+/// What has gone wrong since a check last passed. A component that is still starting has no trouble.
+#[derive(Debug, Default)]
+struct Trouble {
+    has_failed: bool,
+    last_retry: Option<Instant>,
 }
 
 impl Checks {
@@ -44,8 +56,8 @@ impl Checks {
 
     /// Registers the check `name` (in kebab case). The check starts out failing with `reason`.
     pub fn register(&self, name: impl Into<String>, reason: impl Into<String>) -> Check {
-        let check = Check { name: name.into(), checks: self.clone() };
-        check.fail(reason);
+        let check = Check { name: name.into(), checks: self.clone(), trouble: Arc::default() };
+        check.write_failure(&reason.into());
         check
     }
 
@@ -93,6 +105,7 @@ impl Checks {
 impl Check {
     /// Marks the check as passing.
     pub fn pass(&self) {
+        *self.trouble.lock() = Trouble::default();
         if self.checks.write(&self.name, Ok(())) {
             tracing::info!("health check {} passes", self.name);
         }
@@ -100,8 +113,24 @@ impl Check {
 
     /// Marks the check as failing with `reason`.
     pub fn fail(&self, reason: impl Into<String>) {
-        let reason = reason.into();
-        if self.checks.write(&self.name, Err(reason.clone())) {
+        self.trouble.lock().has_failed = true;
+        self.write_failure(&reason.into());
+    }
+
+    /// Records a failed attempt that is retried, and that does not fail the check.
+    pub(crate) fn retrying(&self, now: Instant) {
+        self.trouble.lock().last_retry = Some(now);
+    }
+
+    /// Whether the component has failed, or is retrying.
+    #[cfg_attr(not(feature = "controller"), allow(dead_code))]
+    pub(crate) fn has_trouble(&self, now: Instant) -> bool {
+        let trouble = self.trouble.lock();
+        trouble.has_failed || trouble.last_retry.is_some_and(|last| now.duration_since(last) < RETRY_WINDOW)
+    }
+
+    fn write_failure(&self, reason: &str) {
+        if self.checks.write(&self.name, Err(reason.to_owned())) {
             tracing::debug!(error = reason, "health check {} fails", self.name);
         }
     }
@@ -182,6 +211,21 @@ mod tests {
         let verbose = "[+]contracts ok\n[+]leader ok\nreadyz check passed\n".to_owned();
         assert_eq!(ask(&readiness, "/readyz?verbose").await, (200, verbose));
         assert!(readiness.all_pass());
+    }
+
+    #[test]
+    fn a_slow_start_is_no_trouble_but_a_failure_or_a_retry_is() {
+        let now = Instant::now();
+        let later = now + RETRY_WINDOW;
+        let readiness = Checks::new();
+        let check = readiness.register("tenants", "not listed yet");
+        assert!(!check.has_trouble(later));
+        check.fail("forbidden");
+        assert!(check.has_trouble(later));
+        check.pass();
+        assert!(!check.has_trouble(now));
+        check.retrying(now);
+        assert!(check.has_trouble(now) && !check.has_trouble(later) && readiness.all_pass());
     }
 
     #[tokio::test]

@@ -23,6 +23,7 @@ use super::inject::inject;
 use super::metrics::{Counted, Metrics};
 use super::review::{Operation, Review, Unreadable};
 use super::spans::{Spans, TraceContext};
+use crate::api::names;
 use crate::cluster::view::View;
 use crate::process::health::{Check, Checks};
 use crate::rules::Installation;
@@ -290,9 +291,11 @@ impl Handler {
         let operation = review.operation.as_str();
         let verdict = if decision.is_allowed() { "allowed" } else { "refused" };
         self.count(kind, operation, verdict, review.dry_run);
-        // Most reviews have no findings; log those only when debug logging is on.
+        // Most reviews have no findings, and the controller's test request comes every minute. Log those only when debug
+        // logging is on.
         let is_clean = decision.is_allowed() && decision.findings.is_empty();
-        if !is_clean || tracing::enabled!(tracing::Level::DEBUG) {
+        let is_canary = review.dry_run && review.name == names::CANARY;
+        if !(is_clean || is_canary) || tracing::enabled!(tracing::Level::DEBUG) {
             tracing::info!(
                 uid = review.uid,
                 kind = review.kind.kind,

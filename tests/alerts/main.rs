@@ -8,6 +8,7 @@ mod registered_metrics;
 #[path = "../support/alerts/mod.rs"]
 mod rules;
 
+mod outages;
 mod reasons;
 
 use std::collections::BTreeSet;
@@ -66,7 +67,9 @@ fn assert_queries_exist<'a>(queries: impl IntoIterator<Item = &'a str>) {
         };
         metrics.iter().any(is_series)
     };
-    let is_label = |label: &str| label == "le" || source.contains(&format!("(\"{label}\", "));
+    let of_prometheus = ["le", "exported_namespace"];
+    let is_label =
+        |label: &str| of_prometheus.contains(&label) || source.contains(&format!("(\"{label}\", "));
     let [named, matcher, grouping] = ["covenant_[a-z_]+", r#"([a-z_]+)!?=~?"([^"]*)""#, r"by \(([^)]*)\)"]
         .map(|it| regex::Regex::new(it).unwrap());
     for query in queries {
@@ -79,7 +82,17 @@ fn assert_queries_exist<'a>(queries: impl IntoIterator<Item = &'a str>) {
         }
         for found in matcher.captures_iter(query) {
             let label = &found[1];
+            if label == "alertstate" {
+                continue;
+            }
             for value in found[2].split('|') {
+                if label == "alertname" {
+                    assert!(
+                        alerts().iter().any(|alert| alert["alert"] == value),
+                        "{query}: no alert {value}"
+                    );
+                    continue;
+                }
                 let is_known = InstanceReason::from_word(value).is_some()
                     || DatabaseReason::from_word(value).is_some()
                     || TenantReason::from_word(value).is_some()

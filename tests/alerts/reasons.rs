@@ -19,8 +19,8 @@ fn has_alert(metric: &str, labels: &[(&str, &str)]) -> bool {
     let selector = Regex::new(&format!(r"{metric}\{{([^}}]*)\}}")).unwrap();
     let matcher = Regex::new(r#"(\w+)(=~|!=|=)"([^"]*)""#).unwrap();
     let is_met = |matcher: regex::Captures<'_>| {
-        let (_, value) = labels.iter().find(|(label, _)| *label == &matcher[1]).unwrap();
-        let is_listed = matcher[3].split('|').any(|listed| listed == *value);
+        let value = labels.iter().find(|(label, _)| *label == &matcher[1]).map_or("", |(_, value)| *value);
+        let is_listed = matcher[3].split('|').any(|listed| listed == value);
         if &matcher[2] == "!=" { !is_listed } else { is_listed }
     };
     alerts().iter().any(|alert| {

@@ -253,6 +253,43 @@ fn built_in_roles_grant_access_to_tenants_but_not_to_contracts() {
     }
 }
 
+#[test]
+#[ignore = "slow"]
+fn an_upgrade_takes_the_lease_from_all_users_but_not_from_administrators() {
+    let shipped = std::fs::read_to_string(folder("rbac/lease-viewer.yaml")).unwrap();
+    let earlier = shipped.replace("system:serviceaccounts", "system:authenticated");
+    let reads = |user: &User| user.may(None, "list", "leases.coordination.k8s.io", "covenant-controller");
+    let person = User::new("lease-person");
+    let chart = cluster().folder().join("lease-chart");
+    std::fs::create_dir_all(chart.join("templates")).unwrap();
+    std::fs::write(chart.join("Chart.yaml"), "{apiVersion: v2, name: lease, version: 0.1.0}").unwrap();
+    let file = chart.join("templates/lease.yaml");
+    let kubectl_apply = |flags: &[&str]| {
+        kubectl(&[&["apply", "-f", file.to_str().unwrap()], flags].concat()).success();
+    };
+    let helm_upgrade = |major: u32| {
+        let mut helm = Command::new(covenant::controlplane::binaries::helm(major).unwrap());
+        helm.args(["upgrade", "--install", "lease"]).arg(&chart);
+        helm.args(["--namespace", &format!("lease-{major}"), "--create-namespace"]);
+        let output = helm.arg("--kubeconfig").arg(cluster().kubeconfig()).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    };
+    let tools: [&dyn Fn(); 4] =
+        [&|| kubectl_apply(&[]), &|| kubectl_apply(&["--server-side"]), &|| helm_upgrade(3), &|| {
+            helm_upgrade(4)
+        }];
+    for install in tools {
+        kubectl(&["delete", "clusterrole,clusterrolebinding", "covenant-lease-viewer"]).success();
+        for (manifest, is_allowed) in [(&earlier, true), (&shipped, false)] {
+            std::fs::write(&file, manifest).unwrap();
+            install();
+            eventually("the binding has taken effect", || (reads(&person) == is_allowed).then_some(()));
+        }
+    }
+    assert!(reads(&User::new("system:serviceaccount:default:pipeline")));
+    assert!(reads(&person.with_cluster_role("covenant-resource-admin")));
+}
+
 /// Spot-checks what the service accounts of the webhook and the controller may and may not do.
 #[test]
 fn service_accounts_have_only_the_permissions_they_need() {

@@ -203,3 +203,14 @@ fn a_network_policy_isolates_each_process() {
         }
     }
 }
+
+#[test]
+fn both_processes_have_the_same_rule_for_dns() {
+    let ports = [53, 5353, 8053]
+        .map(|port| ["UDP", "TCP"].map(|protocol| json!({"port": port, "protocol": protocol})));
+    let dns = json!({"ports": ports.concat()});
+    let mut policies = installed("");
+    policies
+        .retain(|each| each.kind() == "NetworkPolicy" && list(&each.value, "/spec/egress").contains(&dns));
+    assert_eq!(policies.len(), 2);
+}

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::support::{Document, documents, installed, list, strings, text, with};
+use crate::support::{Document, documents, files_below, installed, list, manifests, strings, text, with};
 
 const READ: [&str; 3] = ["get", "list", "watch"];
-/// The only role that is bound to users: to all of them.
+/// The only role that is bound to a group: to all service accounts.
 const EVERYONES: &str = "covenant-lease-viewer";
 
 /// Returns a message for each least-privilege violation in these roles and bindings.
@@ -106,7 +106,7 @@ fn rule_errors(holder: &str, rule: &Value) -> Vec<String> {
         }
     }
     if holder == EVERYONES && (resources != ["leases"] || names != ["covenant-controller"]) {
-        errors.push(format!("grants {resources:?} {names:?} to every user"));
+        errors.push(format!("grants {resources:?} {names:?} to every service account"));
     }
     let configures = resources.iter().any(|resource| resource.contains("webhookconfigurations"));
     if configures && names != ["covenant"] {
@@ -129,7 +129,7 @@ fn binding_errors(binding: &Document, roles: &[&Document]) -> Vec<String> {
         errors.push(format!("{} is not named after {role}", binding.name()));
     }
     let everyone =
-        json!([{"apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "system:authenticated"}]);
+        json!([{"apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "system:serviceaccounts"}]);
     if role == EVERYONES && binding.value["subjects"] == everyone {
         return errors;
     }
@@ -150,6 +150,18 @@ fn shipped() -> Vec<Document> {
 #[test]
 fn shipped_roles_have_least_privilege() {
     assert_eq!(errors(&shipped()), Vec::<String>::new());
+}
+
+/// GKE can refuse such a binding, and with it the whole installation. This reads text, so that it covers patches and the
+/// chart's templates too.
+#[test]
+fn no_manifest_names_a_group_of_all_users() {
+    for file in files_below(&manifests()) {
+        let content = std::fs::read_to_string(&file).unwrap();
+        for subject in ["system:authenticated", "system:unauthenticated", "system:anonymous"] {
+            assert!(!content.contains(subject), "{} names {subject}", file.display());
+        }
+    }
 }
 
 #[test]

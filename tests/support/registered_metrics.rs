@@ -42,8 +42,8 @@ fn registered(source: &str) -> Vec<Metric> {
 }
 
 fn type_of(field: &str, source: &str) -> String {
-    // This gauge computes its series when it is scraped.
-    if field == "problems" {
+    // These gauges compute their series when they are scraped.
+    if ["problems", "stalled"].contains(&field) {
         return "gauge".to_owned();
     }
     let declaration = Regex::new(&format!(r"\b{field}: (?:Family<.*, )?(Counter|Gauge)")).unwrap();

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::observe::{CERTIFICATE, FORMER_UNTIL, KEY, NEXT_CERTIFICATE, NEXT_KEY, Stored, TRUSTED};
 use super::{Process, canary};
-use crate::api::{Kind, names};
+use crate::api::names;
 use crate::cluster::objects::{self, MUTATING_WEBHOOK_CONFIGURATIONS, WEBHOOK_CONFIGURATIONS};
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
@@ -78,15 +78,10 @@ impl Process {
     }
 
     async fn send_canary(&self) -> Outcome {
-        let path = objects::collection(Kind::PostgreSQLInstance, None);
-        let answer = objects::create(&self.client, &path, &canary::object(), true).await;
-        if canary::succeeded(&answer) {
-            return Outcome::Done;
+        match canary::send(&self.client, &self.metrics).await {
+            Ok(()) => Outcome::Done,
+            Err(reason) => Outcome::CanaryFailed(reason),
         }
-        Outcome::CanaryFailed(match answer {
-            Ok(_) => "the webhook did not answer".to_owned(),
-            Err(refusal) => refusal.to_string(),
-        })
     }
 
     /// Rewrites the CA Secret, with a CA that the Secret already holds as the signing CA. `cert` and `key` are the Secret

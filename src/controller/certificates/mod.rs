@@ -2,7 +2,8 @@
 //!
 //! Each reconcile reads the configurations and takes one step. Unless an external issuer is used, it also reads the two
 //! Secrets with the CA and the serving certificate. A reconcile runs when one of these objects changes, at the time that the
-//! planner asks for, and at least every 45 s, because renewal depends on the wall clock.
+//! planner asks for, and at least every 45 s, because renewal depends on the wall clock. Beside the reconciles, a test
+//! request checks every minute that the API server still reaches the webhook.
 
 #[cfg(feature = "controller")]
 mod canary;

@@ -12,6 +12,7 @@ use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::canary;
 use super::reconcile::Reconciler;
 use crate::api::names;
 use crate::cluster::events::Events;
@@ -41,6 +42,8 @@ impl Process {
 
     /// Runs the controller until `ending` is cancelled.
     pub fn start(self, tasks: &TaskTracker, ending: &CancellationToken) {
+        let canaries = canary::repeat(self.client.clone(), self.metrics.clone());
+        tasks.spawn(ending.clone().run_until_cancelled_owned(canaries));
         tasks.spawn(ending.clone().run_until_cancelled_owned(Reconciler::default().run(self)));
     }
 

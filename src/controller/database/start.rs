@@ -41,6 +41,9 @@ impl DatabaseController {
         }
         let register = |name| controller.readiness.register(name, "not listed yet");
         let (leases, checks) = (register("leases"), Kind::POSTGRESQL.map(|kind| register(kind.plural())));
+        for check in checks.iter().chain([&leases]) {
+            controller.metrics.stalled.follow(check);
+        }
         let stop = stop.clone();
         tasks.spawn(async move {
             let objects = async {

@@ -1,6 +1,7 @@
 //! The controller's metrics. Only the series of problems and of the servers' CAs name an object.
 
 mod objects;
+mod stalled;
 
 use std::time::Duration;
 
@@ -11,6 +12,7 @@ use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::Registry;
 
 use self::objects::ObjectGauges;
+use self::stalled::Stalled;
 use crate::api::Kind;
 use crate::api::conditions::ConditionStatus;
 use crate::api::secret_contract::RestartState;
@@ -35,6 +37,7 @@ pub(crate) struct Metrics {
     restarts: Family<Labels<1>, Counter>,
     leader: Gauge,
     bundle_in_sync: Gauge,
+    test_request: Family<Labels<1>, Gauge>,
     certificate_steps: Family<Labels<2>, Counter>,
     configuration_repairs: Family<Labels<1>, Counter>,
     steps: Family<Labels<2>, Counter>,
@@ -42,6 +45,7 @@ pub(crate) struct Metrics {
     changes: Family<Labels<1>, Counter>,
     pub(crate) objects: ObjectGauges,
     pub(crate) problems: Problems,
+    pub(crate) stalled: Stalled,
 }
 
 impl Metrics {
@@ -102,35 +106,48 @@ impl Metrics {
                 "Restarts of workloads, by the state that they reached: Running, Done, Stuck or Reverted",
             ),
             leader: add(registry, "covenant_leader", "1 while this process is the leader"),
+            stalled: add(
+                registry,
+                "covenant_stalled",
+                "1 while the leader cannot list or watch one of Covenant's kinds, or the Leases that reserve names",
+            ),
+            test_request: add(
+                registry,
+                "covenant_test_request",
+                "1 for the result of the leader's last test request to the webhook: reached, unreachable or unknown",
+            ),
             objects: ObjectGauges::register(registry),
             problems: add(
                 registry,
                 "covenant_problem",
-                "1 for each problem, by kind, namespace, name, condition and reason; at most 50 for each kind and namespace",
+                "1 for each problem, by kind, namespace, name, condition and reason; at most 50 for each kind and namespace. Databases and Tenants also have database, instance_name, tenant, tenant_namespace and tenant_uid",
             ),
         };
-        // Initialize the series to 0, so that the first occurrence shows as an increase.
+        metrics.start_at_zero();
+        metrics
+    }
+
+    /// Initializes the series to 0, so that the first occurrence shows as an increase.
+    fn start_at_zero(&self) {
         for field in certificates::plan::FIELDS {
-            drop(metrics.configuration_repairs.get_or_create(&[("field", field)]));
+            drop(self.configuration_repairs.get_or_create(&[("field", field)]));
         }
         for state in [RestartState::Running, RestartState::Done, RestartState::Stuck, RestartState::Reverted]
         {
-            drop(metrics.restarts.get_or_create(&[("state", state.as_str())]));
+            drop(self.restarts.get_or_create(&[("state", state.as_str())]));
         }
         for kind in Kind::POSTGRESQL.into_iter().chain([Kind::SecretContract]) {
             drop(
-                metrics
-                    .errors
+                self.errors
                     .get_or_create(&[("kind", kind.as_str()), ("class", FailureClass::Internal.as_str())]),
             );
         }
         for change in ChangeKind::ALL {
-            drop(metrics.changes.get_or_create(&[("change", change.as_str())]));
+            drop(self.changes.get_or_create(&[("change", change.as_str())]));
         }
         for status in [ConditionStatus::True, ConditionStatus::False, ConditionStatus::Unknown] {
-            metrics.contracts.get_or_create(&[("ready", status.as_str())]).set(0);
+            self.contracts.get_or_create(&[("ready", status.as_str())]).set(0);
         }
-        metrics
     }
 
     /// Records the duration of a reconcile.
@@ -179,6 +196,11 @@ impl Metrics {
     /// Records whether every `caBundle` in the webhook configuration is up to date.
     pub(super) fn bundle_in_sync(&self, is_in_sync: bool) {
         self.bundle_in_sync.set(i64::from(is_in_sync));
+    }
+
+    /// Records whether the last test request to the webhook had this `result`.
+    pub(super) fn test_request(&self, result: &'static str, is_last: bool) {
+        self.test_request.get_or_create(&[("result", result)]).set(i64::from(is_last));
     }
 
     /// Counts a step of the certificates controller, by result.

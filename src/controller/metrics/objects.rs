@@ -14,13 +14,11 @@ use crate::api::conditions::{
     DatabaseCondition, DatabaseReason, InstanceReason, READY, RotationReason, TenantReason,
 };
 use crate::api::phases::{DatabasePhase, TenantPhase};
-use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
-use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::{Kind, raw};
 use crate::controller::ObjectName;
+use crate::controller::problems::awaits_revocation;
 use crate::format::rfc3339;
 use crate::process::metrics::{Labels, add};
-use crate::status::stored;
 
 /// The metric labels of one object. Only known phases and reasons become labels, because users can write arbitrary text to a
 /// status and could otherwise create unlimited series.
@@ -60,21 +58,6 @@ impl Counted {
             rotation,
             awaits_revocation: awaits_revocation(kind, object),
         }
-    }
-}
-
-/// Whether the status records a revocation that is not complete. An object that never had a password has nothing to revoke.
-fn awaits_revocation(kind: Kind, object: &Value) -> bool {
-    // Most objects have no request, so do not parse their status.
-    if object.pointer("/status/pendingRequests/revoke").is_none() {
-        return false;
-    }
-    if kind == Kind::PostgreSQLTenant {
-        let status: PostgreSQLTenantStatus = stored(object);
-        status.binding.is_some() && status.pending_requests.wants_revocation(&status.answered())
-    } else {
-        let status: PostgreSQLDatabaseStatus = stored(object);
-        status.identity.is_some() && status.pending_requests.wants_revocation(&status.answered())
     }
 }
 
@@ -192,8 +175,6 @@ impl ObjectGauges {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]
@@ -206,17 +187,5 @@ mod tests {
         assert_eq!(gauges.ca_expiry.get(), 900);
         gauges.set_ca_expiry("late", None);
         assert_eq!(gauges.ca_expiry.get(), 0);
-    }
-
-    #[test]
-    fn revocation_is_pending_until_the_status_reports_it() {
-        let tenant = |revoked: &str| {
-            let login = json!({"revoked": revoked});
-            json!({"status": {"binding": {"name": "a"}, "login": login, "pendingRequests": {"revoke": "leak"}}})
-        };
-        assert!(awaits_revocation(Kind::PostgreSQLTenant, &tenant("earlier")));
-        assert!(!awaits_revocation(Kind::PostgreSQLTenant, &tenant("leak")));
-        let without_password = json!({"status": {"pendingRequests": {"revoke": "leak"}}});
-        assert!(!awaits_revocation(Kind::PostgreSQLTenant, &without_password));
     }
 }

@@ -2,6 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use serde::Deserialize;
+use serde_json::Value;
 
 use crate::api::Kind;
 use crate::api::conditions::{
@@ -10,9 +11,11 @@ use crate::api::conditions::{
 };
 use crate::api::events::Reason;
 use crate::api::phases::DatabasePhase;
-use crate::api::postgresql_tenant::DeliveredSecret;
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::grants::{GrantReason, GrantStatus};
+use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
 use crate::format::rfc3339;
+use crate::status::stored;
 
 /// The label `condition` of a problem in `status.grants`.
 const GRANTS: &str = "Grants";
@@ -56,6 +59,14 @@ pub(super) struct Finding {
     pub(super) since: Option<Timestamp>,
 }
 
+impl Finding {
+    /// When a state began that is first seen at `now`. The wait of a rotation counts from the rotation's start, so that an
+    /// outage in between does not give it another week.
+    pub(super) fn start(&self, now: Timestamp) -> Timestamp {
+        if self.verdict == OVERLAP { self.since.unwrap_or(now) } else { now }
+    }
+}
+
 /// Parses a reason. Unknown text gives `None`, so it never becomes a label.
 type Classifier = fn(&str) -> Option<(Reason, Verdict)>;
 
@@ -73,7 +84,7 @@ impl Status {
         self.condition(READY).is_some() && self.condition(condition).is_none()
     }
 
-    pub(super) fn findings(&self, kind: Kind) -> Vec<Finding> {
+    pub(super) fn findings(&self, kind: Kind, object: &Value) -> Vec<Finding> {
         let ready: Classifier = match kind {
             Kind::SecretContract => contract,
             Kind::PostgreSQLInstance => instance,
@@ -95,12 +106,23 @@ impl Status {
             findings.push(Finding { condition, verdict, reason, message: stored.message.clone(), since });
         }
         findings.extend(self.grants.iter().filter_map(grant_finding).min_by_key(|finding| finding.verdict));
+        if awaits_revocation(kind, object) {
+            add_revocation(&mut findings);
+        }
         for finding in &mut findings {
             if self.is_excused(kind, finding) {
                 finding.verdict = Verdict::Silent;
             }
         }
         findings
+    }
+
+    /// Whether a problem of the condition Ready holds up a drop. The other causes of a slow deletion involve a Tenant that
+    /// still exists, and that reports them itself.
+    pub(super) fn is_dropping(&self) -> bool {
+        let others = [DatabaseReason::DeletionBlocked.as_str(), DatabaseReason::Releasing.as_str()];
+        self.phase == DatabasePhase::Deleting.as_str()
+            && self.condition(READY).is_some_and(|ready| !others.contains(&ready.reason.as_str()))
     }
 
     /// Whether a finding needs no report of its own.
@@ -121,6 +143,40 @@ impl Status {
             || finding.reason == RotationReason::RotationBlocked.into();
         is_waiting && server.is_some_and(|server| server.status == ConditionStatus::False)
     }
+}
+
+/// Whether the status records a revocation that is not complete. An object that never had a password has nothing to revoke.
+pub(crate) fn awaits_revocation(kind: Kind, object: &Value) -> bool {
+    // Most objects have no request, so do not parse their status.
+    if object.pointer("/status/pendingRequests/revoke").is_none() {
+        return false;
+    }
+    if kind == Kind::PostgreSQLTenant {
+        let status: PostgreSQLTenantStatus = stored(object);
+        status.binding.is_some() && status.pending_requests.wants_revocation(&status.answered())
+    } else {
+        let status: PostgreSQLDatabaseStatus = stored(object);
+        status.identity.is_some() && status.pending_requests.wants_revocation(&status.answered())
+    }
+}
+
+/// Reports a recorded revocation that no condition mentions, for example because the write of that condition is refused.
+fn add_revocation(findings: &mut Vec<Finding>) {
+    let condition = DatabaseCondition::PasswordChangePending.as_str();
+    // With NewPasswordPending, the leaked password is closed already.
+    let reasons = [PasswordChangeReason::RevocationPending, PasswordChangeReason::NewPasswordPending];
+    if findings.iter().any(|finding| reasons.map(Reason::from).contains(&finding.reason)) {
+        return;
+    }
+    findings.retain(|finding| finding.condition != condition);
+    findings.push(Finding {
+        condition,
+        verdict: SHORT_STEP,
+        reason: PasswordChangeReason::RevocationPending.into(),
+        message: "The revocation in status.pendingRequests is not done, so the password may still work."
+            .to_owned(),
+        since: None,
+    });
 }
 
 fn grant_finding(entry: &GrantStatus) -> Option<Finding> {

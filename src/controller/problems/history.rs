@@ -45,7 +45,7 @@ impl History {
             (before, after) => before == after && self.finding.reason == finding.reason,
         };
         if !continues {
-            self.since = now;
+            self.since = finding.start(now);
         }
         self.finding = finding;
     }

@@ -5,6 +5,7 @@
 
 mod classify;
 mod history;
+mod subject;
 #[cfg(test)]
 mod tests;
 
@@ -18,15 +19,16 @@ use prometheus_client::encoding::{EncodeMetric, MetricEncoder};
 use prometheus_client::metrics::MetricType;
 use serde_json::Value;
 
-pub(crate) use self::classify::Status;
 use self::classify::Verdict;
+pub(crate) use self::classify::{Status, awaits_revocation};
 use self::history::{Announcement, History};
+use self::subject::Subject;
 use super::ObjectName;
+use crate::api::conditions::READY;
 use crate::api::{Kind, raw};
 use crate::cluster::events::{self, Events, Importance};
 use crate::format::rfc3339;
 use crate::process::clock;
-use crate::process::metrics::Labels;
 
 /// The most series for one kind in one namespace.
 const MAX_SERIES: usize = 50;
@@ -35,14 +37,18 @@ const TICK: Duration = Duration::from_secs(1);
 const MAX_PER_TICK: usize = 100;
 
 type Key = (Kind, ObjectName);
+type Labels = Vec<(&'static str, String)>;
 
 /// The objects that have a problem, may get one by waiting, or had one lately. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Problems(Arc<Mutex<BTreeMap<Key, Tracked>>>);
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Tracked {
     uid: String,
+    /// Boxed, because contracts have none.
+    subject: Option<Box<Subject>>,
+    is_dropping: bool,
     conditions: Vec<History>,
 }
 
@@ -51,6 +57,8 @@ struct Notice {
     key: Key,
     uid: String,
     announcement: Announcement,
+    /// The Tenant that gets the Event too.
+    tenant: Option<Value>,
 }
 
 impl Problems {
@@ -93,12 +101,12 @@ impl Problems {
         let metadata = |field| raw::text(object.get("metadata"), field).unwrap_or_default();
         let key = (kind, ObjectName::new(metadata("namespace"), metadata("name")));
         let created = rfc3339::parse(metadata("creationTimestamp")).unwrap_or(now);
-        let mut findings = status.findings(kind);
+        let mut findings = status.findings(kind, object);
 
         let mut objects = self.0.lock();
         let mut tracked = match objects.remove(&key) {
             Some(tracked) if tracked.uid == metadata("uid") => tracked,
-            _ => Tracked { uid: metadata("uid").to_owned(), conditions: Vec::new() },
+            _ => Tracked { uid: metadata("uid").to_owned(), ..Tracked::default() },
         };
         for history in &mut tracked.conditions {
             let condition = history.finding.condition;
@@ -109,10 +117,15 @@ impl Problems {
         }
         for finding in findings.into_iter().filter(|finding| finding.verdict < Verdict::Silent) {
             // A grant has no time of its own. It may have been announced at any time since its Tenant was created.
-            let since = if is_old { finding.since.unwrap_or(created) } else { now };
+            let since = if is_old { finding.since.unwrap_or(created) } else { finding.start(now) };
             tracked.conditions.reserve_exact(1);
             tracked.conditions.push(History::new(finding, created, since));
         }
+        if tracked.conditions.is_empty() {
+            return Vec::new();
+        }
+        tracked.subject = Subject::of(kind, object).map(Box::new);
+        tracked.is_dropping = kind == Kind::PostgreSQLDatabase && status.is_dropping();
         let notices = tracked.announce(&key, now);
         if !tracked.conditions.is_empty() {
             objects.insert(key, tracked);
@@ -133,33 +146,40 @@ impl Problems {
 
     /// The labels of the gauge. Above the limit, the reasons take turns, so that a common one cannot hide the alert of a rare
     /// one. Within a reason the oldest problems stay, so that their alerts keep firing.
-    fn series(&self, now: Timestamp) -> Vec<Labels<5, String>> {
+    fn series(&self, now: Timestamp) -> Vec<Labels> {
         let objects = self.0.lock();
         let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for ((kind, object), tracked) in objects.iter() {
             for history in tracked.conditions.iter().filter(|history| history.is_problem(now)) {
-                groups.entry((kind, &object.namespace)).or_default().push((0, &object.name, history));
+                groups.entry((kind, &object.namespace)).or_default().push((
+                    0,
+                    &object.name,
+                    history,
+                    tracked,
+                ));
             }
         }
         let mut series = Vec::new();
         for ((kind, namespace), mut problems) in groups {
-            problems.sort_by_key(|(_, _, history)| history.since);
+            problems.sort_by_key(|(_, _, history, _)| history.since);
             let mut turns: HashMap<&str, usize> = HashMap::new();
-            for (turn, _, history) in &mut problems {
+            for (turn, _, history, _) in &mut problems {
                 let taken = turns.entry(history.finding.reason.as_str()).or_default();
                 *taken += 1;
                 *turn = *taken;
             }
             problems.sort_by_key(|(turn, ..)| *turn);
-            for (_, name, History { finding, .. }) in problems.into_iter().take(MAX_SERIES) {
-                series.push([
+            for (_, name, History { finding, .. }, tracked) in problems.into_iter().take(MAX_SERIES) {
+                let mut labels = vec![
                     ("kind", kind.as_str().to_owned()),
                     // Even an empty label keeps Prometheus from adding the namespace of the controller's Pod.
                     ("namespace", namespace.clone()),
                     ("name", name.clone()),
                     ("condition", finding.condition.to_owned()),
                     ("reason", finding.reason.as_str().to_owned()),
-                ]);
+                ];
+                labels.extend(tracked.subject.iter().flat_map(|subject| subject.labels()));
+                series.push(labels);
             }
         }
         series
@@ -183,7 +203,16 @@ impl Tracked {
     fn announce(&mut self, key: &Key, now: Timestamp) -> Vec<Notice> {
         let mut notices = Vec::new();
         for announcement in self.conditions.iter_mut().filter_map(|history| history.announce(now)) {
-            notices.push(Notice { key: key.clone(), uid: self.uid.clone(), announcement });
+            let mut notice = Notice { key: key.clone(), uid: self.uid.clone(), announcement, tenant: None };
+            // A team cannot read the Events of a Database, and its Tenant is gone before the drop begins.
+            if self.is_dropping
+                && notice.announcement.is_problem
+                && notice.announcement.condition == READY
+                && let Some(subject) = &self.subject
+            {
+                notice.tenant = subject.last_tenant();
+            }
+            notices.push(notice);
         }
         self.conditions.retain(|history| !history.is_over());
         notices
@@ -221,6 +250,8 @@ impl Notice {
         let Announcement { is_problem, reason, message, .. } = &self.announcement;
         let importance = if *is_problem { Importance::Warning } else { Importance::Normal };
         let object = events::reference(*kind, namespace, name, &self.uid);
-        events.publish(&object, importance, "Evaluate", *reason, message);
+        for object in [&object].into_iter().chain(&self.tenant) {
+            events.publish(object, importance, "Evaluate", *reason, message);
+        }
     }
 }

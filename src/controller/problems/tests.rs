@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::*;
-use crate::api::Kind::{PostgreSQLInstance, PostgreSQLTenant, SecretContract};
+use crate::api::Kind::{PostgreSQLDatabase, PostgreSQLInstance, PostgreSQLTenant, SecretContract};
 
 fn at(second: i64) -> Timestamp {
     Timestamp::from_second(second).unwrap()
@@ -24,6 +24,10 @@ impl Problems {
         let object =
             json!({"metadata": {"namespace": "team", "name": name, "creationTimestamp": at(0).to_string()}});
         reasons(&self.record(kind, &object, &serde_json::from_value(status).unwrap(), false, at(second)))
+    }
+
+    fn see_object(&self, kind: Kind, object: &Value, second: i64) -> Vec<Notice> {
+        self.record(kind, object, &crate::status::stored(object), false, at(second))
     }
 
     fn ready(&self, kind: Kind, reason: &str, second: i64) -> String {
@@ -106,4 +110,93 @@ fn the_limit_on_series_hides_no_reason() {
     assert!(has("late") && has("48") && !has("49"));
     problems.forget(SecretContract, &ObjectName::new("team", "0"));
     assert!(has("49") && !has("0"));
+}
+
+#[test]
+fn revocation_is_pending_until_the_status_reports_it() {
+    let tenant = |revoked: &str| {
+        let login = json!({"revoked": revoked});
+        json!({"status": {"binding": {"name": "a"}, "login": login, "pendingRequests": {"revoke": "leak"}}})
+    };
+    assert!(awaits_revocation(PostgreSQLTenant, &tenant("earlier")));
+    assert!(!awaits_revocation(PostgreSQLTenant, &tenant("leak")));
+    let without_password = json!({"status": {"pendingRequests": {"revoke": "leak"}}});
+    assert!(!awaits_revocation(PostgreSQLTenant, &without_password));
+}
+
+#[test]
+fn an_outage_does_not_give_a_stuck_rotation_another_week() {
+    const WEEK: i64 = 7 * 24 * 3600;
+    let rotation = |reason, more: &[(&str, &str)]| {
+        let mut status = status(&[&[("RotationComplete", reason), ("Ready", "Ready")], more].concat());
+        status["conditions"][0]["lastTransitionTime"] = at(0).to_string().into();
+        status
+    };
+    for has_restarted in [false, true] {
+        let problems = Problems::default();
+        if !has_restarted {
+            problems.see(PostgreSQLTenant, "shop", rotation("SessionsOpen", &[]), 0);
+            assert!(problems.series(at(WEEK - 1)).is_empty());
+            assert_eq!(reasons(&problems.due(at(WEEK))), "SessionsOpen");
+        }
+        let outage = rotation("RotationBlocked", &[("ServerReachable", "ServerUnreachable")]);
+        problems.see(PostgreSQLTenant, "shop", outage, WEEK + 10);
+        assert!(problems.series(at(WEEK + 10)).is_empty());
+        problems.see(PostgreSQLTenant, "shop", rotation("SessionsOpen", &[]), WEEK + 20);
+        assert_eq!(problems.series(at(WEEK + 20)).len(), 1);
+    }
+}
+
+fn database(phase: &str, reason: &str) -> Value {
+    let mut status = status(&[("Ready", reason)]);
+    status["phase"] = phase.into();
+    json!({"metadata": {"name": "tenant-1"}, "status": status, "spec": {"database": "team_shop",
+        "instanceRef": {"name": "main"}, "tenantRef": {"namespace": "team", "name": "shop", "uid": "1"}}})
+}
+
+fn reopened(mut database: Value) -> Value {
+    let tenant = database["spec"].as_object_mut().unwrap().remove("tenantRef");
+    database["status"]["lastRelease"] = json!({"tenantRef": tenant});
+    database
+}
+
+#[test]
+fn a_series_names_the_database_and_its_present_or_former_tenant() {
+    let added = |kind, object: &Value| {
+        let problems = Problems::default();
+        problems.see_object(kind, object, 0);
+        problems.series(at(0))[0][5..].iter().map(|(_, value)| value.as_str()).collect::<Vec<_>>().join(",")
+    };
+    let lost = database("Bound", "DatabaseLost");
+    assert_eq!(added(PostgreSQLDatabase, &lost), "team_shop,main,team,shop,1");
+    assert_eq!(added(PostgreSQLDatabase, &reopened(lost)), "team_shop,main,team,shop,1");
+    let mut tenant = json!({"metadata": {"namespace": "team", "name": "shop", "uid": "1"},
+        "spec": {"provision": {"instanceRef": {"name": "main"}}}, "status": status(&[("Ready", "DatabaseLost")])});
+    tenant["status"]["database"] = "any \"text\"".into();
+    assert_eq!(added(PostgreSQLTenant, &tenant), ",main,team,shop,1");
+}
+
+#[test]
+fn only_the_last_team_is_told_and_only_of_a_blocked_drop() {
+    let told = |object: Value| {
+        let notices = Problems::default().see_object(PostgreSQLDatabase, &object, 0);
+        notices[0].tenant.as_ref().map(|tenant| tenant["metadata"].clone())
+    };
+    let blocked = database("Deleting", "DropBlockedBySessions");
+    assert_eq!(told(blocked.clone()), Some(json!({"namespace": "team", "name": "shop", "uid": "1"})));
+    assert_eq!(told(reopened(blocked)), None);
+    assert_eq!(told(database("Deleting", "DeletionBlocked")), None);
+    assert_eq!(told(database("Bound", "DatabaseLost")), None);
+}
+
+#[test]
+fn a_recorded_revocation_is_a_problem_without_its_condition() {
+    let problems = Problems::default();
+    let mut object = database("Bound", "Bound");
+    object["status"]["identity"] = json!({});
+    object["status"]["pendingRequests"] = json!({"revoke": "leak"});
+    problems.see_object(PostgreSQLDatabase, &object, 0);
+    assert_eq!(reasons(&problems.due(at(60))), "RevocationPending");
+    object["status"]["revocation"] = "leak".into();
+    assert_eq!(reasons(&problems.see_object(PostgreSQLDatabase, &object, 61)), "ProblemEnded");
 }

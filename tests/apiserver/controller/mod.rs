@@ -159,6 +159,15 @@ impl Controller {
     }
 
     fn kill(self) {
+        self.crash();
+    }
+
+    /// Starts the process again after [`Self::crash`], on the same port.
+    fn start_again(&self) {
+        self.plane.processes().start_again(&self.name).expect("the controller starts");
+    }
+
+    fn crash(&self) {
         self.plane.processes().signal(&self.name, Signal::KILL);
         self.plane.processes().wait(&self.name, Duration::from_secs(30)).expect("it is gone");
     }

@@ -39,6 +39,10 @@ pub const QUIET: &[(&str, &str)] = &[
     ("covenant_webhook_panics_total{pod='w'}", "1x200"),
     ("covenant_leader{pod='c1'}", "1x200"),
     ("covenant_leader{pod='c2'}", "0x200"),
+    // One test request is lost, and the controller briefly cannot watch.
+    ("covenant_test_request{pod='c1',result='unreachable'}", "0x28 1 1 0x170"),
+    ("covenant_test_request{pod='c1',result='unknown'}", "0x118 1 1 0x80"),
+    ("covenant_stalled{pod='c1'}", "0x28 1 1 0x170"),
     ("covenant_ca_bundle_in_sync{pod='c1'}", "1x200"),
     ("covenant_ca_bundle_in_sync{pod='c2'}", "0x200"),
     ("covenant_webhook_configuration_repairs_total{pod='c1',field='rules'}", "3x200"),
@@ -182,7 +186,34 @@ const CASES: &[Case] = &[
         ],
         at: "25m",
         not_yet: "15m",
-        labels: &[("pod", "c1")],
+        labels: &[],
+    },
+    Case {
+        alert: "CovenantControllerStalled",
+        series: &[("covenant_stalled{pod='c1'}", "0 1x60"), ("covenant_stalled{pod='c2'}", "0x60")],
+        at: "6m",
+        not_yet: "5m",
+        labels: &[],
+    },
+    Case {
+        alert: "CovenantWebhookUnreachable",
+        series: &[
+            ("covenant_test_request{pod='c',result='unreachable'}", "0 1x60"),
+            ("covenant_webhook_connections{pod='w'}", "0x60"),
+        ],
+        at: "6m",
+        not_yet: "5m",
+        labels: &[],
+    },
+    Case {
+        alert: "CovenantWebhookUnconfirmed",
+        series: &[
+            ("covenant_test_request{pod='c',result='unknown'}", "0 1x60"),
+            ("covenant_webhook_connections{pod='w'}", "0x60"),
+        ],
+        at: "31m",
+        not_yet: "30m",
+        labels: &[],
     },
     Case {
         alert: "CovenantWebhookConfigurationChanged",

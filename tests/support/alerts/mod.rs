@@ -35,20 +35,32 @@ pub fn text<'a>(alert: &'a Value, field: &str) -> &'a str {
 
 /// What Prometheus should make of the template in a description.
 fn expanded(template: &str, labels: &Value) -> String {
-    let namespace = labels["namespace"].as_str().map(|name| format!("{name}/")).unwrap_or_default();
-    let mut text = template.replace("{{ with $labels.namespace }}{{ . }}/{{ end }}", &namespace);
-    for label in ["kind", "name", "reason"] {
+    let label = |name: &str| labels[name].as_str();
+    let namespace = label("exported_namespace").or(label("namespace")).map(|name| format!("{name}/"));
+    let in_namespace = "{{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}";
+    let mut text = template.replace(in_namespace, &namespace.unwrap_or_default());
+    if let Some((before, rest)) = text.split_once("{{ with $labels.tenant }}") {
+        let (inside, after) = rest.split_once("{{ end }}").unwrap();
+        let inside = label("tenant").map(|tenant| inside.replace("{{ . }}", tenant)).unwrap_or_default();
+        text = format!("{before}{inside}{after}");
+    }
+    for label in ["kind", "name", "reason", "database", "tenant_namespace"] {
         text =
             text.replace(&format!("{{{{ $labels.{label} }}}}"), labels[label].as_str().unwrap_or_default());
     }
     text
 }
 
-/// Builds a promtool test of whether `alert` is firing at time `at`. With `fires: Some(case)`, the alert must be firing and
-/// have the labels in `case`. With `None`, the alert must not be firing.
-fn test(series: &[(&str, &str)], alert: &Value, at: &str, fires: Option<&Case>) -> Value {
+/// Builds a promtool test that makes all `checks` on one run of `series`.
+fn test(series: &[(&str, &str)], checks: &[Value]) -> Value {
     let series: Vec<Value> =
         series.iter().map(|(series, values)| json!({"series": series, "values": values})).collect();
+    json!({"interval": "1m", "input_series": series, "alert_rule_test": checks})
+}
+
+/// Builds a check of whether `alert` is firing at time `at`. With `fires: Some(case)`, the alert must be firing and have the
+/// labels in `case`. With `None`, the alert must not be firing.
+fn check(alert: &Value, at: &str, fires: Option<&Case>) -> Value {
     let expected = fires.map(|case| {
         let mut labels = alert["labels"].clone();
         for (name, value) in case.labels {
@@ -58,15 +70,7 @@ fn test(series: &[(&str, &str)], alert: &Value, at: &str, fires: Option<&Case>) 
         annotations["description"] = expanded(text(&annotations, "description"), &labels).into();
         json!({"exp_labels": labels, "exp_annotations": annotations})
     });
-    json!({
-        "interval": "1m",
-        "input_series": series,
-        "alert_rule_test": [{
-            "eval_time": at,
-            "alertname": text(alert, "alert"),
-            "exp_alerts": expected.into_iter().collect::<Vec<_>>(),
-        }],
-    })
+    json!({"eval_time": at, "alertname": text(alert, "alert"), "exp_alerts": expected.as_slice()})
 }
 
 /// Tests the alert rules with promtool. Returns the number of alerts, or promtool's output on failure.
@@ -84,16 +88,26 @@ pub fn judge(folder: &Path, at_rest: &[(String, String)]) -> Result<usize, Strin
             return Err(format!("{name} has no case: how is it known that it fires?"));
         }
         for case in cases {
-            tests.push(test(case.series, alert, case.at, Some(case)));
             // The alert must not fire until its condition has lasted long enough.
-            tests.push(test(case.series, alert, case.not_yet, None));
+            tests.push(test(
+                case.series,
+                &[check(alert, case.not_yet, None), check(alert, case.at, Some(case))],
+            ));
         }
-        let quiet = [QUIET, &at_rest].into_iter().filter(|series| !series.is_empty());
-        tests.extend(quiet.flat_map(|series| ["30m", "2h", "3h"].map(|at| test(series, alert, at, None))));
     }
-    let file = folder.join("alerts.test.yml");
+    let silence = alerts.iter().flat_map(|alert| ["30m", "2h", "3h"].map(|at| check(alert, at, None)));
+    let silence: Vec<Value> = silence.collect();
+    for series in [QUIET, &at_rest].into_iter().filter(|series| !series.is_empty()) {
+        tests.push(test(series, &silence));
+    }
+    run(&folder.join("alerts.test.yml"), &tests)?;
+    Ok(alerts.len())
+}
+
+/// Writes promtool's `tests` to `file`, and runs them on the shipped rules.
+pub fn run(file: &Path, tests: &[Value]) -> Result<(), String> {
     let content = json!({"rule_files": [rules_file()], "evaluation_interval": "1m", "tests": tests});
-    std::fs::write(&file, content.to_string()).map_err(|error| error.to_string())?;
+    std::fs::write(file, content.to_string()).map_err(|error| error.to_string())?;
     for arguments in [
         &["check", "rules", "--lint=all", "--lint-fatal", rules_file().to_str().unwrap()][..],
         &["test", "rules", file.to_str().unwrap()],
@@ -107,5 +121,5 @@ pub fn judge(folder: &Path, at_rest: &[(String, String)]) -> Result<usize, Strin
             return Err(format!("promtool {arguments:?}\n{}", streams.concat()));
         }
     }
-    Ok(alerts.len())
+    Ok(())
 }

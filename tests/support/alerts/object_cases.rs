@@ -29,6 +29,8 @@ macro_rules! problem {
 pub(super) const CASES: &[Case] = &[
     problem!("CovenantInstanceDown" after 5: "PostgreSQLInstance", "Ready", "ServerUnreachable"
         beside "PostgreSQLDatabase"),
+    problem!("CovenantAdminLoginRefused" after 15: "PostgreSQLInstance", "Ready", "CredentialRefused"
+        beside "PostgreSQLDatabase" beside "PostgreSQLTenant"),
     problem!("CovenantConnectionNotSecure" after 5: "PostgreSQLInstance", "Ready", "ConnectionNotSecure"
         beside "PostgreSQLTenant"),
     problem!("CovenantInstanceUnusable" after 5: "PostgreSQLInstance", "Ready", "ServerReadOnly"),
@@ -53,6 +55,24 @@ pub(super) const CASES: &[Case] = &[
     problem!("CovenantContractNotReady" after 30: "SecretContract" in "team", "Ready", "InvalidSpec"
         beside "PostgreSQLTenant"),
     problem!("CovenantRestartStuck" after 5: "SecretContract" in "team", "PodsCurrent", "RestartBlocked"),
+    Case {
+        alert: "CovenantDatabaseLost",
+        series: &[(
+            "covenant_problem{kind='PostgreSQLDatabase',name='tenant-1',reason='DatabaseLost',database='team_shop',\
+             tenant_namespace='team',tenant='shop'}",
+            "_ 1x9",
+        )],
+        at: "2m",
+        not_yet: "1m",
+        labels: &[
+            ("kind", "PostgreSQLDatabase"),
+            ("name", "tenant-1"),
+            ("reason", "DatabaseLost"),
+            ("database", "team_shop"),
+            ("tenant_namespace", "team"),
+            ("tenant", "shop"),
+        ],
+    },
     Case {
         alert: "CovenantInstanceCAExpiring",
         series: &[("covenant_server_ca_expiry_timestamp_seconds{pod='c',name='main'}", "1216800x200")],
