@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use kube::Client;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use serde_json::value::RawValue;
 use tokio::runtime::Runtime;
@@ -17,14 +18,15 @@ use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cluster::discovery::{self, Discovery};
 use crate::cluster::fence::Fence;
+use crate::cluster::kubeconfig::RENEW_OIDC_TOKEN;
 use crate::cluster::pages::{self, Items};
+use crate::cluster::request::RequestError;
 use crate::cluster::retry::{self, Policy};
 use crate::cluster::{client, contract_facts, injection, objects, request, stored_secret};
 use crate::rules::Installation;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure, SecretFacts};
 use crate::rules::injection::{Contract, Coverage};
 use crate::rules::scan::SecretName;
-use crate::rules::scan::references::Schema;
 
 /// The default of `--request-timeout`. It is also the time after which an API server gives up on a request by default.
 const REQUEST_TIMEOUT: Duration = Duration::from_mins(1);
@@ -82,15 +84,7 @@ impl Server {
             .map_err(Failure::unusable)?;
         let policy = Policy::new(cluster.request_timeout.unwrap_or(REQUEST_TIMEOUT));
         let server = Self { runtime, client, policy };
-        server.wait(request::get(&server.client, retry::VERSION)).map_err(|error| {
-            let remedy = match error.failure {
-                ReadFailure::Status(429) => "try again when it is less busy",
-                ReadFailure::Timeout => "check the context and any proxy, or raise --request-timeout",
-                _ => "check the context; kubectl version makes the same request",
-            };
-            let problem = if error.code().is_some() { "refuses the request" } else { "does not answer" };
-            Failure::new(format!("the cluster {problem}: {error}"), remedy)
-        })?;
+        server.wait(request::get(&server.client, retry::VERSION)).map_err(failed_connection)?;
         Ok(server)
     }
 
@@ -205,7 +199,10 @@ impl Server {
     }
 
     /// Reads the OpenAPI schemas of one API group and version.
-    pub(super) fn schemas(&self, api_version: &str) -> Result<BTreeMap<String, Schema>, ReadFailure> {
+    pub(super) fn schemas<T: DeserializeOwned>(
+        &self,
+        api_version: &str,
+    ) -> Result<BTreeMap<String, T>, ReadFailure> {
         self.wait(discovery::schemas(&self.client, api_version))
     }
 
@@ -264,6 +261,24 @@ impl Server {
     pub(super) fn wait<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(self.policy.scope(future))
     }
+}
+
+/// The error for the first request to the cluster.
+fn failed_connection(error: RequestError) -> Failure {
+    // These are the words of rustls. Its error type does not survive the layers of the client.
+    if error.failure == ReadFailure::Connection && error.message.contains("invalid peer certificate") {
+        let what = format!("the cluster's certificate is not trusted: {error}");
+        return Failure::new(what, "check the context's server and certificate-authority");
+    }
+    let log_in = format!("log in again; {RENEW_OIDC_TOKEN}");
+    let remedy = match error.failure {
+        ReadFailure::Status(401) => &log_in,
+        ReadFailure::Status(429) => "try again when it is less busy",
+        ReadFailure::Timeout => "check the context and any proxy, or raise --request-timeout",
+        _ => "check the context; kubectl version makes the same request",
+    };
+    let problem = if error.code().is_some() { "refuses the request" } else { "does not answer" };
+    Failure::new(format!("the cluster {problem}: {error}"), remedy)
 }
 
 /// The error for a read that the command cannot do without. `what` says which read failed.

@@ -61,13 +61,32 @@ struct Credential {
 impl Login {
     /// Takes the token file and the plugin out of `user`, and gets the first credential. Returns `None` if there is no token to
     /// renew. A plugin's certificate is put into `user`.
+    ///
+    /// As in kubectl, a token file comes before an inline token, and a plugin runs only if there is no other credential.
     pub(super) async fn take(user: &mut AuthInfo, warn: fn(&str)) -> Result<Option<Self>, String> {
-        let file = user.token_file.take().map(Source::File);
-        let plugin = user.exec.take().map(|plugin| Source::Plugin(plugin.into()));
-        if user.token.is_some() || user.password.is_some() || user.auth_provider.is_some() {
+        let file = user.token_file.take();
+        let plugin = user.exec.take();
+        if user.password.is_some() || user.auth_provider.is_some() {
             return Ok(None);
         }
-        let Some(source) = file.or(plugin) else { return Ok(None) };
+        if let Some(path) = file {
+            let login = Self::first(Source::File(path), user, warn).await;
+            if login.is_err() && user.token.is_some() {
+                return Ok(None);
+            }
+            user.token = None;
+            return login;
+        }
+        let has_certificate = user.client_certificate.is_some() || user.client_certificate_data.is_some();
+        let has_key = user.client_key.is_some() || user.client_key_data.is_some();
+        if user.token.is_some() || has_certificate && has_key {
+            return Ok(None);
+        }
+        let Some(plugin) = plugin else { return Ok(None) };
+        Self::first(Source::Plugin(plugin.into()), user, warn).await
+    }
+
+    async fn first(source: Source, user: &mut AuthInfo, warn: fn(&str)) -> Result<Option<Self>, String> {
         let credential = source.read().await?;
         let certificate = credential.client_certificate_data.as_ref().filter(|data| !data.is_empty());
         if let Some((certificate, key)) = certificate.zip(credential.client_key_data.as_ref()) {

@@ -16,7 +16,7 @@ pub mod fence;
 #[cfg(feature = "cli")]
 pub(crate) mod heartbeat;
 pub mod injection;
-mod kubeconfig;
+pub(crate) mod kubeconfig;
 pub mod lease;
 #[cfg(feature = "controller")]
 pub(crate) mod limit;

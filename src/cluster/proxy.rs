@@ -13,7 +13,7 @@ pub(super) fn choose(
     configured: Option<&str>,
     environment: impl Fn(&str) -> Option<String>,
 ) -> Result<Option<Uri>, StartError> {
-    if let Some(url) = configured.filter(|url| !url.is_empty()) {
+    if let Some(url) = configured {
         return parse("proxy-url in the kubeconfig", url).map(Some);
     }
     let variable = |name: &'static str| Some((name, environment(name).filter(|value| !value.is_empty())?));

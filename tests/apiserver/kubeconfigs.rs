@@ -1,11 +1,13 @@
 //! The three programs read kubeconfigs as kubectl does, and never print a secret from one.
 
 use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
 use std::path::PathBuf;
 use std::process::Command;
 
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use covenant::controlplane::Processes;
 use serde_json::{Value, json};
 
@@ -82,6 +84,14 @@ impl Laptop {
         assert!([SECRET, &self.token, "panicked"].iter().all(|text| !output.contains(text)), "{output}");
     }
 
+    /// Asserts that kubectl and Covenant both log in with `files`. An anonymous request would be refused.
+    #[track_caller]
+    fn assert_works(&self, files: &str) {
+        assert!(self.kubectl_works(files), "kubectl: {files}");
+        let status = self.run(STATUS, files, "");
+        assert!(status.code == 0, "{files}: {}", status.err);
+    }
+
     fn kubectl_works(&self, files: &str) -> bool {
         let kubectl = cluster().kubectl_binary();
         run(&mut self.command((kubectl.to_str().unwrap(), "get --raw /apis"), files), "").code == 0
@@ -90,6 +100,12 @@ impl Laptop {
 
 const STATUS: (&str, &str) = (COVENANT, "status pgt");
 const PRINT: &str = r#"printf %s "$OUTPUT""#;
+
+/// The user of the administrator's kubeconfig, who has a client certificate.
+fn admin() -> Value {
+    let file: Value = serde_saphyr::from_slice(&fs::read(cluster().kubeconfig()).unwrap()).unwrap();
+    file["users"][0]["user"].clone()
+}
 
 #[test]
 fn what_works_with_kubectl_works_here() {
@@ -103,21 +119,141 @@ fn what_works_with_kubectl_works_here() {
         &format!("cat >/dev/null; echo welcome >&2; {PRINT}"),
         json!({"token": laptop.token}),
     );
-    let admin: Value = serde_saphyr::from_slice(&fs::read(cluster().kubeconfig()).unwrap()).unwrap();
-    let [certificate, key] = ["client-certificate-data", "client-key-data"].map(|field| {
-        String::from_utf8(STANDARD.decode(admin["users"][0]["user"][field].as_str().unwrap()).unwrap())
-            .unwrap()
-    });
+    let admin = admin();
+    let [certificate, key] = ["client-certificate-data", "client-key-data"]
+        .map(|field| String::from_utf8(STANDARD.decode(admin[field].as_str().unwrap()).unwrap()).unwrap());
     laptop.plugin("certificate", PRINT, json!({"clientCertificateData": certificate, "clientKeyData": key}));
     for files in ["absent:plain:absent", "no-context:plain", "token-file", "greedy", "certificate"] {
-        let status = laptop.run(STATUS, files, "");
-        assert!(status.code == 0 && laptop.kubectl_works(files), "{files}: {}", status.err);
+        laptop.assert_works(files);
     }
 
     let manifest = include_str!("../../manifests/samples/accepted/contract-of-existence.yaml");
     let check = laptop.run((COVENANT, "check --server -"), "greedy", manifest);
     assert!(check.out.contains("1 admitted"), "{}{}", check.out, check.err);
     assert_eq!(check.err.matches("welcome").count(), 1, "{}", check.err);
+}
+
+#[test]
+fn null_and_empty_fields_count_as_absent() {
+    let laptop = Laptop::new("empty-fields");
+    let mut config = laptop.plain.clone();
+    let unused = [
+        ("users", json!({"name": "gcp", "user": {"auth-provider": {"name": "gcp", "config": null}}})),
+        ("users", json!({"name": "", "user": {}})),
+        (
+            "users",
+            json!({"name": "plugin", "user": {"exec": {"command": "login", "args": null, "env": null,
+            "interactiveMode": "", "provideClusterInfo": null}}}),
+        ),
+        ("contexts", json!({"name": "blank", "context": {"cluster": "", "user": ""}})),
+        ("contexts", json!({"name": "partial", "context": {"namespace": "shop"}})),
+    ];
+    for (list, item) in unused {
+        config[list].as_array_mut().unwrap().push(item);
+    }
+    laptop.file("unused", config.to_string());
+    laptop.assert_works("unused");
+
+    for (name, empty) in [("empty", json!("")), ("null", Value::Null)] {
+        let mut config = laptop.plain.clone();
+        for field in
+            ["tokenFile", "client-certificate", "client-key", "client-key-data", "username", "password", "as"]
+        {
+            config["users"][0]["user"][field] = empty.clone();
+        }
+        for field in ["tls-server-name", "proxy-url", "certificate-authority"] {
+            config["clusters"][0]["cluster"].as_object_mut().unwrap().entry(field).or_insert(empty.clone());
+        }
+        config["contexts"][0]["context"]["namespace"] = empty;
+        laptop.file(name, config.to_string());
+        laptop.assert_works(name);
+    }
+}
+
+#[test]
+fn line_breaks_and_encodings_are_read_as_in_kubectl() {
+    let laptop = Laptop::new("encodings");
+    let mut config = laptop.plain.clone();
+    config["users"][0]["user"] = admin();
+    for (pointer, line_break) in [
+        ("/clusters/0/cluster/certificate-authority-data", "\n"),
+        ("/users/0/user/client-certificate-data", "\n"),
+        ("/users/0/user/client-key-data", "\r\n"),
+    ] {
+        let field = config.pointer_mut(pointer).unwrap();
+        let lines = field.as_str().unwrap().as_bytes().chunks(64);
+        *field = lines.map(|line| String::from_utf8_lossy(line) + line_break).collect::<String>().into();
+    }
+    laptop.file("wrapped", config.to_string());
+
+    let text = format!("\u{FEFF}{}", serde_saphyr::to_string(&laptop.plain).unwrap().replace('\n', "\r\n"));
+    laptop.file("utf-8", &text);
+    laptop.file("utf-16le", text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>());
+    laptop.file("utf-16be", text.encode_utf16().flat_map(u16::to_be_bytes).collect::<Vec<_>>());
+    for file in ["wrapped", "utf-8", "utf-16le", "utf-16be"] {
+        laptop.assert_works(file);
+    }
+}
+
+#[test]
+fn of_two_credentials_the_same_one_counts_as_in_kubectl() {
+    let laptop = Laptop::new("two-credentials");
+    fs::create_dir_all(laptop.folder.join("below")).unwrap();
+    laptop.file("below/token", &laptop.token);
+    laptop.user("below/file-wins", json!({"token": SECRET, "tokenFile": "token"}));
+    laptop.user("file-is-missing", json!({"token": laptop.token, "tokenFile": "absent"}));
+    let mut user = admin();
+    user["exec"] = json!({"apiVersion": "client.authentication.k8s.io/v1beta1", "command": "false"});
+    laptop.user("certificate-wins", user);
+    for file in ["below/file-wins", "file-is-missing", "certificate-wins"] {
+        laptop.assert_works(file);
+    }
+}
+
+/// Starts an OpenID provider that renews one token to `token`, and returns its URL.
+fn issuer(token: &str) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    // One answer serves as the discovery document and as the token response.
+    let body = json!({"token_endpoint": url, "access_token": "unused", "id_token": token}).to_string();
+    std::thread::spawn(move || {
+        for stream in listener.incoming().take(2) {
+            let mut stream = BufReader::new(stream.unwrap());
+            let _ = (&mut stream).lines().find(|line| line.as_ref().unwrap().is_empty());
+            let head = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Type: application/json";
+            write!(stream.get_mut(), "{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
+            let _ = std::io::copy(&mut stream, &mut std::io::sink());
+        }
+    });
+    url
+}
+
+#[test]
+fn kubectl_renews_an_oidc_token_as_the_message_says() {
+    let laptop = Laptop::new("oidc");
+    let expired = format!("e30.{}.e30", URL_SAFE_NO_PAD.encode(r#"{"exp":1}"#));
+    for token in [expired.as_str(), ""] {
+        let config = json!({"idp-issuer-url": issuer(&laptop.token), "client-id": "kubectl", "id-token": token,
+            "refresh-token": SECRET});
+        laptop.user("oidc", json!({"auth-provider": {"name": "oidc", "config": config}}));
+        let Run { code, err, .. } = laptop.run(STATUS, "oidc", "");
+        assert!(code == 2 && err.contains("any kubectl command that reaches the cluster renews"), "{err}");
+        laptop.assert_works("oidc");
+    }
+}
+
+#[test]
+fn a_certificate_from_another_ca_is_reported_as_not_trusted() {
+    let laptop = Laptop::new("other-ca");
+    let other = rcgen::generate_simple_self_signed(["other".to_owned()]).unwrap().cert.pem();
+    laptop.variant(
+        "other-ca",
+        "/clusters/0/cluster/certificate-authority-data",
+        STANDARD.encode(other).into(),
+    );
+    let Run { code, err, .. } = laptop.run(STATUS, "other-ca", "");
+    assert!(code == 2 && err.starts_with("covenant: the cluster's certificate is not trusted: "), "{err}");
+    assert!(!laptop.kubectl_works("other-ca"));
 }
 
 #[test]

@@ -3,18 +3,25 @@
 //! `kube` can do this too, but not by kubectl's rules: it chooses other proxies, fails on a missing file in `KUBECONFIG`, takes
 //! an empty field for a value, and panics on some input.
 
+mod file;
+
 use std::path::{Path, PathBuf};
-use std::{env, fs, io};
+use std::{env, io};
 
 use kube::Config;
 use kube::config::{AuthInfo, Cluster, ExecAuthCluster, Kubeconfig, KubeconfigError};
 use serde_json::{Value, json};
 
+use self::file::read;
 use super::proxy;
 use crate::process::exit::StartError;
 
 /// The longest path in a server's URL. A request's path must still fit behind it.
 const PATH_BYTES: usize = 2048;
+
+/// Covenant sends the `id-token` of an `auth-provider`, but never renews it.
+pub(crate) const RENEW_OIDC_TOKEN: &str =
+    "with auth-provider oidc, any kubectl command that reaches the cluster renews the token";
 
 /// Loads the kubeconfig at `path`, or else `$KUBECONFIG` or `~/.kube/config`.
 pub(super) fn load(path: Option<&Path>, context: Option<&str>) -> Result<Config, StartError> {
@@ -31,7 +38,7 @@ pub(super) fn load(path: Option<&Path>, context: Option<&str>) -> Result<Config,
         let what = "the kubeconfig's server is not the URL of an API server";
         return Err(StartError::configuration(what, "write it as https://HOST:PORT"));
     }
-    check_user(&mut config.auth_info)?;
+    check_user(&config.auth_info)?;
     let environment = |name: &str| env::var(name).ok();
     config.proxy_url = proxy::choose(&config.cluster_url, cluster.proxy_url.as_deref(), environment)?;
     Ok(config)
@@ -67,20 +74,8 @@ fn first_line(error: &KubeconfigError) -> String {
     error.to_string().lines().next().unwrap_or_default().trim_end_matches(':').to_owned()
 }
 
-fn read(path: &Path) -> Result<Kubeconfig, KubeconfigError> {
-    // kube panics on UTF-16 that ends in half a character. A pipe cannot be read twice to check that.
-    if fs::metadata(path).is_ok_and(|file| file.is_file() && file.len() % 2 == 1)
-        && matches!(fs::read(path).as_deref(), Ok([0xFF, 0xFE, ..] | [0xFE, 0xFF, ..]))
-    {
-        return Err(KubeconfigError::ReadConfig(io::Error::other("invalid UTF-16"), path.to_owned()));
-    }
-    let mut file = Kubeconfig::read_from(path)?;
-    file.current_context.take_if(|name| name.is_empty());
-    Ok(file)
-}
-
-/// Drops an empty token, and refuses the credentials with which kube would panic or print a secret.
-fn check_user(user: &mut AuthInfo) -> Result<(), StartError> {
+/// Refuses the credentials with which kube would panic or print a secret.
+fn check_user(user: &AuthInfo) -> Result<(), StartError> {
     if let Some(provider) = user.auth_provider.as_ref().filter(|provider| provider.name != "oidc") {
         let what =
             format!("the kubeconfig's auth-provider {:?} is not supported, as in kubectl", provider.name);
@@ -93,8 +88,8 @@ fn check_user(user: &mut AuthInfo) -> Result<(), StartError> {
         let what = "the kubeconfig's token has a line break or another control character";
         return Err(StartError::configuration(what, "remove that character"));
     }
-    if let [Some(""), _] = tokens {
-        user.token = None;
+    if user.auth_provider.is_some() && matches!(tokens, [_, None]) {
+        return Err(StartError::configuration("the kubeconfig has no id-token", RENEW_OIDC_TOKEN));
     }
     Ok(())
 }
@@ -110,11 +105,11 @@ fn of_context<'a>(
     let cluster =
         file.clusters.iter().find(|it| it.name == context.cluster).and_then(|it| it.cluster.as_ref());
     let cluster = cluster.ok_or_else(|| KubeconfigError::LoadClusterOfContext(context.cluster.clone()))?;
-    let user = file.auth_infos.iter().find(|it| Some(&it.name) == context.user.as_ref());
+    let user = file.auth_infos.iter().find(|it| it.name == context.user.as_deref().unwrap_or_default());
 
     let server = cluster.server.as_ref().ok_or(KubeconfigError::MissingClusterUrl)?;
     let mut config = Config::new(server.parse().map_err(KubeconfigError::ParseClusterUrl)?);
-    if let Some(namespace) = context.namespace.as_ref().filter(|namespace| !namespace.is_empty()) {
+    if let Some(namespace) = &context.namespace {
         config.default_namespace.clone_from(namespace);
     }
     config.accept_invalid_certs = cluster.insecure_skip_tls_verify == Some(true);

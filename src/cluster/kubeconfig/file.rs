@@ -1,0 +1,137 @@
+//! Reads one kubeconfig file, and normalises it to what kubectl understands it to mean.
+//!
+//! kubectl cannot tell an empty field from an absent one, and tools write both. After this step, no other code needs to.
+
+use std::path::Path;
+use std::{fs, io};
+
+use kube::config::{Kubeconfig, KubeconfigError};
+use serde_json::{Map, Value, json};
+
+/// Reads the file at `path`, and merges its YAML documents.
+pub(super) fn read(path: &Path) -> Result<Kubeconfig, KubeconfigError> {
+    let text = fs::read(path).and_then(decode);
+    let text = text.map_err(|error| KubeconfigError::ReadConfig(error, path.to_owned()))?;
+    parse(&text, path.parent().unwrap_or(path))
+}
+
+/// Decodes UTF-8, or UTF-16 with a byte order mark, which PowerShell writes.
+fn decode(bytes: Vec<u8>) -> io::Result<String> {
+    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
+        let (pairs, rest) = bytes.as_chunks();
+        let text = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
+        match text {
+            Ok(text) if rest.is_empty() => Ok(text),
+            _ => Err(io::Error::other("invalid UTF-16")),
+        }
+    };
+    match bytes.as_slice() {
+        [0xFF, 0xFE, rest @ ..] => utf16(rest, u16::from_le_bytes),
+        [0xFE, 0xFF, rest @ ..] => utf16(rest, u16::from_be_bytes),
+        [0xEF, 0xBB, 0xBF, rest @ ..] | rest => {
+            String::from_utf8(rest.to_vec()).map_err(|_| io::Error::other("invalid UTF-8"))
+        }
+    }
+}
+
+fn parse(text: &str, folder: &Path) -> Result<Kubeconfig, KubeconfigError> {
+    // Try kube's types first, because they keep the spelling of an unquoted `007` or `no`. They refuse some nulls.
+    let typed = serde_saphyr::from_multiple::<Kubeconfig>(text);
+    let documents = match &typed {
+        Ok(documents) => Ok(documents.iter().map(|document| json!(document)).collect()),
+        Err(_) => serde_saphyr::from_multiple::<Map<String, Value>>(text)
+            .map(|documents| documents.into_iter().map(Value::Object).collect::<Vec<_>>()),
+    };
+    let normalized = |mut document| {
+        normalize(&mut document, "", folder);
+        serde_json::from_value::<Kubeconfig>(document).ok()
+    };
+    let documents = documents.map_err(|error| KubeconfigError::Parse(error.into()))?;
+    match (documents.into_iter().map(normalized).collect::<Option<Vec<_>>>(), typed) {
+        (Some(documents), _) | (None, Ok(documents)) => {
+            documents.into_iter().try_fold(Kubeconfig::default(), Kubeconfig::merge)
+        }
+        // This error has a line number. That of serde_json has none, and would quote the value.
+        (None, Err(error)) => Err(KubeconfigError::Parse(error.into())),
+    }
+}
+
+/// Removes null and empty fields below `value`, which is the content of the field `parent`. Also removes the line breaks in
+/// base64, and resolves paths against `folder`.
+fn normalize(value: &mut Value, parent: &str, folder: &Path) {
+    if let Value::Array(items) = value {
+        for item in items.iter_mut() {
+            normalize(item, parent, folder);
+        }
+    }
+    let Value::Object(fields) = value else { return };
+    if parent == "context" && fields.get("cluster").is_none_or(Value::is_null) {
+        // kube requires this field even in a context that is not used.
+        fields.insert("cluster".to_owned(), "".into());
+    }
+    fields.retain(|name, value| {
+        match (parent, name.as_str()) {
+            (_, "name" | "extension") | ("context", "cluster") => return true,
+            ("exec", "args" | "env") => return !value.is_null(),
+            _ => {}
+        }
+        normalize(value, name, folder);
+        match value {
+            Value::Null => false,
+            Value::String(text) => {
+                normalize_text(text, name, folder);
+                !text.is_empty()
+            }
+            Value::Array(items) => !items.is_empty(),
+            Value::Object(fields) => !fields.is_empty(),
+            Value::Bool(_) | Value::Number(_) => true,
+        }
+    });
+}
+
+fn normalize_text(text: &mut String, field: &str, folder: &Path) {
+    let is_path = match field {
+        "certificate-authority" | "client-certificate" | "client-key" | "tokenFile" => !text.is_empty(),
+        // A bare name is looked up in PATH.
+        "command" => text.contains('/'),
+        _ => false,
+    };
+    if is_path && let Some(path) = folder.join(&*text).to_str() {
+        path.clone_into(text);
+    }
+    if matches!(field, "certificate-authority-data" | "client-certificate-data" | "client-key-data") {
+        text.retain(|letter| !matches!(letter, '\r' | '\n'));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn plugin(fields: &str) -> Value {
+        let text = format!("users: [{{name: '', user: {{exec: {{{fields}}}}}}}]");
+        json!(parse(&text, Path::new("/home")).unwrap())["users"][0]["user"]["exec"].take()
+    }
+
+    #[test]
+    fn arguments_and_variables_stay_as_written() {
+        let written = plugin("command: login, args: ['', 007, 1.10, no], env: [{name: A, value: ''}]");
+        assert_eq!(written["args"], json!(["", "007", "1.10", "no"]));
+        assert_eq!(written["env"], json!([{"name": "A", "value": ""}]));
+        assert_eq!(written["command"], "login");
+        assert_eq!(
+            plugin(
+                "command: bin/login, args: [''], env: null, interactiveMode: '', provideClusterInfo: null"
+            ),
+            json!({"command": "/home/bin/login", "args": [""], "provideClusterInfo": false})
+        );
+    }
+
+    #[test]
+    fn every_document_of_a_file_counts() {
+        let text =
+            "current-context: ''\n---\ncurrent-context: b\nusers: [{name: u}]\n---\ncurrent-context: c\n";
+        let file = parse(text, Path::new("")).unwrap();
+        assert_eq!((file.current_context.as_deref(), file.auth_infos.len()), (Some("b"), 1));
+    }
+}
