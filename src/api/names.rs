@@ -135,7 +135,7 @@ pub const CONTRACTS_ANNOTATION: &str = "secrets.codepop.tech/contracts";
 /// You set it to `"true"` on a `SecretContract` with `policy.requireExternalSecretReady`. If the sync guard is installed,
 /// the API server then refuses a sync of the contract's ExternalSecret that would spoil a good value. Setting the label
 /// needs permission to update the Secret.
-#[cfg(feature = "controller")]
+#[cfg(any(feature = "controller", feature = "cli"))]
 pub(crate) const GUARD_SYNCS_LABEL: &str = "secrets.codepop.tech/guard-syncs";
 /// Name of the sync guard's `ValidatingAdmissionPolicy`, and of its binding.
 #[cfg(any(feature = "controller", feature = "cli"))]

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use super::commit::Commit;
 use super::facts::{Fact, key, referred};
 use super::inventory::Inventory;
 use super::lookup;
@@ -31,7 +32,11 @@ const KEYS: usize = 20;
 ///
 /// A contract from the cluster has no file, so it borrows the file and line of that input object. CI then shows the
 /// contract's findings on the changed file.
-pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Object>, Failure> {
+pub fn contracts(
+    server: &Server,
+    inventory: &mut Inventory,
+    commit: &Commit,
+) -> Result<Vec<Object>, Failure> {
     let mut affected = Vec::new();
     for namespace in inventory.facts.namespaces() {
         let stored = match server.list(Kind::SecretContract, Some(namespace)) {
@@ -48,7 +53,7 @@ pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Objec
             }
         };
         affected.extend(stored.into_iter().filter_map(|value| {
-            let place = trigger(inventory, &value, namespace)?.clone();
+            let place = trigger(inventory, commit, &value, namespace)?.clone();
             Some(Object { lines: Lines::at(place.line), place, value, repeated: Vec::new() })
         }));
     }
@@ -57,7 +62,12 @@ pub fn contracts(server: &Server, inventory: &mut Inventory) -> Result<Vec<Objec
 
 /// Finds the input object, such as a Secret, that affects `stored`, a contract from the cluster. Returns that object's
 /// position. Returns `None` if the contract refers to nothing in the input, or is itself in the input.
-fn trigger<'a>(inventory: &'a Inventory, stored: &Value, namespace: &str) -> Option<&'a Place> {
+fn trigger<'a>(
+    inventory: &'a Inventory,
+    commit: &'a Commit,
+    stored: &Value,
+    namespace: &str,
+) -> Option<&'a Place> {
     let own = key(Kind::SecretContract.as_str(), namespace, text_at(stored, "/metadata/name"));
     if inventory.place_of(&own).is_some() {
         return None;
@@ -68,7 +78,10 @@ fn trigger<'a>(inventory: &'a Inventory, stored: &Value, namespace: &str) -> Opt
             .iter()
             .find_map(|(kind, name, _)| inventory.facts.get(kind, namespace, name))
     };
-    inventory.facts.secret_source(&contract, namespace).or_else(named).map(|fact| &fact.object.place)
+    match inventory.facts.secret_source(&contract, namespace).or_else(named) {
+        Some(fact) => Some(&fact.object.place),
+        None => commit.place_of_maker(&inventory.facts, namespace, contract.secret_name?),
+    }
 }
 
 /// Returns a note for each Secret in the input whose values differ from those in the cluster. Notes name only the keys.

@@ -111,7 +111,7 @@ pub fn misspelled_fact(object: &Object) -> Option<Finding> {
     Some(Finding::unreadable_at(&object.place_of([field]), &problem, &remedy))
 }
 
-fn is_fact(api_version: &str, kind: &str) -> bool {
+pub(super) fn is_fact(api_version: &str, kind: &str) -> bool {
     FACTS.iter().any(|(of_version, of_kind)| kind == *of_kind && is_of(api_version, of_version))
 }
 

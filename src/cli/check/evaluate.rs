@@ -5,12 +5,14 @@ use std::collections::HashSet;
 use jiff::Timestamp;
 use serde_json::Value;
 
+use super::commit::{self, Commit};
 use super::contract_source::ContractSource;
 use super::facts::{key, referred};
 use super::injection::InputContracts;
 use super::inventory::Inventory;
 use super::report::{CheckReason, Entry, Finding, Report, Verdict};
 use super::{affected, describe, lookup, stored, undeclared};
+use crate::api::conditions::WorkloadFindingReason::KeyNotInSecret;
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::{Kind, crd, raw};
 use crate::cli::input::object::Object;
@@ -28,6 +30,7 @@ use crate::rules::world::Objects;
 pub fn run(
     mut inventory: Inventory,
     server: Option<Server>,
+    commit: Commit,
     affected: Option<Vec<Object>>,
     now: Timestamp,
     strict: bool,
@@ -57,7 +60,7 @@ pub fn run(
     let entries = std::mem::take(&mut inventory.entries);
     // Free each object after evaluating it, to limit peak memory.
     let mut objects = std::mem::take(&mut inventory.objects);
-    let mut evaluator = Evaluator { inventory, claims, injecting, server, now, strict, is_preview };
+    let mut evaluator = Evaluator { inventory, claims, injecting, server, commit, now, strict, is_preview };
     let mut results = Vec::new();
     for (index, (mut entry, fact)) in entries.into_iter().enumerate() {
         if let Some((kind, object)) = objects.remove(&index) {
@@ -74,7 +77,7 @@ pub fn run(
             &rules::spec_of(&object.value),
             &evaluator.inventory.installation,
         );
-        evaluator.contract(&mut entry, object, &shape);
+        evaluator.contract(&mut entry, object, None, &shape);
         results.push(entry);
     }
     results.extend(of_facts);
@@ -89,6 +92,7 @@ struct Evaluator {
     claims: Objects,
     injecting: InputContracts,
     server: Option<Server>,
+    commit: Commit,
     now: Timestamp,
     /// Whether to report an error if a contract's Ready status is Unknown (`--strict`).
     strict: bool,
@@ -109,7 +113,7 @@ impl Evaluator {
         // Put the validation findings first. The entry may already hold a warning that the object is defined twice.
         entry.findings.splice(..0, findings.iter().map(|found| describe::finding(kind, found, object)));
         if kind == Kind::SecretContract {
-            return self.contract(entry, object, &shape);
+            return self.contract(entry, object, stored.as_ref(), &shape);
         }
         self.postgresql_object(entry, kind, object, previous);
         if self.server.is_some() {
@@ -138,15 +142,26 @@ impl Evaluator {
     /// Computes a contract's conditions as a controller with default settings would.
     ///
     /// `shape` holds the spec's validation errors, all of which affect Ready. This includes errors that the previous version
-    /// already had, although the webhook admits an update with those.
-    fn contract(&self, entry: &mut Entry, object: &Object, shape: &Findings) {
+    /// already had, although the webhook admits an update with those. `stored` is the version that `object` replaces.
+    fn contract(&self, entry: &mut Entry, object: &Object, stored: Option<&Value>, shape: &Findings) {
         let contract = &EffectiveContract::of_object(&object.value);
         let namespace = self.inventory.namespace_of(object);
         let (report, workloads) = if let Some(report) = state::Report::of_invalid_spec(shape) {
             (report, Vec::new())
         } else {
-            let facts = self.facts(contract, namespace);
-            (state::Report::judge(contract, &facts, &state::Settings::default(), self.now), facts.workloads)
+            let mut facts = self.facts(contract, namespace);
+            if let Some((server, stored)) = self.server.as_ref().zip(stored)
+                && commit::guard::may_release_sync(server, stored, &object.value, &facts)
+                && self
+                    .inventory
+                    .facts
+                    .get("Secret", namespace, contract.secret_name.unwrap_or_default())
+                    .is_none()
+            {
+                facts.secret = Lookup::NotInInput;
+                facts.may_release_sync = true;
+            }
+            (self.report(contract, &facts), facts.workloads)
         };
         let source = ContractSource {
             contract,
@@ -159,25 +174,29 @@ impl Evaluator {
         entry.findings.extend(still_encrypted(source));
     }
 
+    fn report(&self, contract: &EffectiveContract<'_>, facts: &ContractFacts) -> state::Report {
+        state::Report::judge(contract, facts, &state::Settings::default(), self.now)
+    }
+
     fn facts(&self, contract: &EffectiveContract<'_>, namespace: &str) -> ContractFacts {
         let Inventory { facts: given, installation, .. } = &self.inventory;
         let mut facts = given.of_contract(contract, namespace);
+        let mut may_gain_keys = false;
         if let Some(server) = &self.server {
             let mut stored = server.facts(namespace, contract, installation);
-            let source = given.secret_source(contract, namespace).map(|fact| &fact.object);
-            let is_kept = source.and_then(|source| lookup::keeps_secret(server, source, namespace));
-            // The Secret in the cluster says nothing about the one that the input will make.
-            if is_kept == Some(false) || self.is_preview && lacks_required_key(contract, &facts) {
-                stored.secret = Lookup::NotInInput;
+            if matches!(facts.secret, Lookup::NotInInput) {
+                self.commit.apply(given, contract, namespace, &mut facts, &mut stored);
+                may_gain_keys = self.commit.may_add_keys(given, contract, namespace);
             }
-            // A manifest has no status. That of the cluster holds as long as the spec is the same.
-            let external = contract.external_secret.and_then(|reference| reference.name);
-            if is_kept == Some(true) && source.and_then(Object::name) == external {
-                facts.external_secret = stored.external_secret.take();
+            if self.is_preview && lacks_required_key(contract, &facts) {
+                stored.secret = Lookup::NotInInput;
             }
             lookup::complete(&mut facts, stored);
         }
         self.injecting.complete(&mut facts, contract, namespace, &self.inventory, self.server.as_ref());
+        if may_gain_keys && misses_key(&self.report(contract, &facts)) {
+            facts.secret = Lookup::NotInInput;
+        }
         // Treat the Secret as absent if kustomize added a hash suffix to its name but not to the contract's reference. The
         // contract then refers to a name that will not exist.
         let is_unseen =
@@ -223,6 +242,12 @@ fn lacks_required_key(contract: &EffectiveContract<'_>, facts: &ContractFacts) -
     let mut required = contract.keys.iter().filter(|key| key.required).filter_map(|key| key.name);
     let future = facts.sealed_keys.as_ref().or(facts.produced_keys.as_ref());
     future.is_some_and(|keys| required.any(|name| !keys.contains(name)))
+}
+
+/// Whether the Secret lacks a key that the contract or one of its workloads needs.
+fn misses_key(report: &state::Report) -> bool {
+    !report.missing_keys.is_empty()
+        || report.workload_findings.iter().any(|found| found.reason == KeyNotInSecret)
 }
 
 /// Warns, as a note, that the contract's Secret may be applied while still encrypted. That is the case if its values are

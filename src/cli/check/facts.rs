@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::classify::is_fact;
+use crate::api::names::DATABASE_GROUP;
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::WorkloadKind;
 use crate::cli::input::object::Object;
@@ -37,6 +39,8 @@ pub fn referred(contract: &EffectiveContract<'_>, namespace: &str) -> Vec<Key> {
 pub struct InputFacts {
     facts: BTreeMap<Key, Fact>,
     makers: Makers,
+    /// The manifests of the [compared](is_compared) makers that are not facts, such as Certificates.
+    other_makers: BTreeMap<Key, Object>,
 }
 
 /// An object that contracts may refer to.
@@ -64,6 +68,25 @@ impl InputFacts {
     pub fn insert_makers(&mut self, object: &Object, namespace: &str) {
         let reference = ObjectRef::new(&object.value, namespace, 0);
         self.makers.insert(&reference, Maker::of_object(&object.value, &reference));
+        if is_compared(&reference) && !is_fact(object.api_version(), object.kind()) {
+            self.other_makers
+                .insert(key(&reference.kind, &reference.namespace, &reference.name), object.clone());
+        }
+    }
+
+    /// The objects in the input that create this Secret or write keys into it.
+    pub fn makers(&self, namespace: &str, name: &str) -> Vec<&Maker> {
+        self.makers.of_secret(namespace, name)
+    }
+
+    /// The manifests that `--server` compares with their versions in the cluster.
+    pub fn compared_makers(&self) -> impl Iterator<Item = (ObjectRef, &Object)> {
+        let facts =
+            self.facts.iter().filter(|(_, fact)| fact.is_readable).map(|(key, fact)| (key, &fact.object));
+        facts
+            .chain(&self.other_makers)
+            .map(|((.., namespace), object)| (ObjectRef::new(&object.value, namespace, 0), object))
+            .filter(|(reference, _)| is_compared(reference) && dns_label(&reference.namespace).is_empty())
     }
 
     /// Looks up the objects that a contract refers to.
@@ -135,8 +158,8 @@ impl InputFacts {
 
     /// The namespaces of the indexed objects. Invalid namespace names are skipped.
     pub fn namespaces(&self) -> BTreeSet<&str> {
-        self.iter()
-            .map(|(namespace, _)| namespace)
+        let keys = self.facts.keys().chain(self.other_makers.keys());
+        keys.map(|(.., namespace)| namespace.as_str())
             .filter(|namespace| dns_label(namespace).is_empty())
             .collect()
     }
@@ -185,6 +208,15 @@ impl InputFacts {
     fn of_kind(&self, kind: &str) -> impl Iterator<Item = (&Key, &Fact)> {
         self.facts.range(key(kind, "", "")..).take_while(move |((of, ..), _)| of == kind)
     }
+}
+
+/// Whether `--server` compares this maker with its version in the cluster.
+fn is_compared(maker: &ObjectRef) -> bool {
+    let groups =
+        ["external-secrets.io", "bitnami.com", "cert-manager.io", DATABASE_GROUP, "secrets.hashicorp.com"];
+    groups.contains(&maker.group())
+        && makers::has_row(maker.group(), &maker.kind)
+        && maker.kind != "ClusterExternalSecret"
 }
 
 /// Treats a Secret as not in the input if one of its keys holds a placeholder, which may stand for a key that is required.

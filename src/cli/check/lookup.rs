@@ -1,10 +1,8 @@
 //! `check --server`: reads objects that are missing from the input from the user's cluster.
 
 use crate::api::Kind;
-use crate::cli::input::object::Object;
 use crate::cli::server::Server;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure};
-use crate::rules::scan::collect::definitions::changes_maker;
 use crate::rules::world::Objects;
 
 /// Completes `facts` with objects from the cluster. Each object that the input lacks (`NotInInput`) is taken from `stored`,
@@ -20,21 +18,6 @@ pub fn complete(facts: &mut ContractFacts, stored: ContractFacts) {
         if matches!(given, Lookup::NotInInput) {
             *given = stored;
         }
-    }
-}
-
-/// Whether applying `source`, the manifest that makes a Secret, leaves that Secret as the cluster has it. `None` if no
-/// operator in the cluster would act on it.
-pub(super) fn keeps_secret(server: &Server, source: &Object, namespace: &str) -> Option<bool> {
-    let plural = match source.kind() {
-        "ExternalSecret" => "externalsecrets",
-        "SealedSecret" => "sealedsecrets",
-        _ => return None,
-    };
-    match server.read(source.api_version(), plural, namespace, source.name()?) {
-        Lookup::Found(stored) => Some(!changes_maker(&source.value, &stored)),
-        Lookup::NotServed => None,
-        _ => Some(false),
     }
 }
 

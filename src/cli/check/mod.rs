@@ -5,11 +5,12 @@
 //! 1. Read: `environments` builds the kustomizations and keeps overlays apart. `inventory` collects the Covenant objects.
 //!    `facts` indexes the Secrets and workloads that contracts refer to.
 //! 2. Evaluate: `evaluate` runs the rules and builds the `report`. With `--server`, `lookup` reads missing objects from the
-//!    cluster.
+//!    cluster, and `commit` predicts what the input changes there.
 //! 3. Print: `output` renders the report.
 
 mod affected;
 pub(super) mod classify;
+mod commit;
 mod contract_source;
 mod describe;
 mod environments;
@@ -40,6 +41,7 @@ use crate::format::rfc3339;
 use crate::process::clock;
 use crate::process::flags::RuleFlags;
 use crate::rules::Installation;
+use commit::Commit;
 use environments::Environments;
 use inventory::Inventory;
 use output::Output;
@@ -137,9 +139,14 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     environments.read(&paths.iter().map(named).collect::<Result<Vec<_>, _>>()?, &config)?;
     let (now, strict) = (flags.now.unwrap_or_else(clock::now), flags.strict || config.strict);
     let evaluate = |mut inventory: Inventory, server: Option<Server>| {
+        let commit = match &server {
+            Some(server) => Commit::read(server, &mut inventory, flags.affected),
+            None => Commit::default(),
+        };
         let affected = server.as_ref().filter(|_| flags.affected);
-        let affected = affected.map(|server| affected::contracts(server, &mut inventory)).transpose()?;
-        let (report, diagnostics) = evaluate::run(inventory, server, affected, now, strict);
+        let affected =
+            affected.map(|server| affected::contracts(server, &mut inventory, &commit)).transpose()?;
+        let (report, diagnostics) = evaluate::run(inventory, server, commit, affected, now, strict);
         diagnostics.iter().for_each(tell);
         Ok(report)
     };

@@ -14,7 +14,7 @@ mod report;
 mod requests;
 mod restarts;
 mod subject;
-mod sync_guard;
+pub(super) mod sync_guard;
 mod text;
 mod wait;
 

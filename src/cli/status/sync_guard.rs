@@ -44,12 +44,21 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
     }
 }
 
-/// The guard's message, if it caused the latest failure of the ExternalSecret `name`.
-fn refusal<'a>(events: &'a [Value], name: &str) -> Option<&'a str> {
+/// Whether the Events show that the ExternalSecret `name` last failed for another cause than the guard.
+pub(in crate::cli) fn has_other_cause(events: &[Value], name: &str) -> bool {
+    latest_failure(events, name).is_some() && refusal(events, name).is_none()
+}
+
+fn latest_failure<'a>(events: &'a [Value], name: &str) -> Option<&'a Value> {
     let is_failure = |event: &&Value| {
         text_at(event, "/involvedObject/name") == name && text_at(event, "/type") == "Warning"
     };
-    let latest = events.iter().filter(is_failure).max_by_key(|event| events::last(event))?;
+    events.iter().filter(is_failure).max_by_key(|event| events::last(event))
+}
+
+/// The guard's message, if it caused the latest failure of the ExternalSecret `name`.
+fn refusal<'a>(events: &'a [Value], name: &str) -> Option<&'a str> {
+    let latest = latest_failure(events, name)?;
     let prefix = format!("'{SYNC_GUARD_POLICY}' denied request: ");
     let (_, refusal) = text_at(latest, "/message").split_once(prefix.as_str())?;
     Some(refusal)

@@ -112,6 +112,10 @@ pub struct ContractFacts {
     /// The Secret's name with the hash suffix that kustomize added. Set only if the contract names the Secret without that
     /// suffix, and therefore cannot find it.
     pub generated_name: Option<String>,
+    /// The object in the input files that will delete the Secret, because it names another one now. Formatted like `made_by`.
+    pub deleted_by: Option<String>,
+    /// Whether the contract in the input files may let a sync through that the sync guard refuses in the cluster.
+    pub may_release_sync: bool,
     /// What is needed to check environment variable injection: the webhook's configuration, and any other contracts that the
     /// workloads request variables from.
     pub injection: InjectionFacts,
@@ -130,6 +134,8 @@ impl ContractFacts {
             produced_keys: None,
             future_type: None,
             generated_name: None,
+            deleted_by: None,
+            may_release_sync: false,
             injection: InjectionFacts::NONE,
         }
     }

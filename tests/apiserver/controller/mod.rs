@@ -4,6 +4,7 @@
 mod affected;
 mod caller;
 mod clocks;
+mod commit;
 mod contracts;
 mod corpus;
 mod definitions;

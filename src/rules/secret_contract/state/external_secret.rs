@@ -47,6 +47,7 @@ fn check(
         return Err(Verdict::no(ContractReason::ExternalSecretTerminating, message));
     }
     let problem = other_target(name, secret_name, producer)
+        .or_else(|| super::secret::awaiting_sync(facts))
         .or_else(|| not_ready(name, producer))
         .or_else(|| no_secret(name, secret_name, producer, &facts.secret))
         .or_else(|| not_owned(name, secret_name, producer, &facts.secret));

@@ -18,18 +18,36 @@ pub(super) fn exists(contract: &EffectiveContract<'_>, facts: &ContractFacts) ->
         }
         Lookup::Found(_) => Verdict::yes(ContractReason::SecretFound, format!("Secret \"{name}\" exists")),
         Lookup::Absent => {
-            let verdict =
-                Verdict::no(ContractReason::SecretNotFound, format!("Secret \"{name}\" does not exist"));
+            let verdict = Verdict::no(ContractReason::SecretNotFound, absence(name, facts));
             verdict.advising(advice_for_missing(contract, facts))
         }
         other => unknown(contract, other, facts),
     }
 }
 
+fn absence(name: &str, facts: &ContractFacts) -> String {
+    match &facts.deleted_by {
+        Some(maker) => format!("Secret \"{name}\" will be deleted, because {maker} names another Secret now"),
+        None => format!("Secret \"{name}\" does not exist"),
+    }
+}
+
+/// The verdict for everything that depends on a sync that the sync guard still refuses.
+pub(super) fn awaiting_sync(facts: &ContractFacts) -> Option<Verdict> {
+    if !facts.may_release_sync {
+        return None;
+    }
+    let summary = "The ExternalSecret cannot sync, and this contract changes what the sync guard refuses";
+    let remedy = "apply the contract; after the next sync, covenant status shows the result";
+    Some(Verdict::unknown(ContractReason::Pending, summary).advising(remedy))
+}
+
 /// The advice for a missing Secret. If another object should create the Secret, the advice points to that object.
 fn advice_for_missing(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> String {
     if let Some(name) = &facts.generated_name {
         format!("kustomize has named it {}, and the contract must follow that name", quote_bounded(name))
+    } else if facts.deleted_by.is_some() {
+        "use the new name in the contract and its workloads too, or keep the old one".to_owned()
     } else if let Some(maker) = &facts.made_by {
         format!("{maker} is expected to make it: apply that, and check its status")
     } else if let Some(producer) = contract.external_secret.and_then(|reference| reference.name) {
@@ -50,7 +68,7 @@ pub(super) fn content<'a>(
         Lookup::Found(secret) => Ok(secret),
         Lookup::Absent => Err(Verdict::unknown(
             ContractReason::SecretNotFound,
-            format!("There is nothing to evaluate: Secret \"{name}\" does not exist"),
+            format!("There is nothing to evaluate: {}", absence(name, facts)),
         )
         .advising(advice_for_missing(contract, facts))),
         other => Err(unknown(contract, other, facts)),
@@ -82,6 +100,9 @@ pub(super) fn missing_from(contract: &EffectiveContract<'_>, keys: &BTreeSet<Str
 /// Builds an Unknown result for a Secret that could not be read. If the manifests show which keys the Secret will have, the
 /// message mentions that.
 fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts: &ContractFacts) -> Verdict {
+    if let Some(verdict) = awaiting_sync(facts) {
+        return verdict;
+    }
     let name = contract.secret_name.unwrap_or_default();
     let made = format!("made by {} of the input", facts.made_by.as_deref().unwrap_or("an ExternalSecret"));
     let Some((keys, _)) = future_keys(facts) else {
