@@ -6,7 +6,8 @@ use std::path::Path;
 use std::{fs, io};
 
 use kube::config::{Kubeconfig, KubeconfigError};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
+use serde_saphyr::DuplicateKeyPolicy;
 
 /// Reads the file at `path`, and merges its YAML documents.
 pub(super) fn read(path: &Path) -> Result<Kubeconfig, KubeconfigError> {
@@ -35,18 +36,20 @@ fn decode(bytes: Vec<u8>) -> io::Result<String> {
 }
 
 fn parse(text: &str, folder: &Path) -> Result<Kubeconfig, KubeconfigError> {
-    // Try kube's types first, because they keep the spelling of an unquoted `007` or `no`. They refuse some nulls.
+    // Try kube's types first, because they keep the spelling of an unquoted `007` or `no`. Unlike kubectl, they refuse some
+    // nulls and a repeated key.
     let typed = serde_saphyr::from_multiple::<Kubeconfig>(text);
-    let documents = match &typed {
-        Ok(documents) => Ok(documents.iter().map(|document| json!(document)).collect()),
-        Err(_) => serde_saphyr::from_multiple::<Map<String, Value>>(text)
-            .map(|documents| documents.into_iter().map(Value::Object).collect::<Vec<_>>()),
+    let documents: Vec<Value> = if let Ok(documents) = &typed {
+        documents.iter().map(|document| json!(document)).collect()
+    } else {
+        let options = serde_saphyr::options! { duplicate_keys: DuplicateKeyPolicy::LastWins };
+        serde_saphyr::from_multiple_with_options(text, options)
+            .map_err(|error| KubeconfigError::Parse(error.into()))?
     };
     let normalized = |mut document| {
         normalize(&mut document, "", folder);
         serde_json::from_value::<Kubeconfig>(document).ok()
     };
-    let documents = documents.map_err(|error| KubeconfigError::Parse(error.into()))?;
     match (documents.into_iter().map(normalized).collect::<Option<Vec<_>>>(), typed) {
         (Some(documents), _) | (None, Ok(documents)) => {
             documents.into_iter().try_fold(Kubeconfig::default(), Kubeconfig::merge)
@@ -65,14 +68,19 @@ fn normalize(value: &mut Value, parent: &str, folder: &Path) {
         }
     }
     let Value::Object(fields) = value else { return };
-    if parent == "context" && fields.get("cluster").is_none_or(Value::is_null) {
+    if parent == "context" {
         // kube requires this field even in a context that is not used.
-        fields.insert("cluster".to_owned(), "".into());
+        fields.entry("cluster").or_insert(Value::Null);
     }
     fields.retain(|name, value| {
         match (parent, name.as_str()) {
-            (_, "name" | "extension") | ("context", "cluster") => return true,
-            ("exec", "args" | "env") => return !value.is_null(),
+            (_, "name") | ("context", "cluster") | ("env", "value") => {
+                if value.is_null() {
+                    *value = "".into();
+                }
+                return true;
+            }
+            (_, "extension") => return true,
             _ => {}
         }
         normalize(value, name, folder);
@@ -125,6 +133,13 @@ mod tests {
             ),
             json!({"command": "/home/bin/login", "args": [""], "provideClusterInfo": false})
         );
+    }
+
+    #[test]
+    fn a_null_variable_is_empty_and_the_last_of_two_keys_counts() {
+        let written = plugin("command: first, command: last, args: [''], env: [{name: A, value: null}]");
+        assert_eq!(written["env"], json!([{"name": "A", "value": ""}]));
+        assert_eq!((&written["command"], &written["args"]), (&json!("last"), &json!([""])));
     }
 
     #[test]
