@@ -45,7 +45,7 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
 }
 
 /// Whether the Events show that the ExternalSecret `name` last failed for another cause than the guard.
-pub(in crate::cli) fn has_other_cause(events: &[Value], name: &str) -> bool {
+pub fn has_other_cause(events: &[Value], name: &str) -> bool {
     latest_failure(events, name).is_some() && refusal(events, name).is_none()
 }
 

@@ -63,7 +63,7 @@ fn parse(text: &str, folder: &Path) -> Result<Kubeconfig, KubeconfigError> {
 /// base64, and resolves paths against `folder`.
 fn normalize(value: &mut Value, parent: &str, folder: &Path) {
     if let Value::Array(items) = value {
-        for item in items.iter_mut() {
+        for item in items {
             normalize(item, parent, folder);
         }
     }
