@@ -14,11 +14,12 @@ use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::{Value, json};
 
 use super::{StoredRelease, store};
-use crate::binding::lab::{DATABASE, ready};
+use crate::binding::lab::{DATABASE, TENANT, ready};
 use crate::controller::Controller;
 use crate::dataplane::team::rotation;
 use crate::dataplane::world::{majors, server};
 use crate::installation::shipped;
+use crate::support::audit::audit;
 use crate::support::{Finished as _, eventually};
 
 const TENANTS: [&str; 5] = ["plain", "once", "twice", "revoked", "midway"];
@@ -185,8 +186,35 @@ fn state_stored_by_703a365_keeps_its_reader_and_its_pending_request() {
 #[ignore = "slow"]
 fn state_stored_by_a247e15_keeps_its_grants() {
     let (cluster, main) = upgraded(include_str!("a247e15.jsonl"), include_str!("a247e15.sql"));
+    assert_grants_are_kept(&cluster, &main);
+}
+
+/// This release's state is that of a247e15, the `connectRole` `platform`, and a Tenant `heir` that has the re-opened
+/// Database of `first`.
+#[test]
+#[ignore = "slow"]
+fn state_stored_by_ad47f05_stays_ready_and_keeps_its_records() {
+    let (cluster, main) = upgraded(include_str!("ad47f05.jsonl"), include_str!("ad47f05.sql"));
+    assert_no_ready_has_changed(&cluster);
+    assert_grants_are_kept(&cluster, &main);
+    assert!(reads(&main, &cluster.delivered("heir"), "first"));
+    let query = "SELECT has_database_privilege('platform', oid, 'CONNECT'), shobj_description(oid, 'pg_database') \
+                 FROM pg_database WHERE datname = 'first'";
+    let found = main.psql("postgres", query).success();
+    assert!(found.starts_with("t|the first team wrote this") && found.contains("shop/heir"), "{found}");
+}
+
+/// Asserts that every Tenant was Ready in each version that the controller has written.
+fn assert_no_ready_has_changed(cluster: &StoredRelease) {
+    let written = audit(cluster.plane()).into_iter().filter_map(|event| event.response_object);
+    for tenant in written.filter(|object| object["kind"] == TENANT) {
+        assert_eq!(ready(&tenant).unwrap().1, "Ready", "{tenant:#}");
+    }
+}
+
+fn assert_grants_are_kept(cluster: &StoredRelease, main: &PostgreSql) {
     let objects = cluster.objects();
-    assert_pending_request_is_carried_out(&cluster, &main);
+    assert_pending_request_is_carried_out(cluster, main);
     let _controller =
         Controller::start_as(cluster.plane(), "covenant-controller", "sharing", &["--leader-elect=false"]);
     for tenant in ["shared", "viewer", "writer"] {
@@ -197,7 +225,7 @@ fn state_stored_by_a247e15_keeps_its_grants() {
     }
     for (guest, may_write) in [("viewer", false), ("writer", true)] {
         let login = cluster.delivered(guest);
-        assert!(reads(&main, &login, "shared"), "{guest}");
+        assert!(reads(main, &login, "shared"), "{guest}");
         let write = main.psql_as(&login[0], &login[1], "shared", "DELETE FROM marker WHERE false");
         assert_eq!(write.is_success(), may_write, "{guest}");
     }
