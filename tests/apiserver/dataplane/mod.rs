@@ -12,6 +12,7 @@ mod backup;
 mod commands;
 pub mod crashes;
 mod drops;
+pub mod evidence;
 mod foreign_tables;
 mod grants;
 mod late_writes;

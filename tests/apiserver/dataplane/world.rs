@@ -11,6 +11,7 @@ use covenant::controller::database::DatabaseController;
 use covenant::controller::database::backend::PostgresBackend;
 use covenant::controller::database::credentials::CredentialStore;
 use covenant::controlplane::postgresql::{MAJORS, PostgreSql};
+use kube::api::DeleteParams;
 use serde_json::{Value, json};
 
 use crate::binding::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers};
@@ -135,6 +136,12 @@ impl World {
         let secret = json!({"apiVersion": "v1", "kind": "Secret", "stringData": data,
             "metadata": {"name": name, "namespace": "covenant-system"}});
         self.lab.plane().apply(&secret);
+    }
+
+    /// Deletes the admin Secret of the Instance `main`.
+    pub fn delete_admin_secret(&self) {
+        let secrets = self.lab.api("", "v1", "Secret", Some("covenant-system"));
+        self.lab.wait(secrets.delete("main", &DeleteParams::default())).unwrap();
     }
 
     /// Creates an Instance for `server`, and the Secret with its administrator's credential.

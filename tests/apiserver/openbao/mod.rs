@@ -2,6 +2,7 @@
 //! the Tenant's Secret through an ExternalSecret.
 
 mod crashes;
+mod evidence;
 pub mod operator;
 mod proxy;
 mod replies;

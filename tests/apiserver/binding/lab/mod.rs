@@ -15,6 +15,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use kube::Client;
+use serde_json::Value;
 use tokio::runtime::Runtime;
 
 use super::history::History;
@@ -197,6 +198,21 @@ impl Lab {
             .collect();
         phases.dedup();
         phases
+    }
+
+    /// Every version that an object has had, from `first` to the current one.
+    #[track_caller]
+    pub fn versions_since(&self, first: &Value) -> Vec<Value> {
+        let revision = |object: &Value| -> u64 {
+            object["metadata"]["resourceVersion"].as_str().unwrap().parse().unwrap()
+        };
+        let now = self.get(first["kind"].as_str().unwrap(), first["metadata"]["name"].as_str().unwrap());
+        eventually("the history is complete", || {
+            let mut versions: Vec<Value> =
+                self.history.versions().into_iter().map(|version| version.object).collect();
+            versions.retain(|object| uid(object) == uid(first) && revision(object) >= revision(first));
+            (revision(versions.last()?) >= revision(&now)).then_some(versions)
+        })
     }
 
     /// Counts the recorded versions of Tenants and Databases that were written by the controllers.

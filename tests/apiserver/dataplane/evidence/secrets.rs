@@ -1,0 +1,138 @@
+//! Tests that a Tenant is Ready only while its Secret is whole and has a login that works.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::store::assert_edit_waits;
+use super::{messages, world};
+use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, ready};
+use crate::dataplane::team::rotating_database;
+use crate::dataplane::world::new_database;
+use crate::fault::{Fault, Write};
+use crate::support::eventually;
+
+const SECRET: &str = "main-shop-postgresql";
+
+fn is_not_ready(tenant: &Value) -> bool {
+    ready(tenant).is_some_and(|(status, _)| status == "False")
+}
+
+fn is_delivery(write: &Write) -> bool {
+    write.resource() == ["secrets", SECRET] && !write.target.contains("dryRun")
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_edit_is_not_ready_while_the_admin_secret_is_missing() {
+    let world = world("no-admin-secret");
+    world.tenant("shop", &new_database());
+    world.delete_admin_secret();
+    world.restart_with(Vec::new());
+    assert_edit_waits(&world, "main", || world.repair_admin_secret());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_secret_without_a_password_is_not_ready_when_the_stored_one_is_lost() {
+    let world = world("no-password");
+    let lab = &world.lab;
+    world.tenant("shop", &new_database());
+    world.on_credential("shop", "delete", &[]);
+    lab.plane().patch("secret", &lab.namespace, SECRET, &json!({"data": {"password": null}}));
+    let reported = lab.until(TENANT, "shop", "not Ready", is_not_ready);
+    world.check_across_restart("shop");
+    world.assert_never_ready(&reported);
+
+    world.ask(TENANT, "shop", "revoke", "1");
+    world.until_usable("shop");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_setting_that_fails_every_login_is_reported_in_the_servers_words() {
+    let world = world("preload");
+    let lab = &world.lab;
+    let secret = world.tenant("shop", &new_database());
+    world.sql("postgres", "ALTER DATABASE shop SET session_preload_libraries = 'absent'");
+    assert!(!world.logs_in(&secret));
+    world.check_again("shop");
+    let reported = lab.until(TENANT, "shop", "not Ready", is_not_ready);
+    world.check_across_restart("shop");
+    world.assert_never_ready(&reported);
+
+    let tenant = lab.get(TENANT, "shop");
+    assert!(message(&tenant).contains(r#""absent""#), "{}", message(&tenant));
+    for object in [tenant, lab.get(DATABASE, &world.database_of("shop"))] {
+        assert!(!messages(&object).contains("revoke"), "a new password does not help: {}", messages(&object));
+    }
+    world.sql("postgres", "ALTER DATABASE shop RESET session_preload_libraries");
+    assert!(world.until_usable("shop") == secret);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
+    let world = world("held-write");
+    let lab = &world.lab;
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    let gate = Arc::new(Mutex::new(()));
+    let passed = gate.clone();
+    lab.rig.on(usize::MAX, Fault::First(Arc::new(move || drop(passed.lock()))), is_delivery);
+    for (kind, name, request) in [(TENANT, "shop", "revoke"), (DATABASE, &database, "rotate")] {
+        let before = world.secret("shop");
+        let closed = gate.lock().unwrap();
+        world.ask(kind, name, request, "1");
+        let reported = lab.until_reason(TENANT, "shop", "DeliveryPending");
+        assert!(world.secret("shop") == before && !world.logs_in(&before), "{request}");
+        world.assert_never_ready(&reported);
+        drop(closed);
+        world.until_usable("shop");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
+    let world = world("harmless-write");
+    let lab = &world.lab;
+    world.tenant("shop", &rotating_database());
+    // A busy machine can make any write slow, so one quick round is enough.
+    let mut round = 0;
+    eventually("a revocation leaves the Tenant Ready", || {
+        round += 1;
+        let before = lab.until_reason(TENANT, "shop", "Ready");
+        world.ask(TENANT, "shop", "revoke", &round.to_string());
+        lab.until(TENANT, "shop", "revoked", |tenant| {
+            tenant["status"]["login"]["revoked"] == round.to_string().as_str()
+        });
+        (!lab.versions_since(&before).iter().any(is_not_ready)).then_some(())
+    });
+
+    let before = lab.until_reason(TENANT, "shop", "Ready");
+    let slow = lab.rig.on(1, Fault::Delay(Duration::from_secs(5)), is_delivery);
+    world.ask(TENANT, "shop", "rotate", "1");
+    assert_eq!(world.until_rotated("shop", "1")["username"], "_shop");
+    assert_eq!(lab.rig.hits(slow), 1);
+    world.assert_ready_unchanged(&before);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_is_reported_as_done_although_the_admin_role_lacks_createdb() {
+    let world = world("no-createdb");
+    let lab = &world.lab;
+    let leaked = world.tenant("shop", &rotating_database());
+    world.sql("postgres", &format!("ALTER ROLE {} NOCREATEDB", world.server.administrator));
+    lab.until_reason(INSTANCE, "main", "RightsMissing");
+    world.ask(TENANT, "shop", "revoke", "1");
+    lab.until(TENANT, "shop", "reported as done", |tenant| {
+        let status = &tenant["status"];
+        status["login"]["revoked"] == "1"
+            && status["pendingRequests"].is_null()
+            && !messages(tenant).contains("waits")
+    });
+    assert!(world.until_usable("shop") != leaked && !world.logs_in(&leaked));
+}
