@@ -6,7 +6,7 @@ use super::reader::LIBRARY;
 use super::record::{Consumer, Obligation, Task};
 use super::run::Run;
 use super::state::Stage;
-use super::steps::{Action, Annotation, Application, Damage, Name, Outage, Policy, Rotation};
+use super::steps::{Action, Annotation, Application, Damage, Edit, Name, Outage, Policy, Rotation};
 use super::waiting::require;
 use crate::binding::lab::{DATABASE, GROUP, TENANT, message, uid};
 use crate::support::eventually;
@@ -58,6 +58,7 @@ impl Run<'_> {
                 self.clients.delete_secret(self[name].tenant());
                 self[name].has_hidden_work = true;
             }
+            Action::EditDelivery(edit) => self.edit_delivery(name, edit),
             Action::Read(access) => self.read(name, access),
             Action::Suffer(damage) => self.suffer(name, damage),
             Action::Repair => self.repair(name),
@@ -80,6 +81,14 @@ impl Run<'_> {
                 self.hand_back(name);
             }
         }
+    }
+
+    fn edit_delivery(&self, name: Name, edit: Edit) {
+        let delivery = match edit {
+            Edit::Key => json!({"keys": {"EDITED": format!("step{}.${{host}}", self.step)}}),
+            Edit::Label => json!({"labels": {"edited": format!("step{}", self.step)}}),
+        };
+        self.world.lab.patch(TENANT, self[name].tenant(), &json!({"spec": {"delivery": delivery}})).unwrap();
     }
 
     fn create(&mut self, name: Name, rotation: Rotation) {

@@ -180,7 +180,11 @@ impl Clients {
 
     /// Reads the Secret from the API server and returns its current login.
     pub fn login_in(&self, secret: &str) -> Option<Login> {
-        Login::of(&self.runtime.block_on(self.secrets.get_opt(secret)).unwrap()?)
+        Login::of(&self.secret(secret)?)
+    }
+
+    pub fn secret(&self, name: &str) -> Option<Secret> {
+        self.runtime.block_on(self.secrets.get_opt(name)).unwrap()
     }
 
     /// Applies a merge patch to the metadata of a Secret, if it exists.
@@ -227,6 +231,12 @@ impl Clients {
     pub fn read_marker(&self, login: &Login, database: &str) -> Option<String> {
         let session = self.try_connect(&login.username, &login.password, database).ok()?;
         self.query(&session, "TABLE marker").ok()?.pop()
+    }
+
+    /// Runs a query as the superuser. Returns `None` if the database is gone or closed, or if the session is ended.
+    pub fn try_as_superuser(&self, database: &str, query: &str) -> Option<Vec<String>> {
+        let session = self.try_connect("postgres", &self.superuser_password, database).ok()?;
+        self.query(&session, query).ok()
     }
 
     /// Runs the statements and returns the first column of each result row.

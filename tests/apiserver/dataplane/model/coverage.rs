@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::state::{Stage, State};
-use super::steps::{Access, Action, Sharing, Step};
+use super::steps::{Access, Action, ExtraFault, Name, Sharing, Step};
 use super::{SEEDS, STEPS, draw, parse_seeds};
 
 /// Describes a step without its numbers and flags. A drop and a re-opening count as other kinds while the twin is in use.
@@ -72,6 +72,25 @@ fn kind_with_grant(step: Step, before: &State, after: &State) -> Option<String> 
     }
 }
 
+/// Describes what an edit of `delivery` or an extra fault meets, and what happens during an extra fault.
+fn kind_with_faults(step: Step, before: &State) -> Option<String> {
+    let obstacle = match (before.outage, before[Name::Shop].damage) {
+        (None, None) => "no obstacle",
+        (Some(_), None) => "an outage",
+        (_, Some(damage)) if damage.breaks_login() => "a broken login",
+        (_, Some(_)) => "other damage",
+    };
+    match (step, before.extra_fault) {
+        (Step::AddFault(ExtraFault::Store), _) => Some(format!("the store fails on top of {obstacle}")),
+        (Step::AddFault(_), _) => Some(format!("the admin's login fails on top of {obstacle}")),
+        (Step::On(_, Action::EditDelivery(_)), None) => Some(format!("an edit with {obstacle}")),
+        (Step::On(_, Action::EditDelivery(_)), Some(fault)) => Some(format!("an edit during {fault:?}")),
+        (Step::On(_, Action::Request(..)), Some(_)) => Some("a request during an extra fault".to_owned()),
+        (Step::Restart, Some(fault)) => Some(format!("a restart during {fault:?}")),
+        _ => None,
+    }
+}
+
 fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
     let mut kinds = BTreeSet::new();
     for seed in seeds {
@@ -82,6 +101,7 @@ fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
             kinds.insert(kind(step, &before, &state));
             kinds.extend(kind_when_refused(step, &before));
             kinds.extend(kind_with_grant(step, &before, &state));
+            kinds.extend(kind_with_faults(step, &before));
             state.settle();
         }
     }

@@ -13,6 +13,8 @@ use crate::fault::{Fault, Write};
 pub struct Plan {
     /// How many more writes the credential store accepts before it starts failing. `None` means that no outage is planned.
     pub store_writes: Option<u32>,
+    /// Whether the credential store fails, whatever `store_writes` says.
+    pub is_store_down: bool,
     /// The planned crash: the number of writes until it happens, and whether the last write still reaches the API server.
     pub crash: Option<(u32, bool)>,
     pub refuses_deletions: bool,
@@ -26,14 +28,16 @@ pub struct Plan {
 
 impl Plan {
     fn fails_in_store(&mut self, request: &Write) -> bool {
-        match &mut self.store_writes {
-            Some(left) if request.target.contains(&format!("/namespaces/{CREDENTIALS}/")) => {
-                let fails = *left == 0;
-                *left = left.saturating_sub((request.method != "GET").into());
-                fails
-            }
-            _ => false,
+        if !request.target.contains(&format!("/namespaces/{CREDENTIALS}/")) {
+            return false;
         }
+        if self.is_store_down {
+            return true;
+        }
+        let Some(left) = &mut self.store_writes else { return false };
+        let fails = *left == 0;
+        *left = left.saturating_sub((request.method != "GET").into());
+        fails
     }
 
     fn refuses(&self, write: &Write) -> bool {

@@ -8,7 +8,8 @@
 //! - `run` executes them, with `actions`, `obstacles`, `reader`, `partner`, `restores`, `older_backup` and `failover`.
 //!   `faults` makes the controller's requests fail, and `administrator` follows the advice in its messages.
 //! - `record` tracks *obligations*: effects that a step has requested and that Covenant has yet to produce.
-//! - `promises`, `teams` and `grants` check what must always hold, and `waiting` checks what must eventually happen.
+//! - `promises`, `readiness`, `teams`, `grants` and `withheld` check what must always hold, and `waiting` checks what must
+//!   eventually happen.
 //! - `clients` observes the Secrets and the server for those checks.
 
 mod actions;
@@ -24,6 +25,7 @@ mod older_backup;
 mod partner;
 mod promises;
 mod reader;
+mod readiness;
 mod record;
 mod restores;
 mod run;
@@ -31,6 +33,7 @@ mod state;
 mod steps;
 mod teams;
 mod waiting;
+mod withheld;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Instant;
@@ -42,7 +45,7 @@ use steps::Step;
 
 /// The default seeds. Together they have every kind of step, which `coverage` checks, and many different pairs of a request
 /// and an obstacle. A change of the weights in `draw` changes the steps of every seed.
-const SEEDS: &str = "2090,4192,3148,1967,5238,961,1061,4220";
+const SEEDS: &str = "5880,5096,679,4308,7618,3317,6753,591";
 const STEPS: usize = 40;
 
 /// Parses a list of seeds, such as `7` or `7,100-139`.

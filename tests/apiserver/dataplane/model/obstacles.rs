@@ -7,8 +7,8 @@ use super::clients::Role;
 use super::record::Fate;
 use super::run::Run;
 use super::state::Stage;
-use super::steps::{Damage, Name, Outage};
-use super::waiting::{has_reason, require};
+use super::steps::{Damage, ExtraFault, Name, Outage};
+use super::waiting::{has_reason, is_ready, require};
 use crate::binding::lab::{DATABASE, INSTANCE, Narrowing, uid};
 use crate::dataplane::backup::CREDENTIALS;
 use crate::dataplane::world::instance_spec;
@@ -73,6 +73,42 @@ impl Run<'_> {
                 self.confirm_instance();
             }
             Outage::InstanceReplaced => self.confirm_instance(),
+        }
+    }
+
+    pub fn add_fault(&mut self, fault: ExtraFault) {
+        match fault {
+            ExtraFault::Store => {
+                self.faults.plan().is_store_down = true;
+                return;
+            }
+            ExtraFault::AdminSecretDeleted => self.world.delete_admin_secret(),
+            ExtraFault::AdminRefused => self.set_admin_password("wrong"),
+        }
+        self.until_instance(false);
+    }
+
+    pub fn remove_fault(&mut self) {
+        if self.state.extra_fault == Some(ExtraFault::Store) {
+            self.faults.plan().is_store_down = false;
+        } else {
+            self.set_admin_password(&self.world.server.administrator_password);
+            self.until_instance(true);
+        }
+    }
+
+    pub fn set_admin_password(&self, password: &str) {
+        let login = json!({"username": self.world.server.administrator, "password": password});
+        self.world.admin_secret("main", &login);
+    }
+
+    /// Waits for the Instance's Ready, unless an outage decides it or keeps it from being written.
+    fn until_instance(&mut self, expected: bool) {
+        if matches!(self.state.outage, None | Some(Outage::Store { .. })) {
+            self.until(|run, _| {
+                let instance = run.world.lab.get(INSTANCE, "main");
+                require(is_ready(&instance) == expected, "the Instance reports the state of its admin Secret")
+            });
         }
     }
 

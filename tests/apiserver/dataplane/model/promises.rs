@@ -52,6 +52,9 @@ impl Run<'_> {
         });
         let snapshot = Snapshot { objects, all, catalog: self.read_catalog() };
         self.check_grant(&snapshot);
+        for tenant in snapshot.all.iter().filter(|object| object["kind"] == TENANT) {
+            self.check_secret_fits(tenant);
+        }
         for (name, delivered) in Name::ALL.into_iter().zip(delivered) {
             self.check_events(name, &events);
             self.check_refusal(name, &snapshot.of(name).tenant);

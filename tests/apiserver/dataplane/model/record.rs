@@ -116,6 +116,8 @@ pub struct Record {
     pub has_old_passwords: bool,
     /// Whether Covenant has reported that the shared database refuses the login, and no access was granted since.
     pub has_reported_refusal: bool,
+    /// The Tenant's UID and its reason, if it was not Ready after the last step.
+    pub not_ready: Option<(String, String)>,
 }
 
 impl Record {

@@ -36,6 +36,10 @@ pub struct Run<'a> {
     pub former: Vec<Record>,
     /// Each password with the other teams' marker rows that it has failed to read.
     pub tried_markers: HashSet<(String, String)>,
+    /// The UID and generation of each Tenant whose Secret was compared with its spec.
+    pub compared: HashSet<(String, u64)>,
+    /// The databases on the server that have a withheld table.
+    pub withholding: HashSet<String>,
     /// The catalog as it was last read.
     pub last_catalog: Catalog,
     pub backup: Option<Backup>,
@@ -67,10 +71,6 @@ impl<'a> Run<'a> {
         let (lab, server) = (&world.lab, &world.server);
         // Delete the credentials left by earlier tests. Otherwise every `Restore` step would back them up and recreate them.
         lab.kubectl(&["delete", "--raw", &format!("/api/v1/namespaces/{CREDENTIALS}/secrets")], None);
-        world.admin_secret(
-            "main",
-            &json!({"username": server.administrator, "password": server.administrator_password}),
-        );
         let account = json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "app"}});
         lab.post("", "v1", "ServiceAccount", Some(&lab.namespace), &account);
         let closed_port = TcpSocket::new_v4().unwrap();
@@ -84,6 +84,8 @@ impl<'a> Run<'a> {
             ended: Vec::new(),
             former: Vec::new(),
             tried_markers: HashSet::new(),
+            compared: HashSet::new(),
+            withholding: HashSet::new(),
             last_catalog: Catalog::default(),
             backup: None,
             older_backup: None,
@@ -102,6 +104,7 @@ impl<'a> Run<'a> {
             "template1",
             "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
         );
+        run.set_admin_password(&server.administrator_password);
         run.create_instance();
         run
     }
@@ -114,6 +117,7 @@ impl<'a> Run<'a> {
         match step {
             Step::On(name, action) => self.act(name, action),
             Step::Share(sharing) => self.share(sharing),
+            Step::Withhold(withholding) => self.withhold(withholding),
             Step::Restore { scope, with_status } => self.restore(scope, with_status),
             Step::RestoreAgain => self.restore_again(),
             Step::BackUp => self.back_up(),
@@ -122,6 +126,8 @@ impl<'a> Run<'a> {
             Step::Failover => self.fail_over(),
             Step::Begin(outage) => self.begin(outage),
             Step::Recover => self.recover(),
+            Step::AddFault(fault) => self.add_fault(fault),
+            Step::RemoveFault => self.remove_fault(),
             Step::Restart => self.world.kill(),
             Step::Crash { at_write, is_applied } => self.faults.plan().crash = Some((at_write, is_applied)),
             Step::CrashAtCommit { skipped } => {
@@ -137,6 +143,8 @@ impl<'a> Run<'a> {
         }
         self.state.settle();
         self.wait_after(step, writes);
+        self.check_ready_after(step);
+        self.check_withheld();
     }
 
     pub fn owe(&mut self, name: Name, task: Task) -> Obligation {

@@ -129,6 +129,34 @@ pub enum Sharing {
     DeletePartner,
 }
 
+/// How the owner of the grant keeps a new table from its guest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Withholding {
+    /// It revokes the groups' privileges on the table.
+    Table,
+    /// Then the table's ACL, which now equals the default, is reset to NULL. `pg_upgrade` does that.
+    TableBeforeUpgrade,
+    /// It also takes the groups out of its default privileges, and creates another table.
+    AllNewTables,
+}
+
+/// An edit of `spec.delivery` that changes the Secret, but not the login.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Edit {
+    Key,
+    Label,
+}
+
+/// A fault on top of any [`Outage`] and [`Damage`]. It keeps Covenant from looking, and does not affect applications.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ExtraFault {
+    /// The credential store fails every request.
+    Store,
+    AdminSecretDeleted,
+    /// The administrator's Secret has a wrong password.
+    AdminRefused,
+}
+
 /// An obstacle that affects both databases. It lasts until [`Step::Recover`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outage {
@@ -210,6 +238,11 @@ impl Damage {
         matches!(self, Self::SecretRefused | Self::SecretTerminating | Self::SecretTaken)
     }
 
+    /// Whether the team cannot use its database. Restored passwords may be the current ones, so they do not count.
+    pub const fn breaks_login(self) -> bool {
+        self.loses_data() || matches!(self, Self::PasswordChanged | Self::LoginDisabled | Self::OwnerChanged)
+    }
+
     pub const fn loses_data(self) -> bool {
         matches!(self, Self::DatabaseDropped | Self::RolesDropped)
     }
@@ -238,6 +271,7 @@ pub enum Action {
     /// An administrator runs `DROP OWNED` to undo `ReceiveGrant`, so that the role can be dropped.
     DropOwned,
     DeleteSecret,
+    EditDelivery(Edit),
     /// Makes the Tenant a reader, or changes a reader's access. The database's later Tenants are readers too.
     Read(Access),
     Suffer(Damage),
@@ -275,6 +309,7 @@ pub enum Scope {
 pub enum Step {
     On(Name, Action),
     Share(Sharing),
+    Withhold(Withholding),
     /// Backs up, deletes and restores objects, then rebinds the Tenants with the `hand-back` annotation.
     Restore {
         scope: Scope,
@@ -294,6 +329,8 @@ pub enum Step {
     Failover,
     Begin(Outage),
     Recover,
+    AddFault(ExtraFault),
+    RemoveFault,
     Restart,
     /// Kills the controller at write number `at_write`, counted from now, and restarts it. `is_applied` says whether that
     /// write reaches the API server.

@@ -71,6 +71,9 @@ impl Run<'_> {
         if let Step::On(name, Action::Request(annotation, value)) = step {
             self.until_recorded(name, annotation, value, writes);
         }
+        if self.state.extra_fault.is_some() {
+            return self.until_idle(IDLE);
+        }
         self.until(Self::progress);
         let is_hindered = Name::ALL.into_iter().any(|name| !self.can_settle(name));
         let is_passive = matches!(step, Step::Crash { .. } | Step::CrashAtCommit { .. });

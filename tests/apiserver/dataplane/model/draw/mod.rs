@@ -3,6 +3,7 @@
 //! stages.
 
 mod grants;
+mod overlaps;
 mod rollbacks;
 mod successors;
 
@@ -26,7 +27,9 @@ pub fn steps(seed: u64, count: usize) -> Vec<Step> {
             None if is_over && rollbacks::can_restore_older(&state) => {
                 Step::RestoreOlder { with_status: random.coin() }
             }
-            None if is_over => return successors::insert(seed, &grants::insert(seed, &steps)),
+            None if is_over => {
+                return overlaps::insert(seed, &successors::insert(seed, &grants::insert(seed, &steps)));
+            }
             None => next(&state, &mut random),
         };
         state.apply(step);
@@ -185,7 +188,7 @@ fn is_possible(action: Action, database: &Database, outage: Option<Outage>) -> b
             has_webhook && has_instance
         }
         Action::HandBack => has_instance && is_reconciled,
-        Action::SetRotation(_) | Action::SetPolicy(_) => has_webhook,
+        Action::SetRotation(_) | Action::SetPolicy(_) | Action::EditDelivery(_) => has_webhook,
         Action::DeleteTenant { policy, .. } | Action::DeleteDatabase(policy) => {
             has_webhook || policy == database.policy
         }

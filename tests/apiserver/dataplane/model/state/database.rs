@@ -161,7 +161,7 @@ impl Database {
             Action::Stop => self.applications -= 1,
             Action::ReceiveGrant => self.has_grant = true,
             Action::DropOwned => self.has_grant = false,
-            Action::DeleteSecret => {}
+            Action::DeleteSecret | Action::EditDelivery(_) => {}
             Action::Read(access) => self.access = Some(access),
             Action::Suffer(damage) => {
                 self.damage = Some(damage);

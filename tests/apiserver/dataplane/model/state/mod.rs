@@ -6,7 +6,7 @@ mod database;
 use std::ops::{Index, IndexMut};
 
 pub use self::database::{Database, Stage};
-use super::steps::{Action, Annotation, Damage, Level, Name, Outage, Scope, Sharing, Step};
+use super::steps::{Action, Annotation, Damage, ExtraFault, Level, Name, Outage, Scope, Sharing, Step};
 
 /// What became of [`Name::Shop`] since [`Step::BackUp`]. This guides the choice of steps, and no check relies on it.
 #[derive(Clone, Copy, Debug, Default)]
@@ -50,6 +50,8 @@ pub enum Standby {
 pub struct State {
     databases: [Database; 2],
     pub outage: Option<Outage>,
+    /// While there is one, the model expects no progress.
+    pub extra_fault: Option<ExtraFault>,
     /// Whether the backup of the last restore is complete and still up to date.
     pub has_backup: bool,
     pub older_backup: Option<SinceBackup>,
@@ -157,7 +159,10 @@ impl State {
             }
             Step::Begin(outage) => self.outage = Some(outage),
             Step::Recover => self.outage = None,
+            Step::AddFault(fault) => self.extra_fault = Some(fault),
+            Step::RemoveFault => self.extra_fault = None,
             Step::RestoreAgain
+            | Step::Withhold(_)
             | Step::StopReplication
             | Step::Restart
             | Step::Crash { .. }
@@ -169,7 +174,7 @@ impl State {
     }
 
     pub fn settle(&mut self) {
-        if self.outage.is_none() {
+        if self.outage.is_none() && self.extra_fault.is_none() {
             self.databases.iter_mut().for_each(Database::settle);
         }
     }
