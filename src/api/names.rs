@@ -119,9 +119,9 @@ pub const DELIVERY_SUFFIX: &str = "postgresql";
 /// for Tenants.
 pub const ROTATED_AT_ANNOTATION: &str = "secrets.codepop.tech/rotated-at";
 /// Covenant sets it on a Tenant's Secret to the time when the previous password stopped working. That happens after a
-/// `revoke`, or after a `rotate` on the Database. Running Pods can then no longer log in, so a contract with
-/// `restartOnChange` restarts them without the usual delay. You can set the annotation on your own Secrets for the same
-/// effect.
+/// `revoke`, after a `rotate` on the Database, or when `maxOverlap` closes a login. Running Pods can then no longer log in,
+/// so a contract with `restartOnChange` restarts them without the usual delay. You can set the annotation on your own
+/// Secrets for the same effect.
 pub const REVOKED_AT_ANNOTATION: &str = "secrets.codepop.tech/revoked-at";
 /// Covenant sets it on a pod template to restart the workload (`rotation.restartOnChange`). The value is the time when
 /// the Secret changed.

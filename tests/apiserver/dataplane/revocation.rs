@@ -1,11 +1,12 @@
 //! Tests the requests that invalidate old passwords immediately: `revoke` on a Tenant or Database, and `rotate` on a
 //! Database.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::team::rotating_database;
 use super::world::{World, majors, new_database, on_each};
 use crate::binding::lab::{DATABASE, TENANT, ready};
+use crate::support::eventually;
 
 /// Starts a rotation and blocks its completion with a Pod, so that two logins work. Returns the old and the new Secret data.
 fn with_two_logins(world: &World, request: &str) -> [Value; 2] {
@@ -20,6 +21,21 @@ fn is_marked_as_revoked(world: &World) -> bool {
     let get =
         ["get", "secret", "main-shop-postgresql", "-n", &world.lab.namespace, "-o", "jsonpath={.metadata}"];
     world.lab.kubectl(&get, None).contains("secrets.codepop.tech/revoked-at")
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_an_overlap_that_max_overlap_ends_marks_the_secret_as_revoked() {
+    let world = World::new("expired", *majors().last().unwrap());
+    world.tenant("shop", &rotating_database());
+    world.ask(TENANT, "shop", "rotate", "1");
+    world.until_rotated("shop", "1");
+    let [old, new] = with_two_logins(&world, "2");
+    assert!(!is_marked_as_revoked(&world));
+
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"maxOverlap": "0s"}}})).unwrap();
+    eventually("the Secret has revoked-at", || is_marked_as_revoked(&world).then_some(()));
+    assert!(!world.logs_in(&old) && world.secret("shop") == new);
 }
 
 #[test]

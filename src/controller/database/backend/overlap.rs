@@ -148,6 +148,12 @@ impl Worker<'_> {
             return Ok(None);
         };
         let mut credential = stored.credential.clone();
+        let now = clock::now();
+        let limits = self.cluster().requests(&credential.rotation, None).limits();
+        let end = Rotation { limits, ..credential.rotation.clone() }.overlap_end();
+        if end.is_some_and(|end| end <= now) && !credential.rotation.is_previous_unused {
+            credential.rotation.expired_at = Some(now);
+        }
         credential.rotation.overlap = None;
         self.store(stored, credential).await.map(Some)
     }

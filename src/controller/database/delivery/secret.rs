@@ -146,9 +146,11 @@ impl Delivery<'_> {
     }
 
     pub(super) fn annotations(&self) -> BTreeMap<String, String> {
-        let revoked = self.credential.rotation.is_reset.then_some(names::REVOKED_AT_ANNOTATION);
-        let own = [names::ROTATED_AT_ANNOTATION].into_iter().chain(revoked);
-        let own = own.map(|name| (name.to_owned(), self.credential.changed_at.to_string()));
+        let Credential { rotation, changed_at, .. } = self.credential;
+        let revoked = if rotation.is_reset { Some(*changed_at) } else { rotation.expired_at };
+        let own =
+            [(names::ROTATED_AT_ANNOTATION, Some(*changed_at)), (names::REVOKED_AT_ANNOTATION, revoked)];
+        let own = own.into_iter().filter_map(|(name, time)| Some((name.to_owned(), time?.to_string())));
         self.spec.annotations.clone().into_iter().chain(own).collect()
     }
 
@@ -189,6 +191,9 @@ impl Delivery<'_> {
             && label(names::DATABASE_UID_LABEL) == Some(self.database_uid)
             && metadata.annotation(names::ROTATED_AT_ANNOTATION)
                 == Some(self.credential.changed_at.to_string())
+            && self.credential.rotation.expired_at.is_none_or(|time| {
+                metadata.annotation(names::REVOKED_AT_ANNOTATION) == Some(time.to_string())
+            })
             && metadata.owner_references.contains(&self.owner())
             && metadata.annotation(names::DELIVERED_METADATA_ANNOTATION) == self.record()
             && self.is_held_by(found, data);

@@ -29,6 +29,9 @@ pub struct Rotation {
     pub limits: OverlapLimits,
     /// Whether the current password replaced the previous one immediately, with no period in which both worked.
     pub is_reset: bool,
+    /// When `maxOverlap` last closed an old login. Pods may still have that login, so the Secret reports it as revoked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expired_at: Option<Timestamp>,
     /// Whether no application can depend on the old login of `overlap`: it was never delivered, or the delivered database
     /// refused it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -113,6 +116,7 @@ impl Rotation {
             method: Method::default(),
             overlap: None,
             is_reset: true,
+            expired_at: None,
             has_closed_last_login: false,
             ..self.clone()
         }
