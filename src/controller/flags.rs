@@ -94,7 +94,8 @@ pub struct Flags {
     #[arg(long, env = "COVENANT_RESTARTS_AT_ONCE", value_name = "NUMBER", default_value_t = 5)]
     pub restarts_at_once: u16,
 
-    /// How long a changed Secret must stay the same before its workloads are restarted, from 1s to 1h.
+    /// How long a changed Secret must stay the same before its workloads are restarted, from 1s to 1h. If it keeps
+    /// changing, the wait ends after the longer of this and --restart-interval.
     #[arg(
         long,
         env = "COVENANT_RESTART_DELAY",

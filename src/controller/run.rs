@@ -15,7 +15,7 @@ use tokio_util::task::TaskTracker;
 
 use super::certificates::Process as CertificatesProcess;
 use super::contract::reconcile::Contracts;
-use super::contract::restart::execute::Pods;
+use super::contract::restart::execute::{Peers, Pods};
 use super::contract::watches::{self, Watched};
 use super::database::DatabaseController;
 use super::database::backend::PostgresBackend;
@@ -192,6 +192,7 @@ impl Controller {
         stop: &CancellationToken,
     ) -> impl Future<Output = ()> + use<> {
         let (waker, requeued) = mpsc::unbounded();
+        let references = Arc::default();
         let contracts = Arc::new(Contracts {
             client: self.client.clone(),
             installation: installation.clone(),
@@ -199,9 +200,9 @@ impl Controller {
             recheck: self.flags.recheck_interval,
             events: events.clone(),
             metrics: self.metrics.clone(),
-            references: Arc::default(),
+            peers: Peers::new(Arc::clone(&references), waker),
+            references,
             pods: pods.clone(),
-            waker,
             known: Mutex::default(),
         });
         let namespace = scope.map(String::as_str);

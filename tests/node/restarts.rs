@@ -140,6 +140,40 @@ fn each_change_reaches_all_pods_with_one_restart_and_nothing_else_restarts() {
 }
 
 #[test]
+fn a_missing_secret_keeps_another_contract_from_ending_the_only_pod() {
+    on_node(|| {
+        start_controller();
+        let mut web = workload("Deployment", "web", "db");
+        web["spec"]["strategy"] = json!({"type": "Recreate"});
+        web["spec"]["template"]["spec"]["containers"][0]["env"] =
+            json!([{"name": "MAIL", "valueFrom": {"secretKeyRef": {"name": "mail", "key": "password"}}}]);
+        apply_all([secret("db", "first"), secret("mail", "first"), web]);
+        sh("kubectl rollout status deployment/web");
+        apply_all(["db", "mail"].map(|secret| contract(secret, &["Deployment"], "web")));
+        assert_eq!(passwords_after_wait(), ["first"]);
+        let pods = || {
+            sh(
+                "kubectl get pods -o jsonpath='{.items[*].metadata.uid}{.items[*].metadata.deletionTimestamp}'",
+            )
+        };
+        let working = pods();
+
+        sh("kubectl delete secret mail");
+        apply_all([secret("db", "second")]);
+        eventually(
+            "kubectl get sctr/db -o jsonpath={.status.workloads[0].message} | grep 'mail\" blocks the restart'",
+        );
+        // Let the restart's delay pass.
+        sh("sleep 5");
+        assert_eq!((pods(), generations()), (working, "1".to_owned()));
+
+        apply_all([secret("mail", "second")]);
+        assert_eq!(passwords_after_wait(), ["second"]);
+        assert_eq!(generations(), "2");
+    });
+}
+
+#[test]
 fn the_rotation_of_a_database_ends_with_pods_that_have_the_new_password() {
     on_node(|| {
         start_controller();

@@ -13,7 +13,8 @@ use serde_json::{Value, json};
 
 use super::last_secret::LastSecret;
 use super::references::{References, Referent};
-use super::restart::execute::{Counts, Observation, Pods, Waker};
+use super::restart::execute::{Counts, Peers, Pods};
+use super::restart::observation::Observation;
 use super::watches::{Metadata, Version, key, version};
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
@@ -57,7 +58,7 @@ pub(crate) struct Contracts {
     pub(crate) metrics: Metrics,
     pub(crate) references: Arc<References>,
     pub(crate) pods: Arc<Pods>,
-    pub(crate) waker: Waker,
+    pub(crate) peers: Peers,
     pub(crate) known: Mutex<HashMap<ObjectName, Cached>>,
 }
 
@@ -92,7 +93,10 @@ impl Contracts {
                 }
                 let mut cached = self.known.lock();
                 let cached = cached.entry(key.clone()).or_default();
-                return (std::mem::replace(&mut cached.version, version.clone()) != version).then_some(key);
+                if std::mem::replace(&mut cached.version, version.clone()) != version {
+                    self.peers.expect(&key);
+                    return Some(key);
+                }
             }
             Event::InitDone => {
                 let cached = self.known.lock();
@@ -114,6 +118,7 @@ impl Contracts {
         self.references.follow_status(contract, false);
         self.pods.slots.release(contract);
         let cached = self.known.lock().remove(contract);
+        self.peers.forget(contract);
         self.metrics.contract(cached.and_then(|cached| cached.ready), None);
         self.metrics.problems.forget(Kind::SecretContract, contract);
     }
@@ -124,6 +129,7 @@ impl Contracts {
     }
 
     async fn reconcile_once(&self, key: &ObjectName) -> Result<Next, RequestError> {
+        let begun = Instant::now();
         let path = objects::collection(Kind::SecretContract, Some(&key.namespace));
         let contract = objects::get(&self.client, &path, &key.name).await?;
         let effective = EffectiveContract::of_object(&contract);
@@ -134,6 +140,7 @@ impl Contracts {
         // Register the referenced objects before reading them, so that a change right after the read enqueues the contract.
         self.references.set(key, Referent::all_of(&effective));
         self.references.follow_status(key, true);
+        self.peers.read(key);
         let mut evaluation = self.evaluate(key, &contract, now).await?;
         if let Some(note) = self.sync_guard_note(key, &contract, evaluation.facts.as_ref()).await {
             evaluation.report.add_note(ContractCondition::ExternalSecretReady, &note);
@@ -152,7 +159,9 @@ impl Contracts {
         // next reconcile counts the Pods again.
         let mut counts =
             self.with_cached(key, |cached| std::mem::take(&mut cached.counts)).unwrap_or_default();
-        let pods = self.pods.prepare(&observed, &mut counts, &self.waker).await;
+        let pods = self.pods.prepare(&observed, &mut counts, &self.peers, begun).await;
+        // The cache stays locked, so that a contract that was deleted meanwhile leaves no block behind.
+        self.with_cached(key, |_| self.peers.publish(key, &pods.plan.workloads, begun));
         self.references.follow_status(key, pods.follows_status());
 
         let mut after = SecretContractStatus {
@@ -364,6 +373,7 @@ impl Reconciler for Contracts {
             // The contract was deleted, so free its slot in the limit on concurrent restarts. The watch also does this, but
             // this reconcile may have taken a new slot after the watch freed the old one.
             self.pods.slots.release(key);
+            self.peers.forget(key);
         }
         outcome
     }

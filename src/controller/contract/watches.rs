@@ -93,7 +93,10 @@ pub(crate) fn contracts(
         let queued = contracts.follow(&event, &mut listed);
         match (&event, &queued) {
             (_, Some(contract)) if is_first_list => contracts.pods.slots.expect(contract),
-            (Event::InitDone, _) if std::mem::take(&mut is_first_list) => contracts.pods.slots.listed(),
+            (Event::InitDone, _) if std::mem::take(&mut is_first_list) => {
+                contracts.peers.listed();
+                contracts.pods.slots.listed();
+            }
             _ => {}
         }
         let priority = if is_first_list { Priority::Routine } else { Priority::Urgent };

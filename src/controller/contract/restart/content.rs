@@ -2,6 +2,8 @@
 //! the one in the contract's `status.content`. If the two cannot be compared, for example because the HMAC key was lost,
 //! tracking starts again and no change is reported.
 
+use std::collections::BTreeSet;
+
 use jiff::{SignedDuration, Timestamp};
 
 use super::after;
@@ -10,6 +12,10 @@ use crate::api::names::REVOKED_AT_ANNOTATION;
 use crate::api::secret_contract::{Content, EffectiveContract, SecretContractStatus};
 use crate::format::rfc3339;
 use crate::rules::facts::{Lookup, SecretFacts, WorkloadFacts};
+
+/// How long admission can hold a write to a Secret after the API server has stamped its time.
+const LONGEST_WRITE: SignedDuration = SignedDuration::from_mins(1);
+const SECOND: SignedDuration = SignedDuration::from_secs(1);
 
 /// Computes a keyed message authentication code (MAC) for fingerprints. With a plain hash, anyone who can read a contract's
 /// status could test password guesses against it.
@@ -38,44 +44,73 @@ pub struct Reading<'a> {
 impl Reading<'_> {
     /// Computes the new `status.content` by comparing an HMAC of the Secret's data with the one in the `stored` status.
     pub fn record(&self, stored: &SecretContractStatus, mac: &impl Mac) -> Content {
-        // A fingerprint is a prefix plus an HMAC of the Secret's data. The prefix identifies the HMAC key, the contract and
-        // the Secret's name. Only fingerprints with the same prefix can be compared.
-        let prefix = mac.of(&[self.uid.as_bytes(), self.secret.name.as_bytes()]);
-        let fingerprint = |content: &Content| format!("{prefix}:{}", self.code(content, mac));
         let written = self.written.map_or(self.now, |written| written.min(self.now));
-        let revoked = self.revoked_time();
-        let last = stored.content.as_ref().filter(|last| last.fingerprint.starts_with(&prefix));
+        let last =
+            stored.content.as_ref().filter(|last| last.fingerprint.starts_with(&self.prefix(last, mac)));
         let mut content = match last {
             None => Content { known_since: written, ..Content::default() },
-            Some(last) if last.fingerprint == fingerprint(last) => last.clone(),
-            Some(last) => {
-                // Use the Secret's write time only if it is after the last check. Removing a key does not update the times
-                // in `managedFields`, so `written` may belong to an earlier write.
-                let checked = stored.last_checked_time.as_ref().and_then(|time| time.parse().ok());
-                let time = if Some(written) > checked { written } else { self.now };
-                // Restarts identify a change by its time, so make it at least a second later than the previous one.
-                let time = time.max(after(last.known_since, SignedDuration::from_secs(1)));
-                Content {
-                    known_since: time,
-                    changed_time: Some(time),
-                    restarts: true,
-                    replaced_immutable: last.immutable,
-                    replaced_revoked: revoked.is_some() && revoked != last.revoked_time,
-                    ..last.clone()
-                }
-            }
+            Some(last) => self.compare(last, self.change_time(stored, written), mac),
         };
         // The comparison above used the keys of the last record, so another selection of keys is never a change.
         let keys = Keys::counted(self.contract, self.workloads, last);
         if !Keys::recorded(&content).covers(&keys) {
             content.known_since = content.known_since.max(written);
         }
+        let ignored = self.contract.ignore_keys.iter().map(|key| key.value);
+        let ignored: BTreeSet<&str> = ignored.filter(|key| keys.contains(key)).collect();
+        if let Some(time) = content.ignored_changed_time
+            && content.ignored_keys.iter().any(|key| keys.contains(key) && !ignored.contains(key.as_str()))
+        {
+            // A key counts again that may have changed while it was ignored.
+            content.known_since = content.known_since.max(after(time, SECOND));
+        }
+        content.ignored_keys = ignored.into_iter().map(str::to_owned).collect();
         content.empty_keys = keys.harmlessly_empty(self.secret, last);
         content.keys = keys.into_status();
         content.restarts &= self.contract.restart_on_change;
         content.immutable = self.secret.immutable;
-        content.revoked_time = revoked.or(content.revoked_time);
-        content.fingerprint = fingerprint(&content);
+        content.revoked_time = self.revoked_time().or(content.revoked_time);
+        content.fingerprint = self.fingerprint(&content, mac);
+        content.ignored_fingerprint = self.ignored_fingerprint(&content, mac);
+        content
+    }
+
+    /// The time from which a change counts. The API server stamps a write before admission, so a Pod that started after the
+    /// stamp can still have read the old content.
+    fn change_time(&self, stored: &SecretContractStatus, written: Timestamp) -> Timestamp {
+        // Use the Secret's write time only if it is after the last check. Removing a key does not update the times in
+        // `managedFields`, so `written` may belong to an earlier write.
+        let checked = stored.last_checked_time.as_ref().and_then(|time| time.parse().ok());
+        if Some(written) > checked { after(written, LONGEST_WRITE).min(self.now) } else { self.now }
+    }
+
+    /// Returns `last` with what has happened to the Secret since. A change counts from `time`.
+    fn compare(&self, last: &Content, time: Timestamp, mac: &impl Mac) -> Content {
+        let mut content = Content { replaced_revoked_time: last.last_revocation(), ..last.clone() };
+        if last.ignored_fingerprint != self.ignored_fingerprint(last, mac) {
+            content.ignored_changed_time = Some(time);
+        }
+        let is_revoked = self.revoked_time().is_some_and(|revoked| Some(revoked) != last.revoked_time);
+        let change = if last.fingerprint != self.fingerprint(last, mac) {
+            Some(time)
+        } else if is_revoked && content.ignored_changed_time > last.changed_time {
+            // The revoked password may be in an ignored key.
+            content.ignored_changed_time
+        } else {
+            None
+        };
+        if let Some(time) = change {
+            // Restarts identify a change by its time, so make it at least a second later than the previous one.
+            content.known_since = time.max(after(last.known_since, SECOND));
+            content.changed_time = Some(content.known_since);
+            content.restarts = true;
+            content.replaced_immutable = last.immutable;
+            content.replaced_revoked = false;
+        }
+        if is_revoked && content.changed_time.is_some() {
+            content.replaced_revoked = true;
+            content.replaced_revoked_time = content.changed_time;
+        }
         content
     }
 
@@ -87,17 +122,49 @@ impl Reading<'_> {
             .filter(|time| *time >= Timestamp::UNIX_EPOCH)
     }
 
-    /// The MAC of the Secret's tracked keys and values. The contract's UID and `known_since` are mixed in, so that equal
-    /// values give different MACs in another contract or after another change.
-    fn code(&self, content: &Content, mac: &impl Mac) -> String {
-        let since = content.known_since.as_second().to_be_bytes();
-        let mut parts = vec![self.uid.as_bytes(), self.secret.name.as_bytes(), &since];
+    /// Identifies the HMAC key, the contract and the Secret's name. Only fingerprints with the same prefix can be compared.
+    ///
+    /// A release without `ignoreKeys` would see a change in a fingerprint that leaves keys out. With another prefix, it starts
+    /// a new record instead.
+    fn prefix(&self, content: &Content, mac: &impl Mac) -> String {
+        let mut parts = vec![self.uid.as_bytes(), self.secret.name.as_bytes()];
+        if !content.ignored_keys.is_empty() {
+            parts.push(b"ignoreKeys");
+        }
+        mac.of(&parts)
+    }
+
+    fn fingerprint(&self, content: &Content, mac: &impl Mac) -> String {
         let keys = Keys::recorded(content);
+        let counts = |key: &String| keys.contains(key) && !content.ignored_keys.contains(key);
+        format!("{}:{}", self.prefix(content, mac), self.code(content.known_since, counts, mac))
+    }
+
+    fn ignored_fingerprint(&self, content: &Content, mac: &impl Mac) -> String {
+        if content.ignored_keys.is_empty() {
+            return String::new();
+        }
+        let since = content.ignored_changed_time.unwrap_or(content.known_since);
+        self.code(since, |key| content.ignored_keys.contains(key), mac)
+    }
+
+    /// The MAC of the Secret's `selected` keys and their values. The contract's UID and the time `since` are mixed in, so
+    /// that equal values give different MACs in another contract or after another change.
+    fn code(&self, since: Timestamp, selected: impl Fn(&String) -> bool, mac: &impl Mac) -> String {
+        let since = since.as_second().to_be_bytes();
+        let mut parts = vec![self.uid.as_bytes(), self.secret.name.as_bytes(), &since];
         for (key, value) in &self.secret.data {
-            if keys.contains(key) {
+            if selected(key) {
                 parts.extend([key.as_bytes(), value.expose()]);
             }
         }
         mac.of(&parts)
+    }
+}
+
+impl Content {
+    /// The time of the last change that replaced a revoked password. Earlier releases have stored only `replacedRevoked`.
+    pub(super) const fn last_revocation(&self) -> Option<Timestamp> {
+        if self.replaced_revoked { self.changed_time } else { self.replaced_revoked_time }
     }
 }

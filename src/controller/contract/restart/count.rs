@@ -1,6 +1,6 @@
 //! Counts the *outdated* Pods of a workload: those that started before the Secret changed, and so still use its old content.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerState, EnvVarSource, PodStatus};
@@ -56,10 +56,18 @@ struct Variable {
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 struct Metadata {
+    name: String,
     creation_timestamp: Timestamp,
     deletion_timestamp: Option<Timestamp>,
     owner_references: Vec<OwnerReference>,
+    labels: Labels,
     annotations: Annotations,
+}
+
+#[derive(Debug, Default, Deserialize)]
+struct Labels {
+    #[serde(rename = "pod-template-hash")]
+    template_hash: Option<String>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -81,6 +89,8 @@ pub struct Count {
     pub unknown: i64,
     /// Pods that lack a variable that the contract now injects. This happens because editing a contract triggers no rollout.
     pub uninjected: i64,
+    /// The earliest time at which a change of the Secret would have missed a Pod. Terminating Pods are left out.
+    pub oldest: Option<Timestamp>,
     /// When to count again even if the workload does not change. `None` if all Pods are current, because new Pods will be
     /// too.
     pub expires: Option<Timestamp>,
@@ -104,9 +114,14 @@ pub fn holders<'a>(
     reference: &EffectiveWorkload<'a>,
     template: &'a PodTemplate,
 ) -> Vec<&'a str> {
+    let finishing = template.init_containers.iter().filter(|container| !container.restarts_always);
+    let finishing: HashSet<&str> = finishing.map(|container| container.name.as_str()).collect();
     let holding: HashMap<&str, bool> = template
         .taken()
-        .filter_map(|(container, taken)| Some((container.name.as_str(), holds(contract, &taken)?)))
+        .filter_map(|(container, taken)| {
+            let name = container.name.as_str();
+            Some((name, holds(contract, &taken, finishing.contains(name))?))
+        })
         .collect();
     let mut names = containers(reference, template);
     // Keep only the containers that need a restart. If none of them refers to the Secret, keep them all: they may read it
@@ -120,19 +135,25 @@ pub fn holders<'a>(
 /// Whether a container needs a restart to see a changed Secret. Returns `None` if the container does not use the Secret.
 ///
 /// Only a volume mount without `subPath` works without a restart, because the kubelet refreshes the file. If the contract
-/// sets `restartOnChange`, even that needs a restart: the program is assumed to read the file only once.
-fn holds(contract: &EffectiveContract<'_>, taken: &[Taken<'_>]) -> Option<bool> {
+/// sets `restartOnChange`, even that needs a restart: the program is assumed to read the file only once. So does an init
+/// container that `finishes` before the others start.
+fn holds(contract: &EffectiveContract<'_>, taken: &[Taken<'_>], finishes: bool) -> Option<bool> {
     let secret = contract.secret_name?;
     let seen = taken.iter().filter(|taken| taken.shows(secret));
-    seen.map(|taken| contract.restart_on_change || taken.via != Via::Mount).max()
+    seen.map(|taken| contract.restart_on_change || finishes || taken.via != Via::Mount).max()
 }
 
 impl Pod {
-    /// Whether this workload owns the Pod. Labels are not enough: a selector can also match Pods of other workloads and
-    /// Jobs.
+    /// Whether this workload owns the Pod, or is about to adopt it. The Pod must match the workload's selector. That alone is
+    /// not enough: a selector can also match Pods of other workloads and Jobs.
     pub fn belongs_to(&self, workload: &EffectiveWorkload<'_>) -> bool {
         let name = workload.name.unwrap_or_default();
-        self.metadata.owner_references.iter().any(|owner| match workload.kind {
+        let owners = &self.metadata.owner_references;
+        let is_orphan = owners.iter().all(|owner| owner.controller != Some(true));
+        if is_orphan && self.is_adopted_by(workload) {
+            return true;
+        }
+        owners.iter().any(|owner| match workload.kind {
             Some(WorkloadKind::Deployment) => {
                 let (prefix, _hash) = owner.name.rsplit_once('-').unwrap_or_default();
                 owner.kind == "ReplicaSet"
@@ -140,6 +161,18 @@ impl Pod {
             }
             kind => kind == Some(WorkloadKind::from_word(&owner.kind)) && owner.name == name,
         })
+    }
+
+    /// Whether the workload would adopt this Pod if it had no controller, as after `kubectl delete --cascade=orphan`.
+    fn is_adopted_by(&self, workload: &EffectiveWorkload<'_>) -> bool {
+        match workload.kind {
+            Some(WorkloadKind::Deployment) => self.metadata.labels.template_hash.is_some(),
+            Some(WorkloadKind::StatefulSet) => {
+                let (prefix, ordinal) = self.metadata.name.rsplit_once('-').unwrap_or_default();
+                Some(prefix) == workload.name && ordinal.parse::<u32>().is_ok()
+            }
+            kind => kind == Some(WorkloadKind::DaemonSet),
+        }
     }
 
     fn has_ended(&self) -> bool {
@@ -184,12 +217,6 @@ impl Count {
         }
         self.pods += 1;
         let Metadata { creation_timestamp, deletion_timestamp, annotations, .. } = &pod.metadata;
-        // A Pod that was created by the restart for this change is current, even if its node's clock is wrong.
-        let restarted_for =
-            annotations.restarted_for.as_ref().and_then(|time| time.parse::<Timestamp>().ok());
-        if restarted_for.is_some_and(|time| (content.known_since..=now).contains(&time)) {
-            return;
-        }
         let may_be_unreported =
             content.changed_time.is_some_and(|changed| now < after(changed, REPORT_DELAY))
                 && holders.iter().any(|container| pod.started(container).is_none());
@@ -197,16 +224,30 @@ impl Count {
         let Some(started) = starts.chain(may_be_unreported.then_some(*creation_timestamp)).min() else {
             return;
         };
+        // A Pod that a restart has created has every change up to that restart's, even if its node's clock is wrong.
+        let restarted_for =
+            annotations.restarted_for.as_ref().and_then(|time| time.parse::<Timestamp>().ok());
+        let restarted_for = restarted_for.filter(|time| *time <= now);
+        let read =
+            restarted_for.map_or(started, |time| started.max(after(time, SignedDuration::from_secs(1))));
+        if deletion_timestamp.is_none() {
+            self.oldest = self.oldest.into_iter().chain([read]).min();
+        }
         // Timestamps have one-second resolution, so a start in the same second counts as outdated.
-        if Some(started) <= content.changed_time {
+        if Some(read) <= content.changed_time {
             self.outdated += 1;
             self.terminating += i64::from(deletion_timestamp.is_some());
-        } else if started < content.known_since {
+        } else if read < content.known_since {
             self.unknown += 1;
-        } else {
+        } else if Some(read) > content.fault_time {
             return;
         }
         self.expire_with(*deletion_timestamp, may_be_unreported, now);
+    }
+
+    /// Whether a Pod that is not terminating started before the change at `time`.
+    pub(super) fn lacks(&self, time: Option<Timestamp>) -> bool {
+        self.oldest.is_some() && self.oldest <= time
     }
 
     /// Counts the Pod as `uninjected` if it lacks a variable that `template` takes from `secret`. `template` must include

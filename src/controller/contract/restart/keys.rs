@@ -6,7 +6,7 @@ use super::count::containers;
 use crate::api::secret_contract::effective::EffectiveWorkload;
 use crate::api::secret_contract::{Content, EffectiveContract, limits};
 use crate::format::secret_key;
-use crate::rules::facts::{Lookup, Part, PodTemplate, SecretFacts, WorkloadFacts};
+use crate::rules::facts::{Lookup, Part, PodTemplate, SecretFacts, Taken, WorkloadFacts};
 
 /// A selection of a Secret's keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,20 +48,19 @@ impl Keys {
         }
     }
 
-    /// The keys that the fingerprint in `content` covers.
+    /// The keys that the fingerprints in `content` cover, including the ignored ones.
     pub(super) fn recorded(content: &Content) -> Self {
         Self::named_or_all(content.keys.iter().map(String::as_str))
     }
 
     /// The keys that the selected containers of one workload take.
-    fn taken(contract: &EffectiveContract<'_>, reference: &EffectiveWorkload<'_>, pod: &PodTemplate) -> Self {
-        let selected: HashSet<&str> = containers(reference, pod).into_iter().collect();
-        let of_selected = pod.taken().filter(|(container, _)| selected.contains(container.name.as_str()));
+    pub(super) fn taken(
+        contract: &EffectiveContract<'_>,
+        reference: &EffectiveWorkload<'_>,
+        pod: &PodTemplate,
+    ) -> Self {
         let mut names = BTreeSet::new();
-        for taken in of_selected.flat_map(|(_, taken)| taken) {
-            if Some(taken.secret) != contract.secret_name {
-                continue;
-            }
+        for taken in references(contract, reference, pod) {
             let name = match taken.part {
                 Part::All => return Self::All,
                 Part::Key(key) => key.to_owned(),
@@ -130,7 +129,7 @@ impl Keys {
 }
 
 /// The keys that have become empty while they counted.
-fn emptied<'a>(secret: &'a SecretFacts, content: &Content) -> BTreeSet<&'a str> {
+pub(super) fn emptied<'a>(secret: &'a SecretFacts, content: &Content) -> BTreeSet<&'a str> {
     let Some(harmless) = &content.empty_keys else { return BTreeSet::new() };
     let mut keys = Keys::recorded(content).empty_in(secret);
     for key in harmless {
@@ -139,18 +138,31 @@ fn emptied<'a>(secret: &'a SecretFacts, content: &Content) -> BTreeSet<&'a str> 
     keys
 }
 
-/// The emptied keys that block the restart of one workload. For a listed key, its rule `nonEmpty` decides instead.
+/// The references to the contract's Secret in the selected containers of one workload.
+fn references<'a>(
+    contract: &EffectiveContract<'_>,
+    reference: &EffectiveWorkload<'_>,
+    pod: &'a PodTemplate,
+) -> Vec<Taken<'a>> {
+    let selected: HashSet<&str> = containers(reference, pod).into_iter().collect();
+    let of_selected = pod.taken().filter(|(container, _)| selected.contains(container.name.as_str()));
+    of_selected
+        .flat_map(|(_, taken)| taken)
+        .filter(|taken| Some(taken.secret) == contract.secret_name)
+        .collect()
+}
+
+/// Whether a selected container takes the contract's Secret through `envFrom`.
 #[cfg(feature = "controller")]
-pub(super) fn blocking<'a>(
+pub(super) fn has_env_from(
     contract: &EffectiveContract<'_>,
     reference: &EffectiveWorkload<'_>,
     pod: &PodTemplate,
-    secret: &'a SecretFacts,
-    content: &Content,
-) -> Vec<&'a str> {
-    let taken = Keys::taken(contract, reference, pod);
-    let is_listed = |key: &str| contract.keys.iter().any(|rule| rule.name == Some(key));
-    emptied(secret, content).into_iter().filter(|key| taken.contains(key) && !is_listed(key)).collect()
+) -> bool {
+    use crate::rules::facts::Via;
+    references(contract, reference, pod)
+        .iter()
+        .any(|taken| taken.part == Part::All && taken.via == Via::Variable)
 }
 
 #[cfg(test)]

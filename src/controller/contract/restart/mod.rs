@@ -1,18 +1,27 @@
 //! Decides which workloads to restart after a Secret has changed. Except for `execute`, these modules do no I/O and read no
 //! clock.
 //!
-//! `keys` decides which keys count, and [`content`] detects that they changed. [`count`] counts the Pods that started before
-//! the change. [`plan`] decides what to report and which workload to restart. [`progress`] tracks the rollout of a restart.
+//! `keys` decides which keys count, [`content`] detects that they changed, and `faults` that they became faulty. [`count`]
+//! counts the Pods that started before the change. `blocks` decides whether a fault forbids restarting a workload.
+//! `observation` combines these into the input of [`plan`], which decides what to report and which workload to restart, once
+//! `waits` allows it. [`progress`] tracks the rollout of a restart.
 
+#[cfg(feature = "controller")]
+mod blocks;
 pub mod content;
 pub mod count;
 #[cfg(feature = "controller")]
 pub(crate) mod execute;
+#[cfg(feature = "controller")]
+mod faults;
 mod keys;
+#[cfg(feature = "controller")]
+pub(crate) mod observation;
 pub mod plan;
 pub mod progress;
 #[cfg(test)]
 mod tests;
+mod waits;
 
 use jiff::{SignedDuration, Timestamp};
 

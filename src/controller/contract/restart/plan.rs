@@ -6,10 +6,10 @@ use std::fmt;
 use jiff::{SignedDuration, Timestamp};
 
 use super::count::Count;
-use super::{after, progress};
+use super::progress;
 use crate::api::Message;
 use crate::api::conditions::{MAX_MESSAGE_BYTES, PodsCondition, PodsReason};
-use crate::api::secret_contract::{Content, Restart, RestartState, WorkloadStatus};
+use crate::api::secret_contract::{Block, Content, Restart, RestartState, WorkloadStatus};
 use crate::rules::conditions::Wanted;
 use crate::rules::facts::{Obstacle, Rollout};
 use crate::rules::text;
@@ -62,8 +62,14 @@ pub struct Workload<'a> {
     pub is_secret_usable: bool,
     /// The unlisted keys that the workload takes and that have become empty.
     pub emptied_keys: Vec<&'a str>,
+    /// This contract's block of the workload.
+    pub block: Option<Block>,
+    /// The blocks of other contracts, each with the contract's name.
+    pub other_blocks: Vec<(String, Block)>,
     /// The workload's last restart, from the contract's status.
     pub restart: Option<Restart>,
+    /// The time of the first change whose restart had not begun, from the contract's status.
+    pub waiting_since: Option<Timestamp>,
     /// Set if the contract has `restartOnChange`, but the controller cannot restart this workload.
     pub restarts_off: Option<RestartsOff>,
 }
@@ -82,19 +88,22 @@ pub struct Plan {
     notes: BTreeMap<usize, (String, RestartsOff)>,
 }
 
-const KEYS_IN_MESSAGE: usize = 5;
+pub(super) const KEYS_IN_MESSAGE: usize = 5;
+const NO_PODS: &str = "it has no Pods";
 const REPLACING: &str = "its Pods are being replaced";
 const ALLOW_RESTARTS: &str =
     "an administrator allows restarts with manifests/restarts or the Helm value restarts.enabled";
 /// The separator between a message and its note.
 const NOTE: &str = ". Note: ";
 
-/// Plans the status and the next restart for a contract's workloads. They restart one at a time, in the order given.
+/// Plans the status and the next restart for a contract's workloads. They restart one at a time, in the order given
+/// unless one is more urgent.
 pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Settings, now: Timestamp) -> Plan {
     for workload in &mut workloads {
         if let Some(rollout) = workload.rollout {
             workload.restart = workload.restart.and_then(|recorded| progress::follow(recorded, rollout, now));
         }
+        workload.waiting_since = workload.first_waiting_change(content);
     }
     let is_under_way = |restart: Restart| match restart.state {
         RestartState::Running => true,
@@ -105,15 +114,18 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
     };
     let busy = workloads.iter().position(|workload| workload.restart.is_some_and(is_under_way));
     let mut planner = Planner { content, settings, now, busy, plan: Plan::default() };
-    for workload in &workloads {
-        let (reason, mut message) = planner.evaluate(workload);
+    let mut ranked: Vec<_> = workloads.into_iter().enumerate().collect();
+    ranked.sort_by_key(|(_, workload)| workload.rank(content));
+    let mut statuses = BTreeMap::new();
+    for (index, workload) in ranked {
+        let (reason, mut message) = planner.evaluate(index, &workload);
         if let (Some(off), PodsReason::AllPodsCurrent | PodsReason::NoRecord | PodsReason::PodsOutdated) =
             (workload.restarts_off, reason)
         {
-            planner.plan.notes.insert(planner.plan.workloads.len(), (message.clone(), off));
+            planner.plan.notes.insert(index, (message.clone(), off));
             message = format!("{message}{NOTE}{off}");
         }
-        planner.plan.workloads.push(WorkloadStatus {
+        let status = WorkloadStatus {
             kind: workload.kind.to_owned(),
             name: workload.name.to_owned(),
             outdated_pods: workload
@@ -123,9 +135,12 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
             reason: reason.as_str().to_owned(),
             message: text::cut(message, MAX_MESSAGE_BYTES),
             restart: workload.restart,
-            ..WorkloadStatus::default()
-        });
+            waiting_since: workload.waiting_since,
+            block: workload.block,
+        };
+        statuses.insert(index, status);
     }
+    planner.plan.workloads = statuses.into_values().collect();
     planner.requeue_at(progress::slot_until(&planner.plan.workloads, now));
     planner.plan
 }
@@ -144,7 +159,7 @@ impl Planner<'_> {
         self.plan.next_change = self.plan.next_change.into_iter().chain(time).min();
     }
 
-    fn evaluate(&mut self, workload: &Workload<'_>) -> Verdict {
+    fn evaluate(&mut self, index: usize, workload: &Workload<'_>) -> Verdict {
         let (count, rollout) = match (&workload.count, workload.rollout) {
             (Ok(count), Some(rollout)) => (count, rollout),
             (Err(verdict), _) => return verdict.clone(),
@@ -155,7 +170,7 @@ impl Planner<'_> {
         self.requeue_at(running.map(|restart| progress::deadline(rollout, restart.progress_time)));
         let Count { pods, outdated, unknown, uninjected, .. } = *count;
         if let Some(changed) = self.content.changed_time.filter(|_| outdated > 0) {
-            let (reason, more) = self.evaluate_outdated(workload, rollout, count, changed);
+            let (reason, more) = self.evaluate_outdated(index, workload, rollout, count, changed);
             let found = format!("{outdated} of {pods} Pods started before the Secret changed at {changed}");
             return (reason, Message { summary: found.into(), remedy: more.into() }.to_string());
         }
@@ -178,12 +193,14 @@ impl Planner<'_> {
                     format!("{unknown} of {pods} Pods started before the Secret was written at {since}"),
                 )
             }
+            _ if rollout.wants_no_pods => (PodsReason::AllPodsCurrent, NO_PODS.to_owned()),
             _ => (PodsReason::AllPodsCurrent, "no Pod runs with replaced content".to_owned()),
         }
     }
 
     fn evaluate_outdated(
         &mut self,
+        index: usize,
         workload: &Workload<'_>,
         rollout: &Rollout,
         count: &Count,
@@ -195,6 +212,8 @@ impl Planner<'_> {
             && self.settings.at_once > 0
             && of_change.is_none()
             && rollout.restarted_for < Some(changed);
+        // A block cannot stop a rollout that is already replacing the Pods.
+        let blocked = if restarts || !rollout.is_running { workload.blocked_by(self.content) } else { None };
         let (reason, message) = match (of_change, rollout.obstacle) {
             (Some(restart), _) if restart.state == RestartState::Stuck => {
                 return (R::RolloutStuck, with_rollout_advice(workload.kind, &stuck(restart)));
@@ -203,11 +222,12 @@ impl Planner<'_> {
             _ if !workload.is_secret_usable => {
                 (R::RestartBlocked, "new Pods would get a faulty Secret: correct that first")
             }
+            _ if blocked.is_some() => return (R::RestartBlocked, blocked.unwrap_or_default()),
             _ if !workload.emptied_keys.is_empty() => {
                 return (R::RestartBlocked, emptied(&workload.emptied_keys));
             }
             (_, Some(blocker)) => (R::RestartBlocked, advice(blocker)),
-            _ if restarts => return self.schedule(workload, rollout, changed),
+            _ if restarts => return self.schedule(index, workload, rollout, changed),
             _ if rollout.is_running => {
                 return (R::RestartRunning, with_rollout_advice(workload.kind, REPLACING));
             }
@@ -219,26 +239,22 @@ impl Planner<'_> {
         (reason, message.to_owned())
     }
 
-    fn schedule(&mut self, workload: &Workload<'_>, rollout: &Rollout, changed: Timestamp) -> Verdict {
+    fn schedule(
+        &mut self,
+        index: usize,
+        workload: &Workload<'_>,
+        rollout: &Rollout,
+        changed: Timestamp,
+    ) -> Verdict {
         if let Some(off) = workload.restarts_off {
             return (PodsReason::RestartBlocked, off.to_string());
         }
-        let index = self.plan.workloads.len();
-        // If Covenant's previous restart of this workload is unfinished, do not wait for its rollout. The Secret has changed
-        // again since then, and the previous content may be the reason why that rollout is stuck.
-        let is_superseded = workload.restart.is_some_and(|restart| restart.state.is_unfinished());
-        let waits = [
-            Some((after(changed, self.settings.delay), "for further changes")),
-            workload.restart.map(|last| {
-                (after(last.start_time, self.settings.interval), "because the last one was recent")
-            }),
-            // Wait for a rollout that someone else started, because it may replace the Pods anyway. Wait only until its
-            // progress deadline, because the Secret's old content may be blocking it.
-            (rollout.is_running && !is_superseded)
-                .then(|| (progress::deadline(rollout, changed), "for a rollout to end")),
-        ];
         // Skip all waits if the old credential was revoked: the Pods already fail to log in, so waiting prolongs the outage.
-        let wait = waits.into_iter().flatten().max().filter(|_| !self.content.replaced_revoked);
+        let wait = if workload.replaces_revoked(self.content) {
+            None
+        } else {
+            workload.wait(rollout, changed, self.settings)
+        };
         let message = match wait.filter(|(until, _)| self.now < *until) {
             Some((until, why)) => {
                 self.requeue_at(Some(until));
@@ -267,7 +283,7 @@ impl Planner<'_> {
     }
 }
 
-fn emptied(keys: &[&str]) -> String {
+pub(super) fn emptied(keys: &[&str]) -> String {
     format!(
         "new Pods would get an empty value for {}: correct the Secret, or allow that with nonEmpty: false in requiredKeys",
         text::listed(keys.iter().copied(), KEYS_IN_MESSAGE)
@@ -309,6 +325,15 @@ impl Plan {
         workload.message = with_rollout_advice(&workload.kind, REPLACING);
     }
 
+    /// Reports that the restart in `self.due` waits for the other contracts of its workload.
+    #[cfg(feature = "controller")]
+    pub(super) fn wait_for_peers(&mut self) {
+        if let Some(workload) = self.due.and_then(|(index, _)| self.workloads.get_mut(index)) {
+            "the restart waits until all contracts of the workload are evaluated"
+                .clone_into(&mut workload.message);
+        }
+    }
+
     /// Reports that the API server rejected the dry run of the restart in `self.due`, and removes that restart from the
     /// plan.
     pub fn refuse(&mut self, answer: &str, is_forbidden: bool) {
@@ -331,7 +356,10 @@ pub fn condition(plan: &Plan) -> Option<Wanted<'static>> {
     let (reason, workload, note) = reasons.min_by_key(|(reason, _, note)| (*reason, note.is_none()))?;
     let summary = match (reason, note) {
         (PodsReason::AllPodsCurrent, _) => {
-            "No Pod of the declared workloads runs with replaced content".to_owned()
+            let empty = plan.workloads.iter().filter(|workload| workload.message.starts_with(NO_PODS));
+            let empty = empty.map(|workload| format!("{} \"{}\" has no Pods", workload.kind, workload.name));
+            let current = "No Pod of the declared workloads runs with replaced content".to_owned();
+            [current].into_iter().chain(empty).collect::<Vec<_>>().join("; ")
         }
         (_, Some((message, _))) => {
             WorkloadStatus { message: message.clone(), ..workload.clone() }.to_string()

@@ -2,10 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::Application;
+use super::{Application, LONG_AGO};
 use crate::controller::Controller;
-
-const LONG_AGO: &str = "2020-01-01T00:00:00Z";
 
 impl Application {
     /// Replaces the Deployment's container by one that takes only `keys`.
@@ -17,7 +15,7 @@ impl Application {
         self.cluster.patch("deployment", &self.namespace, "web", &patch);
     }
 
-    fn edit(&self, spec: &Value) {
+    pub(super) fn edit(&self, spec: &Value) {
         self.cluster.patch("sctr", &self.namespace, "web", &json!({"spec": spec}));
     }
 
@@ -28,7 +26,7 @@ impl Application {
     }
 
     #[track_caller]
-    fn finish_restart(&self, generation: u8) {
+    pub(super) fn finish_restart(&self, generation: u8) {
         self.fake_kubelet(LONG_AGO);
         self.until("True", "AllPodsCurrent");
         assert_eq!(self.generation(), generation);

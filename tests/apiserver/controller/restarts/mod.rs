@@ -1,6 +1,8 @@
 //! Tests the PodsCurrent condition and workload restarts on an API server without nodes. `fake_kubelet` marks Pods as
 //! running. `tests/node/restarts.rs` tests restarts with real Pods.
 
+mod arrival;
+mod blocks;
 mod keys;
 
 use std::sync::Arc;
@@ -17,6 +19,8 @@ use crate::support::program::Run;
 use crate::support::{Finished as _, eventually};
 
 const ACCOUNT: &str = "--as=system:serviceaccount:covenant-system:covenant-controller";
+const LONG_AGO: &str = "2020-01-01T00:00:00Z";
+const FUTURE: &str = "2100-01-01T00:00:00Z";
 
 /// A namespace with a Secret, a Deployment with one old Pod, and a contract, all named `web`.
 struct Application {
@@ -114,6 +118,12 @@ impl Application {
 
     fn generation(&self) -> Value {
         get(&["deployment", &self.namespace, "web"])["metadata"]["generation"].take()
+    }
+
+    #[track_caller]
+    fn until_generation(&self, generation: u8) {
+        let is_reached = |deployment: &Value| deployment["metadata"]["generation"] == generation;
+        self.cluster.wait_for("deployment", &self.namespace, "web", is_reached);
     }
 
     fn status(&self, flags: &[&str]) -> Run {

@@ -4,12 +4,12 @@
 use jiff::Timestamp;
 use kube::Client;
 
-use super::{Observation, kind_and_name};
 use crate::api::conditions::PodsReason;
 use crate::api::secret_contract::Content;
 use crate::api::secret_contract::effective::EffectiveWorkload;
 use crate::cluster::workloads;
 use crate::controller::contract::restart::count::{self, Count, Pod};
+use crate::controller::contract::restart::observation::Observation;
 use crate::rules::facts::{ReadFailure, WorkloadFacts};
 
 /// The cached Pod counts of one contract's workloads. Only workloads with outdated Pods have an entry. The caller must
@@ -70,14 +70,20 @@ impl Counts {
         reference: &EffectiveWorkload<'_>,
         workload: &WorkloadFacts,
     ) -> Option<Count> {
-        let (kind, name) = kind_and_name(reference);
-        let stored = observed.stored_workload(kind, name).filter(|stored| stored.outdated_pods.is_some())?;
-        if observed.stored.content.as_ref() != Some(content) || observed.is_edited() {
+        let stored = observed.stored_workload(reference).filter(|stored| stored.outdated_pods.is_some())?;
+        // A Pod is counted by comparing its start with these times. An ignored key can change without moving any of them.
+        let times = |content: &Content| (content.known_since, content.changed_time, content.fault_time);
+        if observed.stored.content.as_ref().map(times) != Some(times(content)) || observed.is_edited() {
             return None;
         }
         // If all Pods were current, they still are, because new Pods read the current Secret. With injection, count again: a
-        // Pod that is created while the injection webhook is not installed lacks its variables.
-        if stored.reason == PodsReason::AllPodsCurrent.as_str() && !observed.contract.injects() {
+        // Pod that is created while the injection webhook is not installed lacks its variables. Current Pods can also be
+        // the reason for a block, if they are older than the fault of an ignored key.
+        let may_predate_fault = stored.block.is_some() && content.fault_time > content.changed_time;
+        if stored.reason == PodsReason::AllPodsCurrent.as_str()
+            && !observed.contract.injects()
+            && !may_predate_fault
+        {
             return Some(Count::default());
         }
         let last = self.0.iter().find(|counted| counted.index == reference.index)?;

@@ -6,34 +6,32 @@
 
 mod counts;
 mod fingerprint;
+mod peers;
 mod slots;
+
+use std::time::Instant;
 
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
-use serde_json::Value;
 
 pub(crate) use self::counts::Counts;
 use self::fingerprint::KeyStore;
-use self::slots::Slots;
-pub(crate) use self::slots::Waker;
-use crate::api::conditions::{ConditionStatus, ContractCondition, PodsReason, WorkloadFindingReason};
+pub(crate) use self::peers::Peers;
+use self::slots::{Slots, Waker};
+use crate::api::conditions::PodsReason;
 use crate::api::events::ContractEvent;
-use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
-use crate::api::secret_contract::{
-    Content, EffectiveContract, RestartState, SecretContractStatus, WorkloadStatus,
-};
+use crate::api::secret_contract::{Content, RestartState, WorkloadStatus};
 use crate::cluster::events::{Events, Importance};
 use crate::cluster::request::{FailureClass, RequestError};
 use crate::cluster::workloads::{self, RestartPatch};
-use crate::controller::ObjectName;
-use crate::controller::contract::restart::content::Reading;
+use crate::controller::contract::references::Referent;
 use crate::controller::contract::restart::count::Count;
-use crate::controller::contract::restart::keys::{self, Keys};
+use crate::controller::contract::restart::keys::Keys;
+use crate::controller::contract::restart::observation::Observation;
 use crate::controller::contract::restart::plan::{self, Plan, RestartsOff, Settings, Verdict, Workload};
 use crate::controller::contract::restart::progress;
 use crate::controller::metrics::Metrics;
-use crate::rules::facts::{ContractFacts, Lookup, ReadFailure, SecretFacts, WorkloadFacts};
-use crate::rules::secret_contract::state::Report;
+use crate::rules::facts::ReadFailure;
 
 /// The delays before a retry: after the API server refused a request, and after any other error.
 const REFUSED: SignedDuration = SignedDuration::from_mins(2);
@@ -47,21 +45,6 @@ pub(crate) struct Pods {
     metrics: Metrics,
     pub(crate) fingerprint_key: KeyStore,
     pub(crate) slots: Slots,
-}
-
-/// What a reconcile has read and evaluated.
-pub(crate) struct Observation<'a> {
-    pub(crate) key: &'a ObjectName,
-    pub(crate) object: &'a Value,
-    pub(crate) contract: &'a EffectiveContract<'a>,
-    pub(crate) stored: &'a SecretContractStatus,
-    pub(crate) report: &'a Report,
-    /// The objects that the contract refers to. `None` if its spec is invalid.
-    pub(crate) facts: Option<&'a ContractFacts>,
-    /// The contract's Secret. `None` if it was not found, or if the controller is not allowed to evaluate it.
-    pub(crate) secret: Option<&'a SecretFacts>,
-    /// The current time, taken after the reads. It is truncated to seconds, like Kubernetes timestamps.
-    pub(crate) now: Timestamp,
 }
 
 /// The result of [`Pods::prepare`]: the status to write, and the restart to send.
@@ -91,18 +74,20 @@ impl Pods {
     }
 
     /// Plans the Pod-related part of the status, and the next restart. An error is reported in the `PodsCurrent` condition
-    /// rather than returned, so that the other conditions are still updated.
+    /// rather than returned, so that the other conditions are still updated. The reconcile began its reads at `begun`.
     pub(crate) async fn prepare(
         &self,
         observed: &Observation<'_>,
         counts: &mut Counts,
-        waker: &Waker,
+        peers: &Peers,
+        begun: Instant,
     ) -> Prepared {
         let mut prepared = Prepared::default();
         if observed.restartable().next().is_none() {
+            peers.cancel(observed.key);
             return prepared;
         }
-        let recorded = self.record(observed, &mut prepared).await;
+        let mut recorded = self.record(observed, &mut prepared).await;
         let mut workloads = Vec::new();
         for reference in observed.restartable() {
             let count = match (&recorded, observed.workload(reference.index)) {
@@ -119,7 +104,9 @@ impl Pods {
                 }
                 (Ok(_), None) => Ok(Count::default()),
             };
-            let mut workload = observed.plan_input(reference, count, recorded.as_ref().ok());
+            let mut workload =
+                observed.plan_input(reference, count, recorded.as_ref().ok(), self.settings.delay);
+            workload.other_blocks = peers.blocks(observed.key, &Referent::new(workload.kind, workload.name));
             workload.restarts_off = self.restarts_off(observed, &workload).await;
             if workload.restarts_off == Some(RestartsOff::NoPermission) {
                 // Check again later, because no watch reports a change of RBAC permissions.
@@ -127,17 +114,17 @@ impl Pods {
             }
             workloads.push(workload);
         }
+        if let Ok(content) = &mut recorded {
+            observed.record_pods(content, &workloads);
+        }
         // If the Secret's data cannot be hashed now, keep the stored hash, so that a later change is still detected.
         prepared.content = recorded.ok().or_else(|| observed.stored.content.clone());
         prepared.plan =
             plan::plan(workloads, &prepared.content.clone().unwrap_or_default(), self.settings, observed.now);
-        if let (Some(content), Some(secret)) = (&mut prepared.content, observed.secret)
-            && !observed.may_have_outdated_pods(&prepared.plan.workloads)
-        {
-            // The Pods run with these empty values, so they must not block the restart for a later change.
-            content.empty_keys = Keys::recorded(content).harmlessly_empty(secret, None);
+        self.start(observed, &mut prepared, peers, begun).await;
+        if prepared.plan.due.is_none() {
+            peers.cancel(observed.key);
         }
-        self.start(observed, &mut prepared, waker).await;
         prepared
     }
 
@@ -152,25 +139,9 @@ impl Pods {
                 failure,
             )
         })?;
-        let uid = observed.object.pointer("/metadata/uid").and_then(Value::as_str).unwrap_or_default();
-        let reading = Reading {
-            contract: observed.contract,
-            uid,
-            secret,
-            workloads: &facts.workloads,
-            written: facts.secret_written,
-            now: observed.now,
-        };
-        let mut content = reading.record(observed.stored, key);
+        let content = observed.record(facts, secret, key);
         prepared.has_earlier_keys =
             Keys::recorded(&content) != Keys::counted(observed.contract, &facts.workloads, None);
-        let last_change = observed.stored.content.as_ref().and_then(|last| last.changed_time);
-        let is_rolled_out = content.changed_time == last_change
-            && !observed.may_have_outdated_pods(&observed.stored.workloads);
-        if is_rolled_out && observed.is_edited() {
-            // The edit may select more Pods. They are reported, but not restarted for a change that is over.
-            content.restarts = false;
-        }
         Ok(content)
     }
 
@@ -195,9 +166,15 @@ impl Pods {
         (allowed.await == Ok(false)).then_some(RestartsOff::NoPermission)
     }
 
-    /// Marks the due restart as started in the plan, if a dry run of its patch succeeds and the limit on concurrent restarts
-    /// allows it.
-    async fn start(&self, observed: &Observation<'_>, prepared: &mut Prepared, waker: &Waker) {
+    /// Marks the due restart as started in the plan, if a dry run of its patch succeeds, the limit on concurrent restarts
+    /// allows it, and the workload's other contracts have been evaluated.
+    async fn start(
+        &self,
+        observed: &Observation<'_>,
+        prepared: &mut Prepared,
+        peers: &Peers,
+        begun: Instant,
+    ) {
         let Some((index, restart)) = prepared.plan.due else { return };
         let workload =
             observed.restartable().nth(index).and_then(|reference| observed.workload(reference.index));
@@ -210,12 +187,17 @@ impl Pods {
             version,
             restart.for_change,
         );
+        let workload = Referent::new(&status.kind, &status.name);
         match patch.send(&self.client, true).await {
-            Ok(()) if self.slots.acquire(observed.key, waker) => {
+            Ok(()) if !self.slots.acquire(observed.key, &peers.waker) => {}
+            // A contract keeps its slot across a restart of the controller, so it can get here before all others are known.
+            Ok(()) if !peers.is_listed() => prepared.retry = Some(FAILED),
+            // Ask the peers last, because the wait for a slot can be long.
+            Ok(()) if !peers.confirm(observed.key, workload, begun) => prepared.plan.wait_for_peers(),
+            Ok(()) => {
                 prepared.plan.start();
                 prepared.patch = Some(patch);
             }
-            Ok(()) => {}
             Err(error) if error.class() == FailureClass::Conflict => prepared.retry_after(error.failure),
             Err(error) => {
                 prepared.plan.refuse(&error.message, error.class() == FailureClass::AccessDenied);
@@ -234,9 +216,8 @@ impl Pods {
         if due.is_none() && progress::slot_until(workloads, observed.now).is_none() {
             self.slots.release(observed.key);
         }
-        for workload in workloads {
-            let before =
-                observed.stored_workload(&workload.kind, &workload.name).and_then(|stored| stored.restart);
+        for (reference, workload) in observed.restartable().zip(workloads) {
+            let before = observed.stored_workload(reference).and_then(|stored| stored.restart);
             let state =
                 workload.restart.map(|restart| restart.state).filter(|state| *state != RestartState::Running);
             if let Some(state) = state.filter(|state| before.is_some_and(|before| before.state != *state)) {
@@ -289,84 +270,13 @@ impl Prepared {
     }
 
     /// Whether a status-only update of a workload should enqueue the contract. True while some workload's Pods are not all
-    /// current, or while the end of a rollout would change which keys count.
+    /// current, or while the end of a rollout would change which keys count or lift a block.
     pub(crate) fn follows_status(&self) -> bool {
         self.has_earlier_keys
             || self.plan.workloads.iter().any(|workload| {
-                workload.outdated_pods.is_some() && workload.reason != PodsReason::AllPodsCurrent.as_str()
+                let is_settled = workload.reason == PodsReason::AllPodsCurrent.as_str()
+                    && workload.block.as_ref().is_none_or(|block| block.end_time.is_some());
+                workload.outdated_pods.is_some() && !is_settled
             })
-    }
-}
-
-fn kind_and_name<'a>(reference: &EffectiveWorkload<'a>) -> (&'a str, &'a str) {
-    (reference.kind.map(WorkloadKind::as_str).unwrap_or_default(), reference.name.unwrap_or_default())
-}
-
-impl<'a> Observation<'a> {
-    /// The contract's workloads of a kind that can be restarted, in the order of `status.workloads`.
-    fn restartable(&self) -> impl Iterator<Item = &'a EffectiveWorkload<'a>> {
-        self.contract.workloads.iter().filter(|workload| workload.is_restartable())
-    }
-
-    fn workload(&self, index: usize) -> Option<&'a WorkloadFacts> {
-        match self.facts?.workloads.get(index)? {
-            Lookup::Found(workload) if !workload.terminating => Some(workload),
-            _ => None,
-        }
-    }
-
-    fn stored_workload(&self, kind: &str, name: &str) -> Option<&'a WorkloadStatus> {
-        self.stored.workloads.iter().find(|stored| stored.kind == kind && stored.name == name)
-    }
-
-    /// Whether the contract's spec has changed since its status was written.
-    fn is_edited(&self) -> bool {
-        self.stored.observed_generation != self.object.pointer("/metadata/generation").and_then(Value::as_i64)
-    }
-
-    fn is_gone(&self, reference: &EffectiveWorkload<'_>) -> bool {
-        matches!(self.facts.and_then(|facts| facts.workloads.get(reference.index)), Some(Lookup::Absent))
-    }
-
-    /// Whether `statuses` shows outdated or uncounted Pods for an existing workload of the contract.
-    fn may_have_outdated_pods(&self, statuses: &[WorkloadStatus]) -> bool {
-        self.restartable().filter(|reference| !self.is_gone(reference)).any(|reference| {
-            let (kind, name) = kind_and_name(reference);
-            statuses.iter().any(|it| it.kind == kind && it.name == name && it.outdated_pods != Some(0))
-        })
-    }
-
-    fn plan_input(
-        &self,
-        reference: &EffectiveWorkload<'a>,
-        count: Result<Count, Verdict>,
-        content: Option<&Content>,
-    ) -> Workload<'a> {
-        let (kind, name) = kind_and_name(reference);
-        let is_gone = self.is_gone(reference);
-        let emptied_keys = match (self.workload(reference.index), self.secret, content) {
-            (Some(workload), Some(secret), Some(content)) => {
-                keys::blocking(self.contract, reference, &workload.pod, secret, content)
-            }
-            _ => Vec::new(),
-        };
-        let keys = self.report.verdict(ContractCondition::KeysValid).map(|verdict| verdict.status);
-        let lacks_key = self.report.workload_findings.iter().any(|finding| {
-            finding.reason == WorkloadFindingReason::KeyNotInSecret
-                && finding.kind == kind
-                && finding.name == name
-        });
-        Workload {
-            kind,
-            name,
-            rollout: self.workload(reference.index).map(|workload| &workload.rollout),
-            count,
-            is_secret_usable: keys == Some(ConditionStatus::True)
-                && !lacks_key
-                && self.secret.is_some_and(|secret| !secret.terminating),
-            emptied_keys,
-            restart: self.stored_workload(kind, name).and_then(|stored| stored.restart).filter(|_| !is_gone),
-            restarts_off: None,
-        }
     }
 }

@@ -1,5 +1,9 @@
 //! Tests of the restart decisions. Times are seconds since the epoch.
 
+mod arrival;
+#[cfg(feature = "controller")]
+mod model;
+
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use jiff::{SignedDuration, Timestamp};
@@ -35,6 +39,7 @@ struct Readings {
     now: i64,
     key: u8,
     restart_on_change: bool,
+    ignored: &'static [&'static str],
     immutable: bool,
     revoked_at: Option<&'static str>,
     /// How many seconds before each read the Secret was last written.
@@ -45,7 +50,8 @@ impl Readings {
     fn read(&mut self, keys: &[&str], data: &[(&str, &str)]) -> Content {
         self.now += 100;
         let keys: Vec<_> = keys.iter().map(|key| json!({"name": key})).collect();
-        let spec = json!({"requiredKeys": keys, "rotation": {"restartOnChange": self.restart_on_change}});
+        let rotation = json!({"restartOnChange": self.restart_on_change, "ignoreKeys": self.ignored});
+        let spec = json!({"requiredKeys": keys, "rotation": rotation});
         let secret = SecretFacts {
             name: "web".into(),
             uid: self.now.to_string(),
@@ -105,12 +111,14 @@ fn only_differing_declared_keys_count_as_a_change() {
 }
 
 #[test]
-fn change_uses_the_write_time_unless_it_predates_the_last_check() {
+fn a_change_counts_from_its_first_sight_but_at_most_a_minute_after_its_write() {
     let mut readings = Readings { age: 40, ..Readings::default() };
     readings.read(&["a"], &[("a", "1")]);
-    assert_eq!(readings.read(&["a"], &[("a", "2")]).changed_time, Some(at(160)));
+    assert_eq!(readings.read(&["a"], &[("a", "2")]).changed_time, Some(at(200)));
+    readings.age = 90;
+    assert_eq!(readings.read(&["a"], &[("a", "3")]).changed_time, Some(at(270)));
     readings.age = 140;
-    assert_eq!(readings.read(&["a"], &[]).changed_time, Some(at(300)));
+    assert_eq!(readings.read(&["a"], &[]).changed_time, Some(at(400)), "that write predates the last check");
 }
 
 #[test]
@@ -138,7 +146,7 @@ fn change_counts_as_revocation_only_with_a_new_revoked_at_time() {
         (Some(second), "4", false, "a later change"),
         (None, "5", false, "a rotation with overlap"),
         (Some(second), "6", false, "a time that was seen before"),
-        (Some(third), "6", false, "the declared key is not the revoked one"),
+        (Some(third), "6", true, "it marks the last change, which may still wait"),
         (Some(third), "7", false, "a change after that"),
         (Some("yesterday"), "8", false, "no time"),
         (Some("0000-01-01T00:00:00+01:00"), "9", false, "a time that the API server would refuse"),
@@ -221,7 +229,7 @@ fn restarted() -> Rollout {
 }
 
 fn outdated(rollout: &Rollout, restart: Option<Restart>) -> Workload<'_> {
-    let count = Ok(Count { pods: 2, outdated: 1, ..Count::default() });
+    let count = Ok(Count { pods: 2, outdated: 1, oldest: Some(at(1)), ..Count::default() });
     Workload {
         kind: "Deployment",
         name: "web",
@@ -229,7 +237,10 @@ fn outdated(rollout: &Rollout, restart: Option<Restart>) -> Workload<'_> {
         count,
         is_secret_usable: true,
         emptied_keys: Vec::new(),
+        block: None,
+        other_blocks: Vec::new(),
         restart,
+        waiting_since: None,
         restarts_off: None,
     }
 }

@@ -5,10 +5,10 @@ object:
   metadata: {name: web}
   spec:
     secretRef: {name: web}
-    rotation: {ignoreKeys: [HASH, a b]}
+    rotation: {ignoreKeys: [HASH, ..data]}
 expect:
   faults:
   - rule: contract/key-name
     field: "spec.rotation.ignoreKeys[1]"
-    message: 'Invalid value: "a b": a valid config key must consist of alphanumeric characters, ''-'', ''_'' or ''.'' (e.g. ''key.name'',  or ''KEY_NAME'',  or ''key-name'', regex used for validation is ''[-._a-zA-Z0-9]+'')'
+    message: 'Invalid value: "..data": must not start with ''..'''
   conditions: InvalidSpec

@@ -1,0 +1,158 @@
+//! Decides whether a contract blocks the restart of one of its workloads. New Pods read all their Secrets, so such a block
+//! holds for every contract of that workload.
+
+use jiff::SignedDuration;
+
+use super::count::Count;
+use super::keys::{self, Keys};
+use super::observation::{Observation, kind_and_name};
+use super::plan::{KEYS_IN_MESSAGE, emptied};
+use super::{after, faults};
+use crate::api::conditions::{
+    ConditionStatus, ContractCondition, MAX_MESSAGE_BYTES, ViolationRule, WorkloadFindingReason,
+};
+use crate::api::secret_contract::effective::EffectiveWorkload;
+use crate::api::secret_contract::{Block, Content};
+use crate::rules::facts::{Lookup, Part, PodTemplate, Taken, Via};
+use crate::rules::text;
+
+impl<'a> Observation<'a> {
+    /// The contract's block of one workload. `counted` is `None` if the Secret has no record, or the Pods were not counted.
+    pub(super) fn block(
+        &self,
+        reference: &EffectiveWorkload<'_>,
+        counted: Option<(&Content, &Count)>,
+        delay: SignedDuration,
+    ) -> Option<Block> {
+        let pod = &self.workload(reference.index)?.pod;
+        let all = pod.taken().flat_map(|(_, taken)| taken);
+        let taken: Vec<Taken<'_>> =
+            all.filter(|taken| Some(taken.secret) == self.contract.secret_name).collect();
+        if taken.is_empty() {
+            return None;
+        }
+        let unrepaired = |message, prevents_start| Block {
+            message: text::cut(message, MAX_MESSAGE_BYTES),
+            prevents_start,
+            end_time: None,
+        };
+        if let Some(cause) = self.start_failure(reference, &taken) {
+            return Some(unrepaired(format!("new Pods could not start {cause}"), true));
+        }
+        let (content, count) = counted?;
+        if let Some(message) = self.harm(reference, pod, content, count) {
+            return Some(unrepaired(message, false));
+        }
+        let end = self.stored_workload(reference)?.block.as_ref()?.end_time.unwrap_or(after(self.now, delay));
+        (self.now < end).then(|| Block { end_time: Some(end), ..Block::default() })
+    }
+
+    /// Why new Pods could not start, and the remedy. `taken` has the references of all containers to the Secret.
+    fn start_failure(&self, reference: &EffectiveWorkload<'_>, taken: &[Taken<'_>]) -> Option<String> {
+        let name = self.contract.secret_name?;
+        let mut needed = taken.iter().filter(|taken| !taken.optional);
+        if matches!(self.facts?.secret, Lookup::Absent) {
+            return needed.next().map(|_| format!("without Secret \"{name}\": create it"));
+        }
+        let secret = self.secret?;
+        let mut missing: Vec<&str> = needed
+            .filter_map(|taken| match taken.part {
+                Part::Key(key) | Part::Hidden(key) => Some(key),
+                Part::All | Part::File { .. } => None,
+            })
+            .filter(|key| secret.value(key).is_none())
+            .collect();
+        missing.sort_unstable();
+        missing.dedup();
+        if !missing.is_empty() {
+            return Some(format!("without {}: correct Secret \"{name}\"", listed(&missing)));
+        }
+        let is_variable = |key: &str| {
+            let mut variables = taken.iter().filter(|taken| taken.via == Via::Variable);
+            variables.any(|taken| taken.part == Part::All || taken.part == Part::Key(key))
+        };
+        let violations = self.report.violations.iter().filter(|it| it.rule == ViolationRule::Representation);
+        let unfit: Vec<&str> = violations.map(|it| it.key.as_str()).filter(|key| is_variable(key)).collect();
+        if !unfit.is_empty() {
+            return Some(format!("with the value of {}: correct Secret \"{name}\"", listed(&unfit)));
+        }
+        self.has_finding(reference, WorkloadFindingReason::MountFails)
+            .then(|| "with their mounts: see the contract's condition WorkloadsConfigured".to_owned())
+    }
+
+    /// What new Pods would get that is worse than what the running ones have, and the remedy.
+    fn harm(
+        &self,
+        reference: &EffectiveWorkload<'_>,
+        pod: &PodTemplate,
+        content: &Content,
+        count: &Count,
+    ) -> Option<String> {
+        let predates_fault = count.lacks(content.fault_time);
+        if self.keys_valid() == Some(ConditionStatus::False)
+            && (predates_fault || count.outdated > count.terminating)
+        {
+            let name = self.contract.secret_name?;
+            return Some(format!("new Pods would get a faulty Secret: correct Secret \"{name}\" first"));
+        }
+        let mut messages = Vec::new();
+        let emptied_keys = self.emptied_keys(reference, content, count);
+        if !emptied_keys.is_empty() {
+            messages.push(emptied(&emptied_keys));
+        }
+        let removed: Vec<&str> =
+            faults::removed(self.secret?, content).filter(|key| !self.is_listed(key)).collect();
+        if predates_fault && !removed.is_empty() && keys::has_env_from(self.contract, reference, pod) {
+            messages.push(format!(
+                "new Pods would lack {}: correct the Secret. If the removal is intended, roll the workload out yourself, \
+                 or list the key with required: false in requiredKeys",
+                listed(&removed)
+            ));
+        }
+        (!messages.is_empty()).then(|| messages.join("; "))
+    }
+
+    /// The emptied keys that block the restart of one workload.
+    pub(super) fn emptied_keys(
+        &self,
+        reference: &EffectiveWorkload<'_>,
+        content: &Content,
+        count: &Count,
+    ) -> Vec<&'a str> {
+        let (Some(workload), Some(secret)) = (self.workload(reference.index), self.secret) else {
+            return Vec::new();
+        };
+        if !count.lacks(content.fault_time) {
+            return Vec::new();
+        }
+        let taken = Keys::taken(self.contract, reference, &workload.pod);
+        let emptied = keys::emptied(secret, content).into_iter();
+        emptied.filter(|key| taken.contains(key) && !self.is_listed(key)).collect()
+    }
+
+    /// Whether the Secret satisfies the contract and has every key that the workload's Pods need to start.
+    pub(super) fn is_secret_usable(&self, reference: &EffectiveWorkload<'_>) -> bool {
+        self.keys_valid() == Some(ConditionStatus::True)
+            && !self.has_finding(reference, WorkloadFindingReason::KeyNotInSecret)
+            && self.secret.is_some_and(|secret| !secret.terminating)
+    }
+
+    /// For a listed key, its rules `required` and `nonEmpty` decide whether it may be absent or empty.
+    fn is_listed(&self, key: &str) -> bool {
+        self.contract.keys.iter().any(|rule| rule.name == Some(key))
+    }
+
+    fn keys_valid(&self) -> Option<ConditionStatus> {
+        self.report.verdict(ContractCondition::KeysValid).map(|verdict| verdict.status)
+    }
+
+    fn has_finding(&self, reference: &EffectiveWorkload<'_>, reason: WorkloadFindingReason) -> bool {
+        let (kind, name) = kind_and_name(reference);
+        let mut findings = self.report.workload_findings.iter();
+        findings.any(|finding| finding.reason == reason && finding.kind == kind && finding.name == name)
+    }
+}
+
+fn listed(keys: &[&str]) -> String {
+    text::listed(keys.iter().copied(), KEYS_IN_MESSAGE)
+}

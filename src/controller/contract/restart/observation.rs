@@ -1,0 +1,153 @@
+//! Turns what one reconcile has read into the record of the Secret, and into the planner's input.
+
+use jiff::{SignedDuration, Timestamp};
+use serde_json::Value;
+
+use super::content::{Mac, Reading};
+use super::count::Count;
+use super::plan::{Verdict, Workload};
+use super::{faults, keys};
+use crate::api::names::TENANT_SECRET_TYPE;
+use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
+use crate::api::secret_contract::{Content, EffectiveContract, SecretContractStatus, WorkloadStatus};
+use crate::controller::ObjectName;
+use crate::rules::facts::{ContractFacts, Lookup, SecretFacts, WorkloadFacts};
+use crate::rules::secret_contract::state::Report;
+
+/// What a reconcile has read and evaluated.
+pub(crate) struct Observation<'a> {
+    pub(crate) key: &'a ObjectName,
+    pub(crate) object: &'a Value,
+    pub(crate) contract: &'a EffectiveContract<'a>,
+    pub(crate) stored: &'a SecretContractStatus,
+    pub(crate) report: &'a Report,
+    /// The objects that the contract refers to. `None` if its spec is invalid.
+    pub(crate) facts: Option<&'a ContractFacts>,
+    /// The contract's Secret. `None` if it was not found, or if the controller is not allowed to evaluate it.
+    pub(crate) secret: Option<&'a SecretFacts>,
+    /// The current time, taken after the reads. It is truncated to seconds, like Kubernetes timestamps.
+    pub(crate) now: Timestamp,
+}
+
+pub(super) fn kind_and_name<'a>(reference: &EffectiveWorkload<'a>) -> (&'a str, &'a str) {
+    (reference.kind.map(WorkloadKind::as_str).unwrap_or_default(), reference.name.unwrap_or_default())
+}
+
+impl<'a> Observation<'a> {
+    /// The contract's workloads of a kind that can be restarted, in the order of `status.workloads`.
+    pub(super) fn restartable(&self) -> impl Iterator<Item = &'a EffectiveWorkload<'a>> {
+        self.contract.workloads.iter().filter(|workload| workload.is_restartable())
+    }
+
+    pub(super) fn workload(&self, index: usize) -> Option<&'a WorkloadFacts> {
+        match self.facts?.workloads.get(index)? {
+            Lookup::Found(workload) if !workload.terminating => Some(workload),
+            _ => None,
+        }
+    }
+
+    pub(super) fn stored_workload(&self, reference: &EffectiveWorkload<'_>) -> Option<&'a WorkloadStatus> {
+        let (kind, name) = kind_and_name(reference);
+        self.stored.workloads.iter().find(|stored| stored.kind == kind && stored.name == name)
+    }
+
+    /// Whether the contract's spec has changed since its status was written.
+    pub(super) fn is_edited(&self) -> bool {
+        self.stored.observed_generation != self.object.pointer("/metadata/generation").and_then(Value::as_i64)
+    }
+
+    fn is_gone(&self, reference: &EffectiveWorkload<'_>) -> bool {
+        matches!(self.facts.and_then(|facts| facts.workloads.get(reference.index)), Some(Lookup::Absent))
+    }
+
+    /// Whether the stored status shows outdated or uncounted Pods for an existing workload of the contract.
+    fn had_outdated_pods(&self) -> bool {
+        let existing = self.restartable().filter(|reference| !self.is_gone(reference));
+        existing.filter_map(|reference| self.stored_workload(reference)).any(|it| it.outdated_pods != Some(0))
+    }
+
+    /// Computes `status.content`, as far as it does not depend on the Pods. [`Self::record_pods`] adds the rest.
+    pub(super) fn record(&self, facts: &ContractFacts, secret: &SecretFacts, mac: &impl Mac) -> Content {
+        let reading = Reading {
+            contract: self.contract,
+            uid: self.object.pointer("/metadata/uid").and_then(Value::as_str).unwrap_or_default(),
+            secret,
+            workloads: &facts.workloads,
+            written: facts.secret_written,
+            now: self.now,
+        };
+        let mut content = reading.record(self.stored, mac);
+        let last_change = self.stored.content.as_ref().and_then(|last| last.changed_time);
+        if self.is_edited() && content.changed_time == last_change && !self.had_outdated_pods() {
+            // The edit may select more Pods. They are reported, but not restarted for a change that is over.
+            content.restarts = false;
+        }
+        faults::record(&mut content, secret, self.report);
+        content
+    }
+
+    /// The planner's input for one workload, without the parts that need I/O or other contracts. `content` is `None` if the
+    /// Secret could not be recorded.
+    pub(super) fn plan_input(
+        &self,
+        reference: &EffectiveWorkload<'a>,
+        count: Result<Count, Verdict>,
+        content: Option<&Content>,
+        delay: SignedDuration,
+    ) -> Workload<'a> {
+        let (kind, name) = kind_and_name(reference);
+        let stored = if self.is_gone(reference) { None } else { self.stored_workload(reference) };
+        let counted = content.zip(count.as_ref().ok());
+        let emptied_keys = counted.map(|(content, count)| self.emptied_keys(reference, content, count));
+        Workload {
+            kind,
+            name,
+            rollout: self.workload(reference.index).map(|workload| &workload.rollout),
+            is_secret_usable: self.is_secret_usable(reference),
+            emptied_keys: emptied_keys.unwrap_or_default(),
+            block: self.block(reference, counted, delay),
+            other_blocks: Vec::new(),
+            restart: stored.and_then(|stored| stored.restart),
+            waiting_since: stored.and_then(|stored| stored.waiting_since),
+            restarts_off: None,
+            count,
+        }
+    }
+
+    /// Records in `content` which keys the Pods have. `workloads` has an entry for each of [`Self::restartable`].
+    pub(super) fn record_pods(&self, content: &mut Content, workloads: &[Workload<'_>]) {
+        let Some(secret) = self.secret else { return };
+        let mut may_predate_fault = false;
+        let mut may_take_all = false;
+        // A key that was added and removed again before any Pod started is no loss.
+        let mut has_reached_pods = content.env_from_keys.is_empty();
+        for (reference, workload) in self.restartable().zip(workloads) {
+            if self.is_gone(reference) {
+                continue;
+            }
+            let facts = self.workload(reference.index);
+            let takes_all =
+                facts.is_none_or(|facts| keys::has_env_from(self.contract, reference, &facts.pod));
+            may_take_all |= takes_all;
+            let (Some(rollout), Ok(count)) = (workload.rollout, &workload.count) else {
+                may_predate_fault = true;
+                continue;
+            };
+            may_predate_fault |= count.lacks(content.fault_time);
+            let has_new_pods = count.outdated == 0
+                || count.outdated < count.pods
+                || rollout.restarted_for >= content.changed_time;
+            has_reached_pods |= takes_all && has_new_pods;
+        }
+        if !may_predate_fault {
+            faults::accept_losses(content, secret);
+        }
+        // A key leaves a Tenant's Secret only because the Tenant's spec asks for that.
+        if !may_take_all || secret.type_ == TENANT_SECRET_TYPE {
+            content.env_from_keys.clear();
+        } else if has_reached_pods {
+            faults::add_taken_keys(content, secret);
+        }
+        faults::record(content, secret, self.report);
+    }
+}
