@@ -45,8 +45,11 @@ use self::pool::Pool;
 use super::binding::{Delivery, Observation, WantedSecret};
 use super::credentials::CredentialStore;
 use super::delivery::{self, Withdrawn};
-use super::duties::{Duties, Scope, TestedLogins};
-use super::grants::GuestList;
+#[doc(hidden)]
+pub use super::duties::Scope;
+use super::duties::{self, ClusterView, Duties, Server, TestedLogins};
+#[doc(hidden)]
+pub use super::grants::GuestList;
 use super::objects::{Database, Instance, Metadata, Tenant};
 use super::postgres::Transactions;
 use super::provision::DropCause;
@@ -54,6 +57,7 @@ use super::server::{Endpoint, ServerInfo};
 use crate::api::conditions::InstanceReason;
 use crate::cluster::fence::Fence;
 use crate::cluster::request::RequestError;
+use crate::process::clock;
 use crate::rules::Installation;
 
 /// The operations of a reconcile on PostgreSQL servers, stored credentials and Tenants' Secrets.
@@ -119,6 +123,14 @@ pub struct Check {
     pub(crate) has_ended_login: bool,
     /// Whether the check has failed, but the server has accepted the login in the Tenant's Secret.
     pub(crate) is_delivered_login_accepted: bool,
+}
+
+impl Check {
+    /// A check that has carried out nothing, so that `cause` blocks each duty that the objects ask for.
+    pub fn blocked(job: &Job, scope: Scope, observation: Observation, cause: &str) -> Self {
+        let cluster = ClusterView::new(&job.database, job.tenant.as_ref(), scope, clock::now());
+        Self { duties: duties::list(&cluster, Server::Unusable(cause)), ..observation.into() }
+    }
 }
 
 impl From<Observation> for Check {

@@ -40,8 +40,9 @@ pub(crate) use self::action::Action;
 pub(crate) use self::delivery::{LoginDigest, TestedLogins};
 pub(crate) use self::drop::DROP_STARTED;
 pub(crate) use self::grants::{GrantAction, GrantResults};
+pub use self::inputs::Scope;
 pub(crate) use self::inputs::{
-    ActionResults, ClusterView, Scope, SecretLogin, Server, ServerView, StoredLogin, Users,
+    ActionResults, ClusterView, SecretLogin, Server, ServerView, StoredLogin, Users,
 };
 use super::grants::{GrantReport, Obstacle};
 use super::provision::DropCause;

@@ -18,6 +18,7 @@ mod tests;
 mod texts;
 
 pub(crate) use self::decide::{Comparison, GrantReport, Obstacle};
-pub(crate) use self::guests::{Guest, GuestList};
+pub(crate) use self::guests::Guest;
+pub use self::guests::GuestList;
 pub(crate) use self::status::entries;
 pub(crate) use self::texts::open_schema;

@@ -9,7 +9,9 @@ use covenant::api::conditions::DatabaseReason;
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::cluster::request::RequestError;
 use covenant::controller::database::DatabaseController;
-use covenant::controller::database::backend::{Backend, Inspection, Job, Report, Unusable};
+use covenant::controller::database::backend::{
+    Backend, Check, GuestList, Inspection, Job, Report, Scope, Unusable,
+};
 use covenant::controller::database::binding::{Database, Delivery, Instance, Metadata, Observation, Tenant};
 use covenant::controller::database::delivery::{self, Withdrawn};
 use covenant::controller::database::provision::{Endpoint, ServerInfo};
@@ -73,6 +75,15 @@ impl Backend for FakeBackend {
     async fn drop_database(&self, _: &Job) -> Report<Observation> {
         let message = "a fake server drops nothing".to_owned();
         unchanged(Observation::Failed { reason: DatabaseReason::ConflictOnDelete, message })
+    }
+
+    async fn fulfil(&self, job: &Job, _: GuestList, scope: Scope) -> Report<Check> {
+        let observation = match scope {
+            Scope::Provision => self.provision(job).await.result,
+            Scope::Drop(_) => self.drop_database(job).await.result,
+            Scope::Access => Observation::NotYet,
+        };
+        unchanged(Check::blocked(job, scope, observation, "a fake server has no logins"))
     }
 
     async fn deliver(&self, _: &Tenant, _: &Job, _: bool) -> Report<Result<Option<Delivery>, RequestError>> {
