@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 
+use super::check_inputs::CheckInputs;
 use super::delivery::SecretState;
-use super::request::Request;
 use super::server::version;
 use super::{Affected, RETRY, Store};
 use crate::api::postgresql_tenant::grants::GrantReason;
@@ -34,7 +34,7 @@ const PREPARATION_PAUSE: Duration = Duration::from_secs(3);
 /// The cached results and the check schedule of one database.
 #[derive(Default)]
 pub(super) struct DatabaseState {
-    last: Option<(Request, Observation)>,
+    last: Option<(CheckInputs, Observation)>,
     /// The last answer about the login. A check that could not look leaves it alone.
     pub(super) login: Option<LoginResult>,
     /// The duties that the last check has left.
@@ -61,9 +61,9 @@ impl DatabaseState {
         self.duties.grants.is_some()
     }
 
-    fn is_due(&self, request: &Request, now: Instant) -> bool {
+    fn is_due(&self, inputs: &CheckInputs, now: Instant) -> bool {
         self.next_check.is_none_or(|at| at <= now)
-            || self.last.as_ref().is_none_or(|(last, _)| last != request)
+            || self.last.as_ref().is_none_or(|(last, _)| last != inputs)
     }
 
     /// Returns whether the answer about the login has changed.
@@ -83,9 +83,10 @@ impl Store {
     /// Returns `Due` if the database needs a check and its server is usable. Otherwise returns the result of the last check.
     pub(super) fn observation(&self, database: &Database, now: Instant) -> Observation {
         let is_usable = self.servers.get(&database.instance).is_some_and(|server| server.error().is_none());
-        let request = Request::of(database, self.graph.bound_tenant(database), self.graph.sharing(database));
+        let inputs =
+            CheckInputs::of(database, self.graph.bound_tenant(database), self.graph.sharing(database));
         let is_due =
-            self.databases.get(&database.metadata.uid).is_none_or(|state| state.is_due(&request, now));
+            self.databases.get(&database.metadata.uid).is_none_or(|state| state.is_due(&inputs, now));
         if is_usable && is_due { Observation::Due } else { self.last_observation(database) }
     }
 
@@ -95,8 +96,9 @@ impl Store {
         if !server.is_some_and(|server| server.can_end_access) {
             return server.and_then(|server| server.error()).map_or(Server::NOT_INSPECTED, Server::Unusable);
         }
-        let request = Request::of(database, self.graph.bound_tenant(database), self.graph.sharing(database));
-        let state = self.databases.get(&database.metadata.uid).filter(|state| !state.is_due(&request, now));
+        let inputs =
+            CheckInputs::of(database, self.graph.bound_tenant(database), self.graph.sharing(database));
+        let state = self.databases.get(&database.metadata.uid).filter(|state| !state.is_due(&inputs, now));
         state.map_or(Server::Due, |state| Server::Checked(&state.duties))
     }
 
@@ -174,7 +176,7 @@ impl Store {
             affected.extend(database.tenant_ref.as_ref().map(tenant_key));
         }
         state.secret.record_check(has_ended_login, is_verified || is_delivered_login_accepted);
-        state.last = Some((Request::of(database, job.tenant.as_ref(), sharing), observation));
+        state.last = Some((CheckInputs::of(database, job.tenant.as_ref(), sharing), observation));
         state.duties = duties;
         state.next_check = Some(now + pause);
         affected

@@ -4,9 +4,9 @@
 //! The store does no I/O. Methods that change it return the objects to enqueue. Nothing is persisted: after a restart, the
 //! controller inspects the servers again.
 
+mod check_inputs;
 mod database;
 mod delivery;
-mod request;
 mod routine;
 mod server;
 mod snapshot;

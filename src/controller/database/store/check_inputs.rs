@@ -11,7 +11,7 @@ use crate::controller::database::objects::{Database, Tenant};
 /// The fields that affect how a database is checked. Changing any of them triggers a new check.
 #[derive(Debug, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
-pub(super) struct Request {
+pub(super) struct CheckInputs {
     generation: i64,
     is_deleting: bool,
     is_abandoned: bool,
@@ -19,23 +19,23 @@ pub(super) struct Request {
     requests: Requests,
     former_uid: Option<String>,
     confirmed_database: Option<String>,
-    tenant: TenantRequest,
+    tenant: TenantInputs,
     has_begun: bool,
     login_was_open: bool,
     sharing: Sharing,
     guest_roles: Vec<String>,
 }
 
-/// The Tenant's part of a [`Request`].
+/// The Tenant's part of the [`CheckInputs`].
 #[derive(Debug, Default, PartialEq, Eq)]
-struct TenantRequest {
+struct TenantInputs {
     extensions: Vec<String>,
     shared_database: Option<String>,
     requests: Requests,
     rotation: Option<RotationPolicy>,
 }
 
-impl Request {
+impl CheckInputs {
     pub(super) fn of(database: &Database, tenant: Option<&Tenant>, sharing: Sharing) -> Self {
         let Database {
             metadata,
@@ -70,7 +70,7 @@ impl Request {
             requests: requests.clone(),
             former_uid: former_uid.clone(),
             confirmed_database: confirmed_database.clone(),
-            tenant: tenant.map(TenantRequest::of).unwrap_or_default(),
+            tenant: tenant.map(TenantInputs::of).unwrap_or_default(),
             has_begun: status.attempt.is_some(),
             login_was_open: status.login_was_open,
             sharing,
@@ -79,7 +79,7 @@ impl Request {
     }
 }
 
-impl TenantRequest {
+impl TenantInputs {
     fn of(tenant: &Tenant) -> Self {
         let Tenant {
             extensions,
