@@ -26,9 +26,25 @@ pub fn plan(
     crds: Crds,
     now: Timestamp,
 ) -> Step {
+    plan_inspected(instance, graph, observation, crds, false, now)
+}
+
+/// Like [`plan`]. `is_routine` says that this reconcile repeats the inspection of a known server.
+pub(crate) fn plan_inspected(
+    instance: &Instance,
+    graph: &Graph,
+    observation: &InstanceObservation,
+    crds: Crds,
+    is_routine: bool,
+    now: Timestamp,
+) -> Step {
     let is_protected = instance.metadata.has_finalizer(names::INSTANCE_FINALIZER);
+    // The CRDs were read when the deletion began, so an Instance that only waits for its Databases makes no request.
+    let only_waits = is_routine
+        && instance.reports_deletion()
+        && graph.databases_on(&instance.metadata.name).next().is_some();
     match (instance.metadata.is_deleting, is_protected) {
-        (true, true) if crds == Crds::NotRead => Step::Act(Act::ReadCrds),
+        (true, true) if crds == Crds::NotRead && !only_waits => Step::Act(Act::ReadCrds),
         (true, _) => deleting(graph, instance, observation, crds, now),
         (false, false) => {
             add_finalizer(StepName::AddInstanceFinalizer, &instance.metadata, names::INSTANCE_FINALIZER)

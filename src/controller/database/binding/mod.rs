@@ -69,6 +69,8 @@ pub use graph::{Graph, Object};
 #[cfg(feature = "controller")]
 pub(crate) use guests::Sharing;
 pub use instance::plan as plan_instance;
+#[cfg(feature = "controller")]
+pub(crate) use instance::plan_inspected;
 pub use live::{LiveReads, Read};
 pub use observation::{
     Crds, Delivery, InstanceObservation, Observation, SecretName, SharedDatabase, Verification, WantedSecret,

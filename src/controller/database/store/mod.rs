@@ -22,8 +22,8 @@ pub(super) use self::routine::LOGIN_PAUSE;
 use self::server::ServerState;
 pub(super) use self::snapshot::Snapshot;
 use super::binding::{
-    Context, Crds, Delivery, Findings, Graph, InstanceObservation, Object, SecretName, Step, StepName,
-    plan_duties, plan_instance, plan_with_findings,
+    Context, Delivery, Findings, Graph, InstanceObservation, Object, SecretName, Step, StepName, plan_duties,
+    plan_inspected, plan_with_findings,
 };
 use super::duties::Scope;
 use super::objects::{ObjectKey, Resource};
@@ -47,6 +47,14 @@ pub(super) struct Decision {
     pub(super) snapshot: Option<Box<Snapshot>>,
     /// For [`Step::Idle`], when to reconcile again.
     pub(super) next: Next,
+}
+
+/// What a reconcile has already asked of the backend.
+#[derive(Default)]
+pub(super) struct Attempts {
+    /// The result of writing the Tenant's Secret. The store keeps only a success.
+    pub(super) delivery: Option<DeliveryResult>,
+    pub(super) has_inspected: bool,
 }
 
 /// The backoff of an object whose last reconcile could not finish.
@@ -110,13 +118,12 @@ impl Store {
         self.unlisted.is_empty()
     }
 
-    /// Plans the next step for an object. `delivery` is set if this reconcile has already tried to write the Tenant's
-    /// Secret.
+    /// Plans the next step for an object.
     pub(super) fn plan(
         &self,
         key: &ObjectKey,
         context: &mut Context,
-        delivery: Option<&DeliveryResult>,
+        attempts: &Attempts,
         now: Instant,
     ) -> Decision {
         let (graph, time) = (&self.graph, clock::now());
@@ -129,7 +136,7 @@ impl Store {
                 let database = graph.database_of(tenant);
                 let findings;
                 (context.delivery, findings) = match database {
-                    Some(database) => self.findings(tenant, database, delivery),
+                    Some(database) => self.findings(tenant, database, attempts.delivery.as_ref()),
                     None => (Delivery::default(), Findings::default()),
                 };
                 context.observation =
@@ -149,16 +156,10 @@ impl Store {
             Object::Instance(instance) => {
                 let (inspection, server) =
                     (self.inspection(instance, now), self.servers.get(&instance.metadata.name));
-                // The CRDs were read when the deletion began. A routine inspection makes no request for them.
-                let is_routine = inspection == InstanceObservation::Due
-                    && server.is_some()
-                    && instance.reports_deletion()
-                    && graph.databases_on(&instance.metadata.name).next().is_some();
-                if is_routine && context.crds == Crds::NotRead {
-                    context.crds = Crds::Unreadable;
-                }
+                let is_routine =
+                    server.is_some() && (inspection == InstanceObservation::Due || attempts.has_inspected);
                 (
-                    plan_instance(instance, graph, &inspection, context.crds, time),
+                    plan_inspected(instance, graph, &inspection, context.crds, is_routine, time),
                     server.and_then(|server| server.next_check),
                 )
             }

@@ -13,7 +13,7 @@ use crate::controller::database::binding::{
 };
 use crate::controller::database::objects::{Instance, Metadata};
 use crate::controller::database::server::ServerInfo;
-use crate::controller::database::store::{Decision, Snapshot, Store};
+use crate::controller::database::store::{Attempts, Decision, Snapshot, Store};
 
 #[derive(Clone)]
 struct Objects {
@@ -225,7 +225,7 @@ impl Objects {
             for steps in 0.. {
                 assert!(steps < 12, "{current:?} does not settle");
                 let Decision { step, snapshot, .. } =
-                    store.plan(&current, &mut context, None, Instant::now());
+                    store.plan(&current, &mut context, &Attempts::default(), Instant::now());
                 match step {
                     Step::Act(act) => match (act, *snapshot.unwrap(), self.inspection.clone()) {
                         (Act::Provision | Act::Drop, Snapshot::Database { job: Some(_), .. }, _) => {

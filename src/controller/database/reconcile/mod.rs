@@ -3,22 +3,19 @@
 //! The planners in `binding` make all decisions. Every step is idempotent, so a reconcile can stop anywhere and the next one
 //! continues.
 
-use std::convert::Infallible;
-use std::ops::ControlFlow::{self, Break, Continue};
+mod act;
+
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::api::Api;
-use super::backend::{Change, Report};
 use super::binding::{
-    Act, Context, Crds, Delivery, LiveReads, Object, Outcome, Read, SecretName, Step, StepName, Tried, Write,
+    Act, Context, Crds, LiveReads, Object, Outcome, Read, SecretName, Step, StepName, Tried, Write,
 };
 use super::controller::Shared;
-use super::objects::{Metadata, ObjectKey, Resource, Tenant};
-use super::store::{Decision, DeliveryResult, Snapshot};
+use super::objects::{ObjectKey, Resource};
+use super::store::{Attempts, Decision};
 use crate::api::Kind;
-use crate::api::refs::TenantRef;
-use crate::cluster::events::{self, Importance};
 use crate::cluster::fair::Permit;
 use crate::cluster::request::RequestError;
 use crate::controller::ObjectName;
@@ -33,8 +30,6 @@ const MAX_STEPS: usize = 16;
 const MAX_CONFLICTS: u32 = 5;
 /// The requeue delay after more than `MAX_CONFLICTS` conflicts.
 const CONFLICT_PAUSE: Duration = Duration::from_millis(500);
-/// A write to a Secret that ends within this time changes no condition.
-const SLOW_DELIVERY: Duration = Duration::from_secs(2);
 
 /// Reconciles the objects of one kind.
 pub(super) struct KindReconciler {
@@ -72,9 +67,7 @@ struct Reconcile<'a> {
     reads: LiveReads,
     /// Planner inputs that are not in the store, such as the outcome of the last write.
     context: Context,
-    /// The result of writing the Tenant's Secret in this reconcile. Needed because the controller's in-memory store does not
-    /// keep the result of a failed attempt.
-    delivery: Option<DeliveryResult>,
+    attempts: Attempts,
     /// A write that must not be retried yet, because it failed in this reconcile or is still in backoff from an earlier one.
     failed_write: Option<StepName>,
     /// The error of the last failed request. The reconcile continues so that it can update the status, and then returns this
@@ -98,7 +91,7 @@ impl<'a> Reconcile<'a> {
             permit: None,
             reads: LiveReads::new(key.clone()),
             context: Context { secret_name: SecretName::Due, ..Context::default() },
-            delivery: None,
+            attempts: Attempts::default(),
             failed_write,
             error: None,
             planned_at: now,
@@ -142,7 +135,7 @@ impl<'a> Reconcile<'a> {
     }
 
     fn plan(&mut self) -> Decision {
-        self.shared.store.lock().plan(&self.key, &mut self.context, self.delivery.as_ref(), self.planned_at)
+        self.shared.store.lock().plan(&self.key, &mut self.context, &self.attempts, self.planned_at)
     }
 
     /// Ends a reconcile that cannot make progress, and schedules a retry with backoff.
@@ -184,25 +177,6 @@ impl<'a> Reconcile<'a> {
             None => self.write(write).await,
         }
         Ok(())
-    }
-
-    /// Keeps the status true while another admission webhook holds the write to the Secret, whose password may have ended.
-    async fn report_during_delivery(&mut self, tenant: &Tenant, epoch: u64) -> Infallible {
-        loop {
-            tokio::time::sleep(SLOW_DELIVERY).await;
-            // Without a Secret, there is no Ready to take back.
-            if tenant.status.binding.is_none() {
-                continue;
-            }
-            self.delivery = Some(DeliveryResult::new(tenant, epoch, Some(Delivery::Unknown)));
-            while self.steps < MAX_STEPS
-                && self.failed_write.is_none()
-                && let Step::Write(write) = self.plan().step
-                && self.read_or_write(&write).await.is_ok()
-            {}
-            self.permit = None;
-            self.reads.expire();
-        }
     }
 
     async fn next_read(&mut self) -> Option<Read> {
@@ -284,115 +258,5 @@ impl<'a> Reconcile<'a> {
         }
         self.failed_write = Some(write.name);
         self.context.tried = Some(Tried { step: write.name, outcome });
-    }
-
-    /// Runs an action on the backend, and records its result in the store. Breaks if the action cannot run.
-    async fn act(&mut self, act: Act, snapshot: Option<Box<Snapshot>>) -> ControlFlow<()> {
-        let (shared, backend) = (self.shared, &self.shared.controller.backend);
-        self.steps += 1;
-        // A backend call may wait a long time for PostgreSQL. Release the API server permit, and treat earlier reads as
-        // stale.
-        self.permit = None;
-        self.reads.expire();
-        match (act, snapshot.map(|snapshot| *snapshot)) {
-            (Act::Inspect, Some(Snapshot::Instance(instance))) => {
-                let inspection = self.announce(&instance.metadata, backend.inspect(&instance).await);
-                // After a failed inspection the last known expiry stays, so that an expired CA keeps its alert.
-                if let Ok(server) = &inspection.result {
-                    shared
-                        .controller
-                        .metrics
-                        .objects
-                        .set_ca_expiry(&instance.metadata.name, server.ca_expiry);
-                }
-                shared.update(|store| store.record_inspection(&instance, inspection, Instant::now()));
-            }
-            (Act::Provision | Act::Drop, Some(Snapshot::Database { job, sharing, scope })) => {
-                let Some(job) = job else { return Break(()) };
-                shared.store.lock().begin_check(&job.database);
-                let report = backend.fulfil(&job, sharing.guests.clone(), scope).await;
-                if let Some(tenant) = &job.database.tenant_ref {
-                    self.tell_team(tenant, &report.changes);
-                }
-                let check = self.announce(&job.database.metadata, report);
-                shared.update(|store| store.record_check(&job, sharing, check, Instant::now()));
-            }
-            (Act::Deliver, Some(Snapshot::Tenant { tenant, job, is_verified, epoch, .. })) => {
-                let Some(job) = job else { return Break(()) };
-                let delivery = backend.deliver(&tenant, &job, is_verified);
-                let report = tokio::select! {
-                    biased;
-                    report = delivery => report,
-                    never = self.report_during_delivery(&tenant, epoch) => match never {},
-                };
-                self.permit = None;
-                self.reads.expire();
-                let delivery = self.announce(&tenant.metadata, report).unwrap_or_else(|error| {
-                    self.error = Some(error);
-                    Some(Delivery::Unknown)
-                });
-                let result = DeliveryResult::new(&tenant, epoch, delivery);
-                shared.update(|store| store.record_delivery(&job.database, &result));
-                self.delivery = Some(result);
-            }
-            (Act::CheckSecretName, Some(Snapshot::Tenant { wanted: Some(wanted), .. })) => {
-                self.acquire_permit().await;
-                self.context.secret_name = match backend.is_secret_name_taken(&wanted).await {
-                    Ok(true) => SecretName::Taken,
-                    Ok(false) => SecretName::Free,
-                    Err(error) => {
-                        self.error = Some(error);
-                        SecretName::Unknown
-                    }
-                };
-            }
-            (Act::Withdraw, Some(Snapshot::Tenant { tenant, .. })) => {
-                let withdrawn = backend.withdraw(&tenant.metadata).await;
-                for result in withdrawn.deletions {
-                    shared.controller.metrics.step(StepName::RemoveDelivery, result);
-                }
-                self.context.withdrawal = withdrawn.state;
-            }
-            _ => {
-                let bug =
-                    format!("{act:?} was planned for a {}, which is a bug in Covenant", self.kind.as_str());
-                self.error = Some(RequestError::new(ReadFailure::Internal, bug));
-                return Break(());
-            }
-        }
-        self.planned_at = Instant::now();
-        Continue(())
-    }
-
-    /// Repeats a Database's Events in its team's namespace. After a drop, the Tenant itself is gone.
-    fn tell_team(&self, tenant: &TenantRef, changes: &[Change]) {
-        for Change { kind, message } in changes.iter().filter(|change| change.kind.concerns_team()) {
-            let regarding =
-                events::reference(Kind::PostgreSQLTenant, &tenant.namespace, &tenant.name, &tenant.uid);
-            self.shared.controller.events.publish(
-                &regarding,
-                Importance::Normal,
-                "Reconcile",
-                *kind,
-                message,
-            );
-        }
-    }
-
-    /// Reports the changes that a backend call made, and returns the call's result. Each change is logged and counted in a
-    /// metric. Some kinds of change also get a Kubernetes Event.
-    fn announce<T>(&self, object: &Metadata, report: Report<T>) -> T {
-        let (controller, Metadata { namespace, name, .. }) = (&self.shared.controller, object);
-        for Change { kind, message } in report.changes {
-            let change = kind.as_str();
-            tracing::info!(kind = self.kind.as_str(), namespace, name, change, "{message}");
-            controller.metrics.change(kind);
-            if kind.has_event() {
-                let regarding = events::reference(self.kind, namespace, name, &object.uid);
-                let importance = if kind.is_warning() { Importance::Warning } else { Importance::Normal };
-                controller.events.publish(&regarding, importance, "Reconcile", kind, &message);
-            }
-        }
-        report.result
     }
 }

@@ -1,0 +1,151 @@
+//! Calls the backend for a planned action, and records and announces its result.
+
+use std::convert::Infallible;
+use std::ops::ControlFlow::{self, Break, Continue};
+use std::time::{Duration, Instant};
+
+use super::{MAX_STEPS, Reconcile};
+use crate::api::Kind;
+use crate::api::refs::TenantRef;
+use crate::cluster::events::{self, Importance};
+use crate::cluster::request::RequestError;
+use crate::controller::database::backend::{Change, Report};
+use crate::controller::database::binding::{Act, Delivery, SecretName, Step, StepName};
+use crate::controller::database::objects::{Metadata, Tenant};
+use crate::controller::database::store::{DeliveryResult, Snapshot};
+use crate::rules::facts::ReadFailure;
+
+/// A write to a Secret that ends within this time changes no condition.
+const SLOW_DELIVERY: Duration = Duration::from_secs(2);
+
+impl Reconcile<'_> {
+    /// Runs an action on the backend, and records its result in the store. Breaks if the action cannot run.
+    pub(super) async fn act(&mut self, act: Act, snapshot: Option<Box<Snapshot>>) -> ControlFlow<()> {
+        let (shared, backend) = (self.shared, &self.shared.controller.backend);
+        self.steps += 1;
+        // A backend call may wait a long time for PostgreSQL. Release the API server permit, and treat earlier reads as
+        // stale.
+        self.permit = None;
+        self.reads.expire();
+        match (act, snapshot.map(|snapshot| *snapshot)) {
+            (Act::Inspect, Some(Snapshot::Instance(instance))) => {
+                let inspection = self.announce(&instance.metadata, backend.inspect(&instance).await);
+                self.attempts.has_inspected = true;
+                // After a failed inspection the last known expiry stays, so that an expired CA keeps its alert.
+                if let Ok(server) = &inspection.result {
+                    shared
+                        .controller
+                        .metrics
+                        .objects
+                        .set_ca_expiry(&instance.metadata.name, server.ca_expiry);
+                }
+                shared.update(|store| store.record_inspection(&instance, inspection, Instant::now()));
+            }
+            (Act::Provision | Act::Drop, Some(Snapshot::Database { job, sharing, scope })) => {
+                let Some(job) = job else { return Break(()) };
+                shared.store.lock().begin_check(&job.database);
+                let report = backend.fulfil(&job, sharing.guests.clone(), scope).await;
+                if let Some(tenant) = &job.database.tenant_ref {
+                    self.tell_team(tenant, &report.changes);
+                }
+                let check = self.announce(&job.database.metadata, report);
+                shared.update(|store| store.record_check(&job, sharing, check, Instant::now()));
+            }
+            (Act::Deliver, Some(Snapshot::Tenant { tenant, job, is_verified, epoch, .. })) => {
+                let Some(job) = job else { return Break(()) };
+                let delivery = backend.deliver(&tenant, &job, is_verified);
+                let report = tokio::select! {
+                    biased;
+                    report = delivery => report,
+                    never = self.report_during_delivery(&tenant, epoch) => match never {},
+                };
+                self.permit = None;
+                self.reads.expire();
+                let delivery = self.announce(&tenant.metadata, report).unwrap_or_else(|error| {
+                    self.error = Some(error);
+                    Some(Delivery::Unknown)
+                });
+                let result = DeliveryResult::new(&tenant, epoch, delivery);
+                shared.update(|store| store.record_delivery(&job.database, &result));
+                self.attempts.delivery = Some(result);
+            }
+            (Act::CheckSecretName, Some(Snapshot::Tenant { wanted: Some(wanted), .. })) => {
+                self.acquire_permit().await;
+                self.context.secret_name = match backend.is_secret_name_taken(&wanted).await {
+                    Ok(true) => SecretName::Taken,
+                    Ok(false) => SecretName::Free,
+                    Err(error) => {
+                        self.error = Some(error);
+                        SecretName::Unknown
+                    }
+                };
+            }
+            (Act::Withdraw, Some(Snapshot::Tenant { tenant, .. })) => {
+                let withdrawn = backend.withdraw(&tenant.metadata).await;
+                for result in withdrawn.deletions {
+                    shared.controller.metrics.step(StepName::RemoveDelivery, result);
+                }
+                self.context.withdrawal = withdrawn.state;
+            }
+            _ => {
+                let bug =
+                    format!("{act:?} was planned for a {}, which is a bug in Covenant", self.kind.as_str());
+                self.error = Some(RequestError::new(ReadFailure::Internal, bug));
+                return Break(());
+            }
+        }
+        self.planned_at = Instant::now();
+        Continue(())
+    }
+
+    /// Keeps the status true while another admission webhook holds the write to the Secret, whose password may have ended.
+    async fn report_during_delivery(&mut self, tenant: &Tenant, epoch: u64) -> Infallible {
+        loop {
+            tokio::time::sleep(SLOW_DELIVERY).await;
+            // Without a Secret, there is no Ready to take back.
+            if tenant.status.binding.is_none() {
+                continue;
+            }
+            self.attempts.delivery = Some(DeliveryResult::new(tenant, epoch, Some(Delivery::Unknown)));
+            while self.steps < MAX_STEPS
+                && self.failed_write.is_none()
+                && let Step::Write(write) = self.plan().step
+                && self.read_or_write(&write).await.is_ok()
+            {}
+            self.permit = None;
+            self.reads.expire();
+        }
+    }
+
+    /// Repeats a Database's Events in its team's namespace. After a drop, the Tenant itself is gone.
+    fn tell_team(&self, tenant: &TenantRef, changes: &[Change]) {
+        for Change { kind, message } in changes.iter().filter(|change| change.kind.concerns_team()) {
+            let regarding =
+                events::reference(Kind::PostgreSQLTenant, &tenant.namespace, &tenant.name, &tenant.uid);
+            self.shared.controller.events.publish(
+                &regarding,
+                Importance::Normal,
+                "Reconcile",
+                *kind,
+                message,
+            );
+        }
+    }
+
+    /// Reports the changes that a backend call made, and returns the call's result. Each change is logged and counted in a
+    /// metric. Some kinds of change also get a Kubernetes Event.
+    fn announce<T>(&self, object: &Metadata, report: Report<T>) -> T {
+        let (controller, Metadata { namespace, name, .. }) = (&self.shared.controller, object);
+        for Change { kind, message } in report.changes {
+            let change = kind.as_str();
+            tracing::info!(kind = self.kind.as_str(), namespace, name, change, "{message}");
+            controller.metrics.change(kind);
+            if kind.has_event() {
+                let regarding = events::reference(self.kind, namespace, name, &object.uid);
+                let importance = if kind.is_warning() { Importance::Warning } else { Importance::Normal };
+                controller.events.publish(&regarding, importance, "Reconcile", kind, &message);
+            }
+        }
+        report.result
+    }
+}
