@@ -5,8 +5,7 @@
 //! - `bind`: a Database carries the Tenant, but the Tenant's `status.databaseRef` is still empty.
 //! - `bound`: the Tenant's `status.databaseRef` is set. If the binding is in order, `evaluate` and `verdicts` decide whether
 //!   the Tenant is Ready, and `status` reports that.
-//! - `restored`: the Tenant was restored from a backup with its predecessor's status.
-//! - `superseded`: the Tenant was restored from a backup before its Database, and got a new Database in the meantime.
+//! - `restored`: the Tenant was restored from a backup with its predecessor's status, or before its Database.
 
 mod bind;
 mod bound;
@@ -16,7 +15,6 @@ mod release;
 mod restored;
 mod rotation;
 mod status;
-mod superseded;
 mod unbound;
 mod verdicts;
 
@@ -90,7 +88,9 @@ fn decide(planner: &Planner<'_>) -> Decided {
         ));
     }
     match (tenant.recorded_database(), planner.carrying.as_slice()) {
-        (_, [one]) if planner.graph.is_superseded(one, tenant) => Break(superseded::plan(planner, one)),
+        (_, [one]) if planner.graph.is_superseded(one, tenant) => {
+            Break(restored::plan_superseded(planner, one))
+        }
         (_, []) if planner.graph.has_restored_status(tenant) => Break(restored::plan(planner)),
         (Some(recorded), _) => bound::plan(planner, recorded),
         (None, []) => unbound::plan(planner),
