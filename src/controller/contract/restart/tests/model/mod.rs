@@ -168,7 +168,7 @@ impl Model {
 
     fn disturb(&mut self) {
         let (index, key) = (self.draw(SECRETS), KEYS[self.draw(KEYS.len())]);
-        match self.draw(24) {
+        match self.draw(27) {
             0..=5 => self.change(index, key),
             6 => self.write(index, key, Some(String::new())),
             7 => self.write(index, key, None),
@@ -187,6 +187,7 @@ impl Model {
                 self.world.workloads[index % WORKLOADS].generation += 1;
                 self.log(&format!("w{} is rolled out by its team", index % WORKLOADS));
             }
+            16 | 17 => self.write(index, "hash", None),
             _ => self.repair(index),
         }
     }
