@@ -17,6 +17,7 @@ mod foreign_tables;
 mod grants;
 mod late_writes;
 mod model;
+mod names;
 mod neighbours;
 mod observability;
 mod overlap;

@@ -42,6 +42,7 @@ pub(crate) fn decide(evidence: &Evidence<'_>) -> Ownership {
         is_recorded_database: claimant
             .recorded
             .is_some_and(|recorded| recorded.database_oid == identity.database_oid),
+        moved_to: evidence.moved_to(&owner),
         identity,
         database,
         owner,
@@ -254,6 +255,16 @@ impl Evidence<'_> {
         let is_owned = found.owner == owner.name
             && owner.found.as_ref().is_some_and(|role| role.comment == found.owner_comment);
         self.unless_replaced(found, if is_owned { owner.verdict.clone() } else { Verdict::Foreign(None) })
+    }
+
+    fn moved_to(&self, owner: &Role) -> Option<String> {
+        let recorded = self.claimant.recorded?;
+        let is_same_server =
+            !recorded.system_identifier.is_empty() && recorded.system_identifier == self.catalog.server;
+        if !is_same_server || owner.ours()?.oid != recorded.role_oid {
+            return None;
+        }
+        self.catalog.other_databases.get(&recorded.database_oid).cloned()
     }
 
     fn unless_replaced(&self, found: &CatalogDatabase, verdict: Verdict) -> Verdict {

@@ -100,6 +100,8 @@ pub(crate) struct Ownership {
     pub(crate) renamed_database: Entry<CatalogDatabase>,
     /// The owner under the name that it gets during a drop.
     pub(crate) renamed_owner: Role,
+    /// The name that someone has given to the recorded database, if the server, its OID and its owner are the same.
+    pub(crate) moved_to: Option<String>,
     /// The system identifier and the OIDs that the server has now.
     pub(crate) identity: ServerIdentity,
     /// Whether Covenant has logged in to this very database before. False right after a creation or a reload.

@@ -1,9 +1,10 @@
 //! Read-only queries of a server's system catalogs.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::error::Error;
 
 use jiff::Timestamp;
-use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::types::{FromSql, ToSql, Type};
 use tokio_postgres::{Client, GenericClient, Row};
 
 use super::session::{SHORT, Session};
@@ -13,6 +14,33 @@ use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::server::{
     Catalog, CatalogDatabase, CatalogRole, MarkedRole, ServerInfo, drop_name, group_name, marker, twin_name,
 };
+
+/// A name or a comment that anyone on the server may have written. Bytes that are not UTF-8 are replaced.
+pub(super) struct Lossy(String);
+
+impl FromSql<'_> for Lossy {
+    fn from_sql(_: &Type, raw: &[u8]) -> Result<Self, Box<dyn Error + Sync + Send>> {
+        Ok(Self(String::from_utf8_lossy(raw).into_owned()))
+    }
+
+    fn accepts(type_: &Type) -> bool {
+        *type_ == Type::BYTEA
+    }
+}
+
+impl Lossy {
+    pub(super) fn text(row: &Row, column: usize) -> Result<String, tokio_postgres::Error> {
+        Ok(row.try_get::<_, Self>(column)?.0)
+    }
+
+    pub(super) fn optional(row: &Row, column: usize) -> Result<Option<String>, tokio_postgres::Error> {
+        Ok(row.try_get::<_, Option<Self>>(column)?.map(|text| text.0))
+    }
+
+    pub(super) fn list(row: &Row, column: usize) -> Result<Vec<String>, tokio_postgres::Error> {
+        Ok(row.try_get::<_, Vec<Self>>(column)?.into_iter().map(|text| text.0).collect())
+    }
+}
 
 impl Session {
     /// Reads the server's version, settings, databases and Covenant's roles. The session must be logged in as the
@@ -52,7 +80,7 @@ impl Session {
                 default_encoding: server.try_get(9)?,
                 is_behind_pooler: server.try_get(10)?,
                 started_at: server.try_get(11)?,
-                template_users: server.try_get(12)?,
+                template_users: Lossy::list(&server, 12)?,
                 has_outdated_template,
                 ca_expiry: self.ca_expiry.and_then(|seconds| Timestamp::from_second(seconds).ok()),
                 extensions: extensions.iter().map(available_extension).collect::<Result<_, _>>()?,
@@ -141,6 +169,7 @@ pub(super) async fn find(
         readers: found_role(readers)?,
         writers: found_role(writers)?,
         is_guest: own.try_get("is_guest")?,
+        other_databases: owned_databases(own)?,
     })
 }
 
@@ -153,14 +182,14 @@ async fn access(
 ) -> Result<BTreeSet<(String, String)>, PgError> {
     let mut access = BTreeSet::new();
     for row in databases {
-        access.insert((row.try_get(0)?, row.try_get("xmin")?));
+        access.insert((Lossy::text(row, 0)?, row.try_get("xmin")?));
     }
     // No Tenant's role has a dash in its name, but every group has.
     if roles.iter().any(|role| role.name.contains('-')) {
         for row in
             client.query_typed(statements::grants::GROUP_VERSIONS, &[(&marker(""), Type::TEXT)]).await?
         {
-            access.insert((row.try_get(0)?, row.try_get(1)?));
+            access.insert((Lossy::text(&row, 0)?, row.try_get(1)?));
         }
     }
     Ok(access)
@@ -178,7 +207,7 @@ fn available_extension(row: &Row) -> Result<AvailableExtension, tokio_postgres::
 }
 
 fn listed_database(row: &Row) -> Result<(String, i64), tokio_postgres::Error> {
-    Ok((row.try_get(0)?, row.try_get(1)?))
+    Ok((Lossy::text(row, 0)?, row.try_get(1)?))
 }
 
 fn database_owner(row: &Row) -> Result<(i64, i64), tokio_postgres::Error> {
@@ -187,18 +216,24 @@ fn database_owner(row: &Row) -> Result<(i64, i64), tokio_postgres::Error> {
 
 fn marked_role(row: &Row) -> Result<MarkedRole, tokio_postgres::Error> {
     Ok(MarkedRole {
-        name: row.try_get(0)?,
-        comment: row.try_get(1)?,
+        name: Lossy::text(row, 0)?,
+        comment: Lossy::text(row, 1)?,
         is_manageable: row.try_get(2)?,
         lacks_admin_option: row.try_get(3)?,
     })
+}
+
+fn owned_databases(row: &Row) -> Result<BTreeMap<i64, String>, tokio_postgres::Error> {
+    let oids: Option<Vec<i64>> = row.try_get("owned_oids")?;
+    let names: Option<Vec<Lossy>> = row.try_get("owned_names")?;
+    Ok(oids.into_iter().flatten().zip(names.into_iter().flatten().map(|name| name.0)).collect())
 }
 
 fn found_role(row: &Row) -> Result<Option<CatalogRole>, tokio_postgres::Error> {
     let Some(oid) = row.try_get(0)? else { return Ok(None) };
     Ok(Some(CatalogRole {
         oid,
-        comment: row.try_get(1)?,
+        comment: Lossy::optional(row, 1)?,
         can_login: row.try_get(2)?,
         is_expired: row.try_get(3)?,
         is_privileged: row.try_get(4)?,
@@ -212,8 +247,8 @@ fn found_database(row: &Row) -> Result<Option<CatalogDatabase>, tokio_postgres::
     let Some(oid) = row.try_get(5)? else { return Ok(None) };
     Ok(Some(CatalogDatabase {
         oid,
-        owner: row.try_get(6)?,
-        owner_comment: row.try_get(7)?,
+        owner: Lossy::text(row, 6)?,
+        owner_comment: Lossy::optional(row, 7)?,
         allows_connections: row.try_get(8)?,
         is_public: row.try_get(9)?,
         is_template: row.try_get(10)?,

@@ -6,7 +6,7 @@ use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient, Row};
 
 use super::drop::taken;
-use super::inspect::find;
+use super::inspect::{Lossy, find};
 use super::logins::until_no_sessions;
 use super::session::{LONG, SHORT, Session, commit_if};
 use super::statements::{self, grants};
@@ -158,26 +158,26 @@ async fn logins(client: &impl GenericClient, guest: &Membership) -> Result<Vec<S
 fn guest_role(row: &Row) -> Result<GuestRole, tokio_postgres::Error> {
     let mut grantors = Vec::new();
     for (group, column) in [(Access::ReadOnly, 2), (Access::ReadWrite, 3)] {
-        let names: Vec<String> = row.try_get(column)?;
-        grantors.extend(names.into_iter().map(|name| (group, name)));
+        grantors.extend(Lossy::list(row, column)?.into_iter().map(|name| (group, name)));
     }
     let mut groups: Vec<Access> = grantors.iter().map(|(group, _)| *group).collect();
     groups.dedup();
     Ok(GuestRole {
-        name: row.try_get(0)?,
-        comment: row.try_get(1)?,
+        name: Lossy::text(row, 0)?,
+        comment: Lossy::optional(row, 1)?,
         groups,
         grantors,
         has_connect: row.try_get(4)?,
         can_connect: row.try_get(5)?,
         has_sessions: row.try_get(6)?,
         has_own_privileges: row.try_get(7)?,
-        connects_through: row.try_get(8)?,
+        connects_through: Lossy::optional(row, 8)?,
     })
 }
 
 fn membership(role: &str, row: &Row) -> Result<Membership, tokio_postgres::Error> {
-    let (database, owner): (Option<String>, Option<String>) = (row.try_get(2)?, row.try_get(3)?);
+    let database = Lossy::optional(row, 2)?;
+    let owner: Option<String> = row.try_get(3)?;
     Ok(Membership {
         role: role.to_owned(),
         marker: row.try_get(0)?,

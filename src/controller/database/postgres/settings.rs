@@ -3,6 +3,7 @@
 
 use tokio_postgres::types::{ToSql, Type};
 
+use super::inspect::Lossy;
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
 use crate::controller::database::server::{ConnectRole, Locale, marker};
@@ -84,8 +85,7 @@ impl Session {
             if is_own {
                 return Ok(ConnectRole::Own);
             }
-            let databases: Vec<String> = row.try_get(1)?;
-            Ok(ConnectRole::Usable { databases: databases.into_iter().collect() })
+            Ok(ConnectRole::Usable { databases: Lossy::list(row, 1)?.into_iter().collect() })
         };
         self.within(SHORT, &format!("cannot inspect role \"{role}\""), work).await
     }

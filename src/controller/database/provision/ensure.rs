@@ -2,6 +2,7 @@
 
 use crate::controller::database::ownership::{Claimant, Ownership, UndecidedReason, Verdict, reassigned};
 use crate::controller::database::server::CatalogDatabase;
+use crate::format::sql::identifier;
 
 /// The next step in creating a database. Each is idempotent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +50,7 @@ pub(crate) fn next_creation(
     }
     match (&ownership.owner.found, &ownership.database.found) {
         (None, _) if claimant.has_existed() => Err(lost("role", claimant.owner)),
+        (_, None) if let Some(name) = &ownership.moved_to => Err(renamed(claimant.database, name)),
         (_, None) if claimant.has_existed() => Err(lost("database", claimant.database)),
         (_, Some(database)) if database.is_half_dropped => Err(lost("database", claimant.database)),
         (None, _) if claimant.has_credential => Ok(Some(Creation::CreateRole)),
@@ -85,6 +87,15 @@ impl CatalogDatabase {
     const fn is_open_to_its_owner(&self) -> bool {
         self.allows_connections && !self.is_public
     }
+}
+
+fn renamed(wanted: &str, found: &str) -> Blocker {
+    let wanted = identifier(wanted);
+    let found = identifier(found);
+    Blocker::Lost(format!(
+        "the database {wanted} was renamed to {found} on the server. Its data is still there. To use it again, an \
+         administrator of the server ends its sessions and runs: ALTER DATABASE {found} RENAME TO {wanted};"
+    ))
 }
 
 fn lost(what: &str, name: &str) -> Blocker {

@@ -73,6 +73,8 @@ pub struct Catalog {
     pub writers: Option<CatalogRole>,
     /// Whether `role` is a member of a role that is named like such a group.
     pub is_guest: bool,
+    /// If `database` is missing, the names of the databases that `role` owns, by their OID.
+    pub other_databases: BTreeMap<i64, String>,
 }
 
 impl Catalog {

@@ -24,6 +24,7 @@ withCommands:
   Database/Dropping: *abandon
   Database/DeletionBlocked: *abandon
   Database/DatabaseLost: &lost
+    ALTER DATABASE .* RENAME TO: a_renamed_database_is_reported_with_its_new_name
     ALTER DATABASE .* OWNER TO: a_database_that_passes_to_another_owner_ends_readiness
     annotate --overwrite pgdb \{object\}: an_import_that_was_restored_from_a_dump_is_confirmed_with_one_command
   Database/CredentialLost:

@@ -7,11 +7,11 @@ use crate::controller::database::server::{Host, group_name};
 
 /// Lists the direct members of the groups `$2` and `$3`, and the roles `$4`, with what they have in the database `$1`. A
 /// role's `logins` are itself and its twin. The administrator is left out.
-pub const GUEST_ROLES: &str = "
-WITH members AS (SELECT member, g.rolname, coalesce(giver.rolname, current_user)::text AS grantor
+pub const GUEST_ROLES: &str = concat!("
+WITH members AS (SELECT member, g.rolname, ", bytes!("coalesce(giver.rolname, current_user)"), " AS grantor
                    FROM pg_auth_members JOIN pg_roles g ON g.oid = roleid LEFT JOIN pg_roles giver ON giver.oid = grantor
                   WHERE g.rolname IN ($2, $3))
-SELECT r.rolname::text, shobj_description(r.oid, 'pg_authid'),
+SELECT ", bytes!("r.rolname"), ", ", bytes!("shobj_description(r.oid, 'pg_authid')"), ",
        ARRAY(SELECT grantor FROM members WHERE member = r.oid AND rolname = $2 ORDER BY 1),
        ARRAY(SELECT grantor FROM members WHERE member = r.oid AND rolname = $3 ORDER BY 1),
        coalesce(d.datacl @> makeaclitem(r.oid, d.datdba, 'CONNECT', false), false),
@@ -20,13 +20,13 @@ SELECT r.rolname::text, shobj_description(r.oid, 'pg_authid'),
        EXISTS (SELECT FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid = ANY (logins) AND dbid = d.oid
                   AND (deptype = 'a' OR classid = 'pg_largeobject'::regclass))
            OR coalesce(has_database_privilege(r.oid, d.oid, 'CREATE'), false),
-       (SELECT min(pg_get_userbyid(grantee)::text) FROM aclexplode(d.datacl), unnest(logins) AS login
+       (SELECT ", bytes!("min(pg_get_userbyid(grantee)::text)"), " FROM aclexplode(d.datacl), unnest(logins) AS login
          WHERE privilege_type = 'CONNECT' AND grantee <> ALL (logins) AND pg_has_role(login, nullif(grantee, 0), 'USAGE'))
   FROM pg_roles r LEFT JOIN pg_database d ON d.datname = $1,
        LATERAL (SELECT r.oid || ARRAY(SELECT member FROM pg_auth_members
                                        WHERE roleid = r.oid AND pg_get_userbyid(member) = '_' || r.rolname) AS logins) AS own
  WHERE r.rolname <> current_user AND (r.rolname = ANY ($4) OR r.oid IN (SELECT member FROM members))
- ORDER BY 1";
+ ORDER BY 1");
 
 /// Whether the group `$2` or `$3` has any privilege inside the database `$1`, and whether it has a default privilege there.
 pub const HAS_PRIVILEGES: &str = "
@@ -38,23 +38,23 @@ SELECT EXISTS (TABLE held), EXISTS (SELECT FROM held WHERE classid = 'pg_default
 
 /// Lists the marked groups of which the role `$1` is a direct member. The columns are that role's comment, the group, and
 /// each database whose owner has the group's marker, with that owner. `$2` is the start of every marker.
-pub const MEMBERSHIPS: &str = "
-SELECT DISTINCT coalesce(shobj_description(member, 'pg_authid'), ''), g.rolname::text, datname::text, o.rolname::text
+pub const MEMBERSHIPS: &str = concat!("
+SELECT DISTINCT coalesce(shobj_description(member, 'pg_authid'), ''), g.rolname::text, ", bytes!("datname"), ", o.rolname::text
   FROM pg_auth_members JOIN pg_roles g ON g.oid = roleid CROSS JOIN shobj_description(g.oid, 'pg_authid') AS comment
   LEFT JOIN pg_database ON shobj_description(datdba, 'pg_authid') = split_part(comment, ' ', 1)
   LEFT JOIN pg_roles o ON o.oid = datdba
  WHERE member = (SELECT oid FROM pg_roles WHERE rolname = $1) AND g.rolname ~ '-(readers|writers)$' AND starts_with(comment, $2)
- ORDER BY 2, 3";
+ ORDER BY 2, 3");
 
 /// Lists the groups whose comment starts with `$1`, each with a text that changes with its comment, its members, and the loss
 /// of its default privileges or of all its privileges.
-pub const GROUP_VERSIONS: &str = "
-SELECT rolname::text,
+pub const GROUP_VERSIONS: &str = concat!("
+SELECT ", bytes!("rolname"), ",
        concat(c.xmin, ARRAY(SELECT member FROM pg_auth_members WHERE roleid = g.oid ORDER BY 1),
               g.oid IN (SELECT refobjid FROM pg_shdepend WHERE classid = 'pg_default_acl'::regclass),
               (SELECT true FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid = g.oid AND dbid <> 0 LIMIT 1))
   FROM pg_roles g JOIN pg_shdescription c ON objoid = g.oid AND classoid = 'pg_authid'::regclass
- WHERE rolname ~ '-(readers|writers)$' AND starts_with(description, $1)";
+ WHERE rolname ~ '-(readers|writers)$' AND starts_with(description, $1)");
 
 /// Terminates and counts the sessions of the roles `$2` in the database `$1`. If `$3` is false, skips roles that may connect.
 pub const END_SESSIONS: &str = "
@@ -116,11 +116,15 @@ SELECT nspname::text, relname::text, relkind = 'S',
 
 /// Looks up the role `$1`. The columns are whether it is the administrator `$2` or has a comment that starts with `$3`, and
 /// the databases whose owner has given it CONNECT. Unless `$4` is NULL, only that database is considered.
-pub const CONNECT_ROLE: &str = "
+pub const CONNECT_ROLE: &str = concat!(
+    "
 SELECT rolname = $2 OR coalesce(starts_with(shobj_description(r.oid, 'pg_authid'), $3), false),
-       ARRAY(SELECT datname::text FROM pg_database
+       ARRAY(SELECT ",
+    bytes!("datname"),
+    " FROM pg_database
               WHERE ($4 IS NULL OR datname = $4) AND datacl @> makeaclitem(r.oid, datdba, 'CONNECT', false))
-  FROM pg_roles r WHERE rolname = $1";
+  FROM pg_roles r WHERE rolname = $1"
+);
 
 /// The quoted names of the readers and the writers of `owner`.
 fn groups(owner: &str) -> [String; 2] {

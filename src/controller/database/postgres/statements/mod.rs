@@ -3,6 +3,15 @@
 //!
 //! A string with several statements runs as one transaction, so it is rolled back if any of them fails.
 
+/// Selects a name or a comment from a shared catalog as its bytes, for [`Lossy`](super::inspect::Lossy).
+///
+/// PostgreSQL stores such a text in the encoding of the database in which it was written, so it may be invalid in this session.
+macro_rules! bytes {
+    ($text:literal) => {
+        concat!("replace(", $text, "::text, chr(92), repeat(chr(92), 2))::bytea")
+    };
+}
+
 pub mod grants;
 
 use postgres_protocol::escape::{escape_identifier as name, escape_literal as text};
@@ -21,15 +30,19 @@ pub const SESSION_OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeou
 pub const SYSTEM_IDENTIFIER: &str = "SELECT system_identifier::text FROM pg_control_system()";
 
 /// Reads the server's version and state, and the attributes of the connected role.
-pub const SERVER: &str = "
+pub const SERVER: &str = concat!(
+    "
 SELECT current_setting('server_version'), current_setting('server_version_num')::int4,
        pg_is_in_recovery(), current_setting('transaction_read_only')::bool,
        rolname::text, rolsuper, rolcreatedb, rolcreaterole, rolinherit,
        (SELECT pg_encoding_to_char(encoding)::text FROM pg_database WHERE datname = 'template1'),
        current_setting('search_path') <> 'pg_catalog', extract(epoch FROM pg_postmaster_start_time())::text,
-       ARRAY(SELECT DISTINCT usename::text FROM pg_stat_activity
+       ARRAY(SELECT DISTINCT ",
+    bytes!("usename"),
+    " FROM pg_stat_activity
               WHERE datname = 'template1' AND usename IS NOT NULL AND pid <> pg_backend_pid() ORDER BY 1)
-  FROM pg_roles WHERE rolname = current_user";
+  FROM pg_roles WHERE rolname = current_user"
+);
 
 /// Whether `template1` has an outdated collation version, which makes CREATE DATABASE fail. Needs PostgreSQL 15 or later.
 pub const IS_TEMPLATE_OUTDATED: &str = "
@@ -47,7 +60,8 @@ SELECT e.name::text, e.default_version, coalesce(v.trusted, false)
 pub const INSTALLED_EXTENSIONS: &str = "SELECT extname::text FROM pg_extension";
 
 /// Lists the name, OID, owner's OID and row version of every database.
-pub const DATABASES: &str = "SELECT datname::text, oid::int8, datdba::int8, xmin::text FROM pg_database";
+pub const DATABASES: &str =
+    concat!("SELECT ", bytes!("datname"), ", oid::int8, datdba::int8, xmin::text FROM pg_database");
 
 /// Whether CREATE DATABASE has the option `LOCALE_PROVIDER`.
 pub const HAS_LOCALE_PROVIDERS: &str = "SELECT current_setting('server_version_num')::int4 >= 150000";
@@ -64,14 +78,14 @@ pub const HAS_LOCALE_PROVIDERS: &str = "SELECT current_setting('server_version_n
 ///
 /// `pg_has_role` could test the ADMIN OPTION too, but walks all memberships again for each role. With 1,000 roles, that takes
 /// seconds.
-pub const MARKED_ROLES: &str = "
-SELECT rolname::text, comment,
+pub const MARKED_ROLES: &str = concat!("
+SELECT ", bytes!("rolname"), ", ", bytes!("comment"), ",
        is_member AND (is_admin OR current_setting('server_version_num')::int4 < 160000), is_member AND NOT is_admin
   FROM (SELECT rolname, shobj_description(oid, 'pg_authid') AS comment, pg_has_role(oid, 'USAGE') AS is_member,
                (SELECT rolsuper FROM pg_roles WHERE rolname = current_user)
                OR oid IN (SELECT roleid FROM pg_auth_members WHERE admin_option AND pg_has_role(member, 'MEMBER')) AS is_admin
           FROM pg_roles) AS roles
- WHERE starts_with(comment, $1)";
+ WHERE starts_with(comment, $1)");
 
 /// Looks up the roles and databases of one PostgreSQLDatabase. It always returns five rows, in this order:
 ///
@@ -85,24 +99,28 @@ SELECT rolname::text, comment,
 ///
 /// In the query, `datconnlimit = -2` is how PostgreSQL marks a database whose drop was interrupted. `tenant` is the line of
 /// [`record_tenant`]. A team's comment must not make this query fail, so it is read as bytes, and only up to a size.
-pub const FIND: &str = "
-SELECT r.oid::int8, shobj_description(r.oid, 'pg_authid'), r.rolcanlogin, coalesce(r.rolvaliduntil < now(), false),
+/// `owned` are the role's databases, if `$1` is missing.
+pub const FIND: &str = concat!("
+SELECT r.oid::int8, ", bytes!("shobj_description(r.oid, 'pg_authid')"), ", r.rolcanlogin, coalesce(r.rolvaliduntil < now(), false),
        r.rolsuper OR r.rolreplication OR r.rolbypassrls,
-       d.oid::int8, pg_get_userbyid(d.datdba)::text, shobj_description(d.datdba, 'pg_authid'), d.datallowconn,
+       d.oid::int8, ", bytes!("pg_get_userbyid(d.datdba)"), ", ", bytes!("shobj_description(d.datdba, 'pg_authid')"), ", d.datallowconn,
        coalesce(has_database_privilege('public', d.oid, 'CONNECT'), false), d.datistemplate, d.datconnlimit = -2,
        nullif(r.rolconnlimit, -1), EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid AND pg_get_userbyid(roleid) = $2),
        d.datconnlimit >= 0 AS has_connection_limit,
        (r.rolsuper OR r.rolreplication AND current_setting('server_version_num')::int4 < 160000)
            AND current_setting('is_superuser') = 'off' AS needs_superuser,
        EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid AND pg_get_userbyid(roleid) ~ '-(readers|writers)$') AS is_guest,
-       (SELECT substring(encode(replace(description, chr(92), repeat(chr(92), 2))::bytea, 'escape')
+       (SELECT substring(encode(", bytes!("description"), ", 'escape')
                          FROM '(?n)^covenant-tenant:([a-z0-9-]+/[a-z0-9.-]+)$')::varchar(317)::text
           FROM pg_shdescription
-         WHERE objoid = d.oid AND classoid = d.tableoid AND octet_length(description) <= 65536) AS tenant
+         WHERE objoid = d.oid AND classoid = d.tableoid AND octet_length(description) <= 65536) AS tenant,
+       owned.oids AS owned_oids, owned.names AS owned_names
   FROM (VALUES (1, $1, $2), (2, $3, $3), (3, '', $4), (4, '', $5), (5, '', $6)) AS wanted (place, database, role)
   LEFT JOIN pg_roles r ON r.rolname = wanted.role
   LEFT JOIN pg_database d ON d.datname = wanted.database
- ORDER BY place";
+  LEFT JOIN LATERAL (SELECT array_agg(oid::int8) AS oids, array_agg(", bytes!("datname"), ") AS names
+                       FROM pg_database WHERE place = 1 AND d.oid IS NULL AND datdba = r.oid) AS owned ON true
+ ORDER BY place");
 
 /// Terminates the sessions in the database with the OID `$1`. Skips sessions that the connected role may not terminate.
 pub const END_SESSIONS: &str = "
