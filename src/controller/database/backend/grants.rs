@@ -22,7 +22,7 @@ impl Worker<'_> {
     ) -> Result<(), Stop> {
         match action {
             GrantAction::ReadMembers => self.read_members(connection, state).await,
-            GrantAction::End(guests) => self.end_access(guests, connection, state).await,
+            GrantAction::End(guests) => self.end_access(&guests, connection, state).await,
             GrantAction::Survey => self.survey(connection, state).await,
             GrantAction::MarkGroups { is_prepared } => self.mark_groups(is_prepared, connection, state).await,
             GrantAction::Prepare => self.prepare(connection, state).await,
@@ -52,7 +52,7 @@ impl Worker<'_> {
 
     async fn end_access(
         &self,
-        guests: Vec<Membership>,
+        guests: &[Membership],
         connection: &mut Connection<'_>,
         state: &mut RunState,
     ) -> Result<(), Stop> {
@@ -60,15 +60,20 @@ impl Worker<'_> {
         let (session, mut result) = (connection.session().ok_or(Stop::Outdated)?, Ok(()));
         let before = state.results.grants.catalog.take();
         let mut ended = Vec::new();
+        let mut locked = Vec::new();
         for guest in guests {
-            match session.end_membership(&guest).await {
-                Ok(()) => ended.push(guest),
-                // The other guests would each wait for the same lock.
-                Err(error) if error.kind == PgErrorKind::Locked => {
+            // The other guests of a locked database would each wait for the same lock.
+            if locked.contains(&&guest.host) {
+                continue;
+            }
+            match session.end_membership(guest, guests).await {
+                Ok(()) => ended.push(guest.clone()),
+                Err(error) => {
+                    if error.kind == PgErrorKind::Locked {
+                        locked.push(&guest.host);
+                    }
                     result = Err(error);
-                    break;
                 }
-                Err(error) => result = Err(error),
             }
         }
         self.read_members(connection, state).await?;

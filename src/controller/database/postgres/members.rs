@@ -15,11 +15,37 @@ use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::server::{
     GrantCatalog, GuestRole, Host, Membership, group_name, marker, twin_name,
 };
+use crate::format::sql::identifier;
+use crate::rules::text::first_of;
 
 /// How many transactions of an ending change a catalog, and so can collide with another ending.
 const CHANGES: usize = 2;
+/// How many sessions of leaving guests one attempt ends to get a lock. Each costs a `lock_timeout`.
+const MAX_HOLDERS: usize = 3;
 
 type Parameter<'a> = (&'a (dyn ToSql + Sync), Type);
+
+/// A transaction that may hold the lock on a database's privileges.
+struct LockHolder {
+    id: String,
+    role: String,
+    /// `None` for a prepared transaction.
+    pid: Option<i32>,
+}
+
+impl LockHolder {
+    fn of(row: &Row) -> Result<Self, tokio_postgres::Error> {
+        Ok(Self { id: row.try_get(0)?, role: Lossy::text(row, 1)?, pid: row.try_get(2)? })
+    }
+
+    fn describe(&self) -> String {
+        let role = identifier(&self.role);
+        match self.pid {
+            Some(pid) => format!("PID {pid} of role {role}"),
+            None => format!("prepared transaction {} of role {role}", self.id),
+        }
+    }
+}
 
 impl Session {
     /// Reads the grants from and to the role `owner` and its `database`. `guests` are looked up even if they are no members.
@@ -101,34 +127,89 @@ impl Session {
     }
 
     /// Ends the access of a guest and its twin. The membership goes last, so that an interrupted attempt is found again.
-    pub(crate) async fn end_membership(&self, guest: &Membership) -> Result<(), PgError> {
+    /// `leaving` are all guests whose access ends now.
+    pub(crate) async fn end_membership(
+        &self,
+        guest: &Membership,
+        leaving: &[Membership],
+    ) -> Result<(), PgError> {
         // The Databases of both sides may do this at once. The slower one then fails with "tuple concurrently updated".
         for _ in 0..CHANGES {
-            match self.try_to_end(guest).await {
+            match self.try_to_end(guest, leaving).await {
                 Err(error) if error.kind == PgErrorKind::Other => {}
                 result => return result,
             }
         }
-        self.try_to_end(guest).await
+        self.try_to_end(guest, leaving).await
     }
 
-    async fn try_to_end(&self, guest: &Membership) -> Result<(), PgError> {
+    async fn try_to_end(&self, guest: &Membership, leaving: &[Membership]) -> Result<(), PgError> {
         let action = format!("cannot end the access of role \"{}\"", guest.role);
         let logins = self.within(SHORT, &action, logins(&*self.client.lock().await, guest)).await?;
         let leave = grants::revoke_membership(&guest.role, &guest.groups);
         let Some(host) = &guest.host else { return self.run(SHORT, &action, &leave).await };
         let revoke = grants::revoke_connect(&logins, host);
         let mut revoked = self.run(SHORT, &action, &revoke).await;
-        // The lock may be the guest's own.
-        if revoked.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked) {
-            self.end_guest_sessions(host, &logins, true).await?;
+        for _ in 0..MAX_HOLDERS {
+            if !is_locked(&revoked) {
+                break;
+            }
+            // The guest loses these sessions anyway, and should not read on while it cannot be locked out.
+            let ended = self.end_guest_sessions(host, &logins, true).await?;
+            if !self.end_lock_holder(host, leaving).await? && ended == 0 {
+                break;
+            }
             revoked = self.run(SHORT, &action, &revoke).await;
         }
-        revoked?;
+        if let Err(error) = revoked {
+            return Err(self.with_lock_holders(error, host).await);
+        }
         until_no_sessions(&guest.role, || self.end_guest_sessions(host, &logins, false)).await?;
         self.run(SHORT, &action, &leave).await?;
         // If something else lets the guest connect, it still has its sessions, whose cursors would outlive the membership.
         self.end_guest_sessions(host, &logins, true).await.map(drop)
+    }
+
+    /// Ends the session that locks the privileges of `host`, in whichever database, if it is known and is a leaving guest's.
+    /// Returns whether there was one.
+    async fn end_lock_holder(&self, host: &Host, leaving: &[Membership]) -> Result<bool, PgError> {
+        let action = "cannot end the session that holds a lock";
+        let holders = self.lock_holders(host).await?;
+        let [holder @ LockHolder { pid: Some(_), .. }] = holders.as_slice() else { return Ok(false) };
+        let is_named = |guest: &&Membership| {
+            guest.host.as_ref() == Some(host)
+                && (guest.role == holder.role || twin_name(&guest.role) == holder.role)
+        };
+        let Some(guest) = leaving.iter().find(is_named) else { return Ok(false) };
+        let logins = self.within(SHORT, action, logins(&*self.client.lock().await, guest)).await?;
+        if !logins.contains(&holder.role) {
+            return Ok(false);
+        }
+        self.texts(action, grants::END_TRANSACTION, &[&holder.id]).await?;
+        Ok(true)
+    }
+
+    /// Adds to a lock timeout which transaction is in the way.
+    async fn with_lock_holders(&self, error: PgError, host: &Host) -> PgError {
+        if error.kind != PgErrorKind::Locked {
+            return error;
+        }
+        let holders = self.lock_holders(host).await.unwrap_or_default();
+        let names = first_of(holders.iter().map(LockHolder::describe), 5);
+        match holders.len() {
+            0 => error,
+            1 => PgError::new(error.kind, &format!("{error} ({names})")),
+            _ => PgError::new(error.kind, &format!("{error} (one of {names})")),
+        }
+    }
+
+    async fn lock_holders(&self, host: &Host) -> Result<Vec<LockHolder>, PgError> {
+        let client = self.client.lock().await;
+        let work = async {
+            let rows = client.query_typed(grants::LOCK_HOLDERS, &[(&host.database, Type::TEXT)]).await?;
+            Ok(rows.iter().map(LockHolder::of).collect::<Result<_, _>>()?)
+        };
+        self.within(SHORT, "cannot read the locks", work).await
     }
 
     async fn end_guest_sessions(
@@ -143,6 +224,10 @@ impl Session {
         let work = async { Ok(client.query_typed_one(grants::END_SESSIONS, &parameters).await?.try_get(0)?) };
         self.within(LONG, &format!("cannot end the sessions of {}", logins.join(" and ")), work).await
     }
+}
+
+fn is_locked(result: &Result<(), PgError>) -> bool {
+    result.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked)
 }
 
 /// The guest's role, and its twin if it has one. Fails if the role's marker has changed since the decision.

@@ -4,6 +4,7 @@ mod changes;
 mod connect_role;
 mod crashes;
 mod lifecycle;
+mod locks;
 mod obstacles;
 mod privileges;
 mod takeover;

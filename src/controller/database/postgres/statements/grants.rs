@@ -61,6 +61,31 @@ pub const END_SESSIONS: &str = "
 SELECT count(pg_terminate_backend(pid, 1000)) FROM pg_stat_activity
  WHERE datname = $1 AND usename = ANY ($2) AND ($3 OR NOT has_database_privilege(usesysid, datid, 'CONNECT'))";
 
+/// Lists the transactions that may hold the lock on the row of the database `$1`, each with its ID, its role and, unless it is
+/// prepared, its process.
+///
+/// The row has the ID of the transaction that changes it. No view shows to which transaction a released savepoint belongs,
+/// so then all older ones are listed. `pg_xact_status` needs the ID in 64 bits, which is the one nearest to the snapshot's.
+pub const LOCK_HOLDERS: &str = concat!("
+WITH change AS (
+    SELECT xmax AS id FROM pg_database, CAST(pg_snapshot_xmax(pg_current_snapshot())::text AS int8) AS recent
+     WHERE datname = $1
+       AND CASE WHEN xmax::text <> '0' THEN
+               pg_xact_status((recent + ((xmax::text::int8 - recent + 2147483648) & 4294967295) - 2147483648)::text::xid8)
+           END = 'in progress'),
+candidates AS (
+    SELECT open.*, open.id = change.id OR EXISTS (SELECT FROM pg_locks WHERE pid = open.pid AND transactionid = change.id
+                                                     AND mode = 'ExclusiveLock') AS is_certain
+      FROM change, (SELECT backend_xid AS id, usename AS role, pid FROM pg_stat_activity
+                    UNION ALL SELECT transaction, owner, NULL FROM pg_prepared_xacts) AS open
+     WHERE age(open.id) >= age(change.id))
+SELECT id::text, ", bytes!("coalesce(role, '')"), ", pid FROM candidates
+ WHERE is_certain OR NOT EXISTS (SELECT FROM candidates WHERE is_certain) ORDER BY age(id)");
+
+/// Terminates the session that runs the transaction `$1`.
+pub const END_TRANSACTION: &str = "
+SELECT pg_terminate_backend(pid, 1000)::text FROM pg_stat_activity WHERE backend_xid::text = $1";
+
 /// Lists the schemas of the connected database in which every role may create objects.
 pub const OPEN_SCHEMAS: &str = "
 SELECT nspname::text FROM pg_namespace WHERE nspname !~ '^pg_' AND has_schema_privilege('public', oid, 'CREATE') ORDER BY 1";
