@@ -11,6 +11,7 @@ pub mod advice;
 mod backup;
 mod commands;
 pub mod crashes;
+mod deadlines;
 mod drops;
 pub mod evidence;
 mod foreign_tables;

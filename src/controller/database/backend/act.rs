@@ -135,7 +135,10 @@ impl Worker<'_> {
                 self.try_delivery(connection, state.credential()).await?;
                 state.results.can_deliver = true;
             }
-            Action::StoreNext(rotation) => state.store(self.store_next(state.stored(), rotation).await?),
+            Action::StoreNext(rotation) => {
+                let write = self.store_next(state.stored(), rotation);
+                state.store(connection.lend_if_slow(self.database.tenant_namespace(), write).await?);
+            }
             Action::CloseLogins { roles, was_open } => {
                 self.close_logins(connection, state.stored(), ownership, &roles, was_open).await?;
                 state.results.has_ended_access = true;

@@ -153,7 +153,7 @@ impl PostgresBackend {
         let external = ExternalSecret { name: &name, delivery: &delivery };
         let written = self.write_secret(tenant, &external, stored, tested.may_replace(login)).await?;
 
-        self.tested.lock().entry(uid.clone()).or_default().record_delivery(login);
+        self.tested.lock().entry(uid.clone()).or_default().record_delivery(login, clock::now());
         changes.extend(change(
             written,
             &secret,

@@ -12,7 +12,7 @@ use crate::api::conditions::DatabaseReason;
 use crate::cluster::{stored_secret, workloads};
 use crate::controller::database::binding::Observation;
 use crate::controller::database::credentials::{Credential, Password};
-use crate::controller::database::duties::{Duty, SecretLogin};
+use crate::controller::database::duties::{Duty, LoginDigest, SecretLogin};
 use crate::controller::database::postgres::{Login, PgErrorKind};
 use crate::controller::database::rotation::Consumer;
 use crate::controller::database::server::{other_login, twin_name};
@@ -58,7 +58,9 @@ impl Worker<'_> {
             stored.is_some_and(|stored| other_login(&self.database.login_role, &stored.username) == username);
         let is_other_working =
             tries_other && is_other && !self.is_refused(connection, &username, &password).await;
-        SecretLogin { username, is_current, is_other_working, written_at }
+        let login = LoginDigest::of(&username, password.expose());
+        let seen_at = self.backend.tested.lock().get(self.uid()).and_then(|logins| logins.first_seen(login));
+        SecretLogin { username, is_current, is_other_working, written_at, seen_at }
     }
 
     /// The Pods that use the Secret. They are listed on demand rather than watched, because they are rarely needed.

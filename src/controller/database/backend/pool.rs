@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 
@@ -18,6 +19,8 @@ const MAX_CONNECTIONS: usize = 2;
 /// The name of the queue in which server inspections wait for a connection. All other queues are named after namespaces. The
 /// slash ensures that this name cannot collide with them.
 const INSPECTIONS: &str = "/inspections";
+/// How long a connection is kept during a write to the credential store.
+const SLOW_WRITE: Duration = Duration::from_secs(1);
 
 /// The connections to one server. They are handed out round-robin between the namespaces that are waiting.
 pub(super) struct Pool {
@@ -197,6 +200,15 @@ impl Connection<'_> {
         let pool = self.pool;
         *self = pool.with_permit(pool.permits.acquire(namespace).await, self.access.clone());
         output
+    }
+
+    /// Like [`Self::lend_during`], but only once `write` turns out to be slow. A quick one is not worth the place in the queue.
+    pub(super) async fn lend_if_slow<T>(&mut self, namespace: &str, write: impl Future<Output = T>) -> T {
+        let mut write = Box::pin(write);
+        match tokio::time::timeout(SLOW_WRITE, &mut write).await {
+            Ok(output) => output,
+            Err(_) => self.lend_during(namespace, write).await,
+        }
     }
 
     /// Closes the open session.

@@ -83,8 +83,9 @@ impl Worker<'_> {
         // nothing to fall back to. The login is verified in the next step.
         let rotation = before.rotation.after_reset();
         let (username, changed_at) = (owner.to_owned(), clock::now());
-        self.store(stored, Credential { username, password, next: None, rotation, changed_at, ..before })
-            .await
+        let write =
+            self.store(stored, Credential { username, password, next: None, rotation, changed_at, ..before });
+        connection.lend_if_slow(self.database.tenant_namespace(), write).await
     }
 
     fn with_lock_advice(&self, mut error: PgError, is_open: bool) -> PgError {

@@ -145,6 +145,7 @@ impl<'a> Run<'a> {
                 return Ok((duties, state));
             };
             let has_effects = action.needs_live_objects();
+            let is_login_test = action == Action::Verify;
             let result = if let Action::Create(step) = action {
                 // Give the connection back after each step, so that a burst of new databases does not delay other work.
                 let result = self.create(step, connection, &mut state).await;
@@ -185,6 +186,10 @@ impl<'a> Run<'a> {
                 }
                 Err(Stop::Failed(reason, message)) => {
                     state.results.failures.push((duty, failure(duty, reason, message)));
+                }
+                // One database may hang while the server answers, so the other duties go on and are reported.
+                Err(Stop::Unreachable(message)) if is_login_test => {
+                    state.results.failures.push((duty, Cause::Server(message)));
                 }
                 Err(stop) => return Err(stop),
             }

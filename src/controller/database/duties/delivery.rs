@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use jiff::Timestamp;
 use sha2::{Digest as _, Sha256};
 
 use crate::controller::database::server::Endpoint;
@@ -27,6 +28,8 @@ pub(crate) struct TestedLogins {
     tested: Option<LoginDigest>,
     /// The login that the Secret was last seen to hold.
     delivered: Option<LoginDigest>,
+    /// When that login was first seen there.
+    seen_at: Option<Timestamp>,
     /// Where a login to the delivered database has last worked.
     pub(crate) endpoint: Option<Arc<Endpoint>>,
 }
@@ -37,9 +40,16 @@ impl TestedLogins {
     }
 
     /// Uses up the test. If the Secret later has another password, someone may have changed it on the server too.
-    pub(crate) fn record_delivery(&mut self, login: LoginDigest) {
+    pub(crate) fn record_delivery(&mut self, login: LoginDigest, now: Timestamp) {
         self.tested.take_if(|tested| *tested == login);
-        self.delivered = Some(login);
+        if self.delivered.replace(login) != Some(login) {
+            self.seen_at = Some(now);
+        }
+    }
+
+    /// When a delivery first found `login` in the Secret, or finished writing it.
+    pub(crate) fn first_seen(&self, login: LoginDigest) -> Option<Timestamp> {
+        if self.delivered == Some(login) { self.seen_at } else { None }
     }
 
     /// Whether `stored` may overwrite another login in the Secret.

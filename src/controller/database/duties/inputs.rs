@@ -104,6 +104,8 @@ pub(crate) struct SecretLogin {
     pub(crate) is_other_working: bool,
     /// When the Secret was last written, by the API server's clock.
     pub(crate) written_at: Option<Timestamp>,
+    /// When this process first saw this login in the Secret, if that was before now.
+    pub(crate) seen_at: Option<Timestamp>,
 }
 
 /// Who may still use the old login.

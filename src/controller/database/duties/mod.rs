@@ -9,8 +9,8 @@
 //! | [`Duty::SetPassword`] | `password` | an owner role that is ours, and the credential store |
 //! | [`Duty::Revoke`] | `password` | roles that are ours; to be done, no other that may have a delivered password |
 //! | [`Duty::EndGrants`] | `grants` | groups that are ours, or a guest's role that is |
-//! | [`Duty::Provision`] | `provision` | the credential store; to create anything, [`Scope::Provision`] |
 //! | [`Duty::Retire`] | `overlap` | after `maxOverlap`, a role that is ours; before that, a login that works |
+//! | [`Duty::Provision`] | `provision` | the credential store; to create anything, [`Scope::Provision`] |
 //! | [`Duty::Switch`] | `overlap` | a login that works, and [`Scope::Provision`] |
 //! | [`Duty::Admit`] | `grants` | a login that works, and [`Scope::Provision`] |
 //! | [`Duty::Drop`] | `drop` | [`Scope::Drop`], and a recorded start |
@@ -73,13 +73,13 @@ pub(crate) enum Duty {
 
 impl Duty {
     /// All duties, in the order in which they run. A new password is stored before the logins are closed, so that the
-    /// application is locked out only briefly.
+    /// application is locked out only briefly. Everything that ends access comes before the login test, which may hang.
     const ALL: [Self; 8] = [
         Self::SetPassword,
         Self::Revoke,
         Self::EndGrants,
-        Self::Provision,
         Self::Retire,
+        Self::Provision,
         Self::Switch,
         Self::Admit,
         Self::Drop,

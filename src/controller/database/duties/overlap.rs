@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{Action, Cause, ClusterView, Duty, Scope, ServerView, State, StoredLogin, password};
+use super::{Action, Cause, ClusterView, Duty, Scope, SecretLogin, ServerView, State, StoredLogin, password};
 use crate::api::conditions::RotationReason;
 use crate::api::postgresql_tenant::rotation::OverlapLimits;
 use crate::controller::database::rotation::{Method, Overlap, Retirement, Rotation, Waiting, name_blocker};
@@ -11,6 +11,8 @@ use crate::format::rfc3339;
 
 /// How soon to look again at a login that is open although no rotation uses it.
 const UNEXPECTED_LOGIN_PAUSE: SignedDuration = SignedDuration::from_secs(5);
+/// The longest time for which the API server works on a write, including admission.
+const LONGEST_WRITE: SignedDuration = SignedDuration::from_secs(60);
 
 const READ_SECRET: State = State::Runnable(Action::ReadSecret { tries_other: false });
 const AFTER_LOGIN: State = State::Blocked(Cause::After(Duty::Provision));
@@ -74,7 +76,15 @@ pub(super) fn retire(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
             return waits(Waiting { until, ..waiting });
         }
         let Some(users) = &results.users else { return State::Runnable(Action::FindUsers(previous)) };
-        if let Some(waiting) = retirement.waiting(&users.pods, &users.clients) {
+        let Some(secret) = &results.secret else { return READ_SECRET };
+        // A restart for the present Secret may have come before Covenant saw that Secret here.
+        let mut pods = users.pods.clone();
+        if let Some(stamp) = secret.written_at
+            && secret.is_current
+        {
+            pods.retain(|pod| !pod.was_restarted_for(stamp));
+        }
+        if let Some(waiting) = retirement.waiting(&pods, &users.clients) {
             return waits(waiting);
         }
     }
@@ -114,13 +124,22 @@ fn record_delivery(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State 
         _ if cluster.tenant.is_none() => State::Done,
         None => READ_SECRET,
         Some(secret) if secret.is_current => {
-            State::Runnable(Action::RecordDelivery(secret.written_at.unwrap_or(cluster.now)))
+            State::Runnable(Action::RecordDelivery(delivery_time(secret, cluster.now)))
         }
         Some(_) if let Some(cause) = &server.results.handover_blocker => {
             waits(Waiting::blocked(std::slice::from_ref(cause), cluster.now))
         }
         Some(_) => waits(Waiting::undelivered(changed_at, cluster.now)),
     }
+}
+
+/// From when on a new Pod gets the login in `secret`. The API server stamps a write before the validating webhooks run, so
+/// the Secret may have had the old login for a while after its stamp. Whole seconds, like a Pod's creation time.
+fn delivery_time(secret: &SecretLogin, now: Timestamp) -> Timestamp {
+    let seen_at = secret.seen_at.unwrap_or(now);
+    let seen_at = Timestamp::from_second(seen_at.as_second()).unwrap_or(seen_at);
+    let Some(stamp) = secret.written_at else { return seen_at };
+    seen_at.clamp(stamp, stamp.saturating_add(LONGEST_WRITE).unwrap_or(stamp))
 }
 
 /// Closes a retired login that is open again, as after a restore of the server. Nobody has asked for this, so the current

@@ -45,11 +45,16 @@ impl Consumer {
         })
     }
 
+    /// Whether Covenant has restarted the Pod's workload for the change of the Secret at `change`, or for a later one.
+    pub(crate) fn was_restarted_for(&self, change: Timestamp) -> bool {
+        self.restarted_for.is_some_and(|restarted_for| restarted_for >= change)
+    }
+
     /// Whether the Pod may still use the old login, because it was created before the Secret was updated at `delivered_at`.
     pub fn is_outdated(&self, delivered_at: Timestamp) -> bool {
         // If the Pod was created in the same second as the Secret's update, the timestamps cannot show which came first.
         // Assume that the Pod is older, unless Covenant restarted its workload because of that update.
-        let is_restarted = self.restarted_for.is_some_and(|change| change >= delivered_at);
+        let is_restarted = self.was_restarted_for(delivered_at);
         let is_older = self.created_at < delivered_at || (self.created_at == delivered_at && !is_restarted);
         is_older && !self.is_finished
     }

@@ -102,6 +102,29 @@ fn max_overlap_spares_the_login_that_the_secret_holds() {
 }
 
 #[test]
+fn max_overlap_ends_before_the_login_is_tested() {
+    let mut case = Case::new().verified();
+    case.overdue();
+    case.results.has_logged_in = false;
+    assert_eq!(case.next(), Some(Action::Retire(Some("_shop".to_owned()))));
+}
+
+#[test]
+fn the_overlap_counts_from_the_first_sight_of_the_login_but_at_most_a_minute_after_its_stamp() {
+    let second = |second| Timestamp::from_second(second).unwrap();
+    // Without an earlier sight, the login is first seen now, which is hours later.
+    for (seen_at, expected) in [(Some(125), 125), (Some(90), 100), (Some(500), 160), (None, 160)] {
+        let mut case = Case::new().verified();
+        case.overdue();
+        case.rotation.overlap.as_mut().unwrap().delivered_at = None;
+        let secret = case.results.secret.as_mut().unwrap();
+        secret.written_at = Some(second(100));
+        secret.seen_at = seen_at.map(second);
+        assert_eq!(case.next(), Some(Action::RecordDelivery(second(expected))));
+    }
+}
+
+#[test]
 fn the_last_login_that_max_overlap_closes_can_be_reopened_after_a_crash_at_any_step() {
     let mut case = Case { username: "_shop", ..Case::new() }.verified();
     case.overdue();
@@ -196,8 +219,8 @@ fn a_test_of_a_login_allows_one_delivery() {
     let mut logins = TestedLogins::default();
     assert!(!logins.may_replace(new) && !logins.is_unknown(new));
     logins.record_test(new);
-    logins.record_delivery(old);
+    logins.record_delivery(old, Timestamp::UNIX_EPOCH);
     assert!(logins.may_replace(new) && !logins.may_replace(old));
-    logins.record_delivery(new);
+    logins.record_delivery(new, Timestamp::UNIX_EPOCH);
     assert!(!logins.may_replace(new) && !logins.is_unknown(new) && logins.is_unknown(old));
 }

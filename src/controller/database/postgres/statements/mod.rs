@@ -23,8 +23,9 @@ use crate::controller::database::server::{Locale, drop_name, foreign_relations, 
 /// - `statement_timeout` ends a statement that the controller could not cancel.
 /// - `lock_timeout` stops one team's open transaction from blocking a connection that all teams share.
 /// - `idle_in_transaction_session_timeout` releases the locks of a controller that hangs.
+/// - With `default_transaction_deferrable`, a team could make each query wait for its open transactions.
 pub const SESSION_OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=130s -c lock_timeout=2s \
-                                   -c idle_in_transaction_session_timeout=30s";
+                                   -c idle_in_transaction_session_timeout=30s -c default_transaction_deferrable=off";
 
 /// The server's system identifier. Some managed services do not allow reading it.
 pub const SYSTEM_IDENTIFIER: &str = "SELECT system_identifier::text FROM pg_control_system()";
