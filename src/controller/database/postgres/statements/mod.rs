@@ -12,10 +12,12 @@ macro_rules! bytes {
     };
 }
 
+mod blockers;
 pub mod grants;
 
 use postgres_protocol::escape::{escape_identifier as name, escape_literal as text};
 
+pub use self::blockers::{DROP_BLOCKERS, ROLE_DEPENDENCIES};
 use crate::controller::database::server::{Locale, drop_name, foreign_relations, twin_name};
 
 /// The startup options of every session. They override settings on the role or database.
@@ -176,46 +178,6 @@ pub const CURRENT_ROLE: &str = "SELECT current_user::text";
 
 /// Makes the session act as the role that logged in, overriding any `ALTER ROLE … SET role`.
 pub const ACT_AS_LOGIN: &str = "SET ROLE NONE";
-
-/// Lists what prevents the connected role from disabling the roles `$2` or dropping the database `$1`. Each row has a kind,
-/// a name and a detail. A session is listed only if [`END_SESSIONS`] cannot terminate it.
-pub const DROP_BLOCKERS: &str = "
-WITH me AS (SELECT rolsuper AS is_superuser, current_setting('server_version_num')::int4 < 160000 AS is_old
-              FROM pg_roles WHERE rolname = current_user),
-     ours AS (SELECT pg_roles.*, is_old FROM pg_roles, me WHERE rolname = ANY ($2) AND NOT is_superuser)
-SELECT 'membership', rolname::text, NULL FROM ours
- WHERE NOT pg_has_role(oid, 'USAGE') OR NOT (is_old OR pg_has_role(oid, 'USAGE WITH ADMIN OPTION'))
-UNION SELECT 'privileged', rolname, NULL FROM ours WHERE rolsuper OR (is_old AND rolreplication)
-UNION SELECT 'prepared', database, gid FROM pg_prepared_xacts WHERE database = $1 OR owner = ANY ($2)
-UNION SELECT 'subscription', subname, NULL FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE datname = $1
-UNION SELECT 'slot', slot_name, NULL FROM pg_replication_slots WHERE database = $1 AND active
-UNION SELECT 'session', rolname, CASE WHEN rolsuper THEN 'superuser' END
-  FROM pg_stat_activity JOIN pg_roles r ON r.oid = usesysid, me
- WHERE datname = $1 AND NOT is_superuser
-   AND (rolsuper OR NOT (pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')))
-ORDER BY 1, 2, 3";
-
-/// Lists the databases that prevent dropping the roles `$2`. Each row has a kind, a database name and a detail. The kind is:
-///
-/// - `database` if one of the roles owns the database.
-///
-/// - `dependency` if the roles have privileges or objects in it. For objects, the detail suggests a new owner.
-///
-/// A privilege on a tablespace or parameter belongs to no database. It is listed under the current database, because DROP
-/// OWNED can revoke it from there.
-pub const ROLE_DEPENDENCIES: &str = "
-WITH ours AS (SELECT oid FROM pg_roles WHERE rolname = ANY ($2))
-SELECT 'database', datname::text, NULL FROM pg_database WHERE datdba IN (TABLE ours)
-UNION ALL
-SELECT 'dependency', datname, CASE WHEN NOT bool_or(deptype = 'o') THEN NULL
-                                   WHEN datdba IN (TABLE ours) THEN current_user::text
-                                   ELSE pg_get_userbyid(datdba)::text END
-  FROM pg_shdepend JOIN pg_database d ON CASE WHEN dbid <> 0 THEN d.oid = dbid
-                                              WHEN classid = d.tableoid THEN d.oid = objid AND deptype <> 'o'
-                                              ELSE datname = current_database() END
- WHERE refclassid = 'pg_authid'::regclass AND refobjid IN (TABLE ours)
- GROUP BY datname, datdba
-ORDER BY 1, 2";
 
 /// Returns the current user's name, and whether the server is older than PostgreSQL 16.
 ///
