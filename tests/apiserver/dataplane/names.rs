@@ -37,7 +37,10 @@ fn names_in_another_encoding_delay_no_revocation_and_no_end_of_a_grant() {
     for major in majors() {
         let world = World::new(&format!("encodings-{major}"), major);
         let lab = &world.lab;
-        world.sql("template1", "REVOKE CREATE ON SCHEMA public FROM PUBLIC");
+        world.sql(
+            "template1",
+            "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
+        );
         let mut owner = new_database();
         owner["grants"] = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
         let mut guest = new_database();
