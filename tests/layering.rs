@@ -36,7 +36,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
 const DATABASE_LAYERS: &[&[&str]] = &[
     &["server"],
     &["objects", "ownership", "rotation"],
-    &["grants", "provision"],
+    &["grants"],
     &["duties"],
     &["binding", "credentials", "postgres"],
     &["delivery"],
@@ -64,7 +64,6 @@ const PURE: &[&str] = &[
     "controller/database/grants",
     "controller/database/objects",
     "controller/database/ownership",
-    "controller/database/provision",
     "controller/database/rotation",
     "controller/database/server",
 ];
@@ -319,7 +318,7 @@ fn the_parts_of_the_database_controller_use_only_lower_layers() {
 
 #[test]
 fn duties_and_their_actions_read_no_marker() {
-    let folders = ["backend", "binding", "duties", "provision", "rotation", "store"]
+    let folders = ["backend", "binding", "duties", "rotation", "store"]
         .map(|folder| format!("controller/database/{folder}"));
     let readers = [".comment", "owner_comment", "marked_uid(", "own_twin(", "role_oid"];
     for source in sources().iter().filter(|source| source.is_in(&folders.each_ref().map(String::as_str))) {

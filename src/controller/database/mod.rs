@@ -4,7 +4,7 @@
 //! [`binding`] decides. It then either writes an object through `api` or calls the [`backend`]. `watches` keeps the store up
 //! to date.
 //!
-//! The backend works on PostgreSQL servers and Secrets: `duties` decides the next step, with help from [`provision`] and
+//! The backend works on PostgreSQL servers and Secrets: `duties` decides the next step, with help from `ownership` and
 //! [`rotation`]. [`postgres`] runs the SQL, [`credentials`] stores passwords, and [`delivery`] writes the Tenant's Secret.
 //! [`objects`] and [`server`] hold the plain data that all of them share. The modules form layers, which
 //! `tests/layering.rs` lists.
@@ -27,7 +27,6 @@ pub mod objects;
 mod ownership;
 #[cfg(feature = "controller")]
 pub mod postgres;
-pub mod provision;
 #[cfg(feature = "controller")]
 mod reconcile;
 pub mod rotation;
@@ -41,5 +40,6 @@ mod uninstall;
 #[cfg(feature = "controller")]
 mod watches;
 
+pub use compat::provision;
 #[cfg(feature = "controller")]
 pub use controller::DatabaseController;

@@ -7,10 +7,11 @@ use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::Verification;
 use crate::controller::database::credentials::{Credential, Stored};
-use crate::controller::database::duties::{Action, ActionResults, ServerView, StoredLogin, Users};
+use crate::controller::database::duties::{
+    Action, ActionResults, DropAction, ServerView, StoredLogin, Users,
+};
 use crate::controller::database::grants::GuestList;
 use crate::controller::database::ownership::{Evidence, Ownership, Predecessor, decide};
-use crate::controller::database::provision::DropAction;
 use crate::controller::database::server::Catalog;
 
 /// What one backend call knows about a database.

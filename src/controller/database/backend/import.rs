@@ -7,9 +7,8 @@ use crate::api::names;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::StoreError;
 use crate::controller::database::objects::Database;
-use crate::controller::database::ownership::{Ownership, Verdict};
-use crate::controller::database::provision::{import_faults, import_note, reassigned};
-use crate::controller::database::server::foreign_tables_note;
+use crate::controller::database::ownership::{Ownership, Verdict, reassigned};
+use crate::controller::database::server::{foreign_tables_note, import_faults, import_note};
 
 impl Worker<'_> {
     pub(super) async fn import(&self) -> Result<Observation, Stop> {

@@ -47,12 +47,11 @@ use super::credentials::CredentialStore;
 use super::delivery::{self, Withdrawn};
 #[doc(hidden)]
 pub use super::duties::Scope;
-use super::duties::{self, ClusterView, Duties, Server, TestedLogins};
+use super::duties::{self, ClusterView, DropCause, Duties, Server, TestedLogins};
 #[doc(hidden)]
 pub use super::grants::GuestList;
 use super::objects::{Database, Instance, Metadata, Tenant};
 use super::postgres::Transactions;
-use super::provision::DropCause;
 use super::server::{Endpoint, ServerInfo};
 use crate::api::conditions::InstanceReason;
 use crate::cluster::fence::Fence;

@@ -18,10 +18,9 @@ use crate::api::postgresql_tenant::grants::GrantReason;
 use crate::controller::database::binding::Observation;
 use crate::controller::database::credentials::Stored;
 use crate::controller::database::duties::{
-    self, Action, ActionResults, Cause, Duties, Duty, GrantAction, Scope, Server,
+    self, Action, ActionResults, Cause, Creation, DropCause, Duties, Duty, GrantAction, Scope, Server,
 };
 use crate::controller::database::grants::{GuestList, Obstacle};
-use crate::controller::database::provision::{Creation, DropCause};
 use crate::controller::database::rotation::Waiting;
 use crate::controller::database::server::Catalog;
 use crate::process::clock;

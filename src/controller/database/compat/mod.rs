@@ -1,6 +1,7 @@
 //! What only code written against earlier versions of this crate needs: former paths, names and planners.
 //!
-//! A module that had such items re-exports its namesake here with one glob import. Nothing else uses this module.
+//! A module that had such items re-exports its namesake here with one glob import, and `provision` is re-exported
+//! whole. Nothing else uses this module.
 #![expect(deprecated, reason = "these items use each other")]
 
 pub(super) mod binding;
@@ -8,7 +9,7 @@ mod overlap;
 mod ownership;
 #[cfg(feature = "controller")]
 mod postgres;
-pub(super) mod provision;
+pub mod provision;
 mod reset;
 pub(crate) mod root;
 pub(super) mod rotation;

@@ -1,8 +1,8 @@
 //! The former functions that each looked at a part of the evidence of ownership.
 
 use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::duties::{DropAction, DropCause, Remains, drop_conflict, next_drop};
 use crate::controller::database::ownership::{Claimant, Evidence, Ownership, Predecessor, decide};
-use crate::controller::database::provision::{DropAction, DropCause, Remains, drop_conflict, next_drop};
 use crate::controller::database::server::{Catalog, CatalogRole};
 
 /// Callers of these functions check for themselves that the Database with the former UID is gone.

@@ -1,20 +1,24 @@
-//! The former items of `provision`.
+//! The former module `provision`. Its items are now in `duties`, `ownership`, `rotation` and `server`.
 
 pub use super::overlap::OverlapStep;
 use super::ownership::ownership;
 pub use super::ownership::{is_still_imported, lost_marker, next_drop_action};
 pub use super::reset::Reset;
 use crate::api::postgresql_database::ServerIdentity;
+pub use crate::controller::database::duties::{
+    Blocker, DropAction, DropBlocker, DropBlockers, DropCause, Remains,
+};
+use crate::controller::database::duties::{Creation, next_creation};
 use crate::controller::database::ownership::Claimant;
-use crate::controller::database::provision::{Blocker, Creation, DropAction, next_creation};
+pub use crate::controller::database::ownership::{reassigned, server_notes};
 use crate::controller::database::rotation::username_blocker;
 pub use crate::controller::database::rotation::{
     Consumer, Method, Overlap, Retirement, Rotation, RotationPlanner, Waiting, name_blocker,
 };
 pub use crate::controller::database::server::{
     Catalog as Found, CatalogDatabase as FoundDatabase, CatalogRole as FoundRole, Endpoint, Locale,
-    MarkedRole, ServerInfo, drop_name, marked_uid, marker, needs_connection_limit,
-    roles_without_admin_option, server_faults, setup_notes, twin_name,
+    MarkedRole, ServerInfo, drop_name, import_faults, import_note, marked_uid, marker,
+    needs_connection_limit, roles_without_admin_option, server_faults, setup_notes, twin_name,
 };
 
 /// The state that Covenant has stored about a database outside the PostgreSQL server.

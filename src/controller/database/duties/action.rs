@@ -2,10 +2,9 @@
 
 use jiff::Timestamp;
 
-use super::GrantAction;
+use super::{Creation, DropAction, GrantAction};
 use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::ownership::Inquiry;
-use crate::controller::database::provision::{Creation, DropAction};
 use crate::controller::database::rotation::Rotation;
 
 /// One step of a duty. Each is idempotent.

@@ -2,13 +2,12 @@
 
 use jiff::Timestamp;
 
-use super::{Cause, Duties, Duty, GrantResults, State};
+use super::{Cause, DropCause, Duties, Duty, GrantResults, State};
 use crate::api::postgresql_database::{Release, ServerIdentity};
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::database::grants::GuestList;
 use crate::controller::database::objects::{Database, Tenant};
 use crate::controller::database::ownership::{Claimant, Ownership};
-use crate::controller::database::provision::DropCause;
 use crate::controller::database::rotation::{Consumer, Method, Rotation, RotationPlanner};
 
 /// What the Database's binding allows on the server. Every scope allows ending access.

@@ -27,8 +27,10 @@
 mod action;
 mod delivery;
 mod drop;
+mod drop_report;
 mod grants;
 mod inputs;
+pub(super) mod login_advice;
 mod overlap;
 mod password;
 mod provision;
@@ -38,14 +40,17 @@ mod tests;
 
 pub(crate) use self::action::Action;
 pub(crate) use self::delivery::{LoginDigest, TestedLogins};
-pub(crate) use self::drop::DROP_STARTED;
+pub(crate) use self::drop::{DROP_STARTED, drop_conflict, next_drop};
+pub use self::drop::{DropAction, DropCause};
+pub use self::drop_report::{DropBlocker, DropBlockers, Remains};
 pub(crate) use self::grants::{GrantAction, GrantResults};
 pub use self::inputs::Scope;
 pub(crate) use self::inputs::{
     ActionResults, ClusterView, SecretLogin, Server, ServerView, StoredLogin, Users,
 };
+pub use self::provision::Blocker;
+pub(crate) use self::provision::{Creation, next_creation};
 use super::grants::{GrantReport, Obstacle};
-use super::provision::DropCause;
 use super::rotation::Waiting;
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::rotation::Requests;

@@ -4,11 +4,10 @@
 //! reset is finished from then on even if its request is withdrawn.
 
 use super::provision::{creation, lacks_attempt, may_be_restored};
-use super::{Action, Cause, ClusterView, Duty, Scope, ServerView, State};
+use super::{Action, Blocker, Cause, ClusterView, Duty, Scope, ServerView, State};
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::database::objects::Tenant;
-use crate::controller::database::provision::Blocker;
 use crate::controller::database::rotation::{Method, Rotation};
 
 pub(super) const IMPORTED: Cause = Cause::Binding(

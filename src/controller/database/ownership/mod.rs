@@ -29,7 +29,6 @@ mod verdict;
 pub(crate) use decide::decide;
 pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor};
 pub use messages::reassigned;
-pub(crate) use queries::{
-    belongs_to_any, database_of_guest, is_same_database, is_unchanged, marked_uids, markers, orphaned_roles,
-};
+pub use queries::server_notes;
+pub(crate) use queries::{database_of_guest, is_same_database, is_unchanged, marked_uids, markers};
 pub(crate) use verdict::{Comparison, Entry, Ownership, Role, UndecidedReason, Verdict};

@@ -11,7 +11,7 @@ use super::inspect::find;
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, PgErrorKind, statements};
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::provision::{DropBlocker, DropBlockers, Remains};
+use crate::controller::database::duties::{DropBlocker, DropBlockers, Remains};
 use crate::controller::database::server::{CatalogDatabase, CatalogRole, drop_name, marked_uid, marker};
 
 impl Session {

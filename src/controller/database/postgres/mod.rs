@@ -1,5 +1,5 @@
 //! The PostgreSQL client: connects to a server, reads its catalogs and runs Covenant's SQL statements.
-//! [`provision`](crate::controller::database::provision) decides which statements to run.
+//! `duties` decides which statements to run.
 //!
 //! A password never leaves this process in clear text. Roles are given a SCRAM verifier that is computed here. A login is
 //! aborted if the server asks for a cleartext password or requires no password.

@@ -23,7 +23,7 @@ pub use notes::setup_notes;
 #[cfg(feature = "controller")]
 pub(crate) use redact::redact;
 pub(crate) use requirements::NEWEST;
-pub use requirements::server_faults;
+pub use requirements::{import_faults, import_note, server_faults};
 pub use settings::{Locale, needs_connection_limit, roles_without_admin_option};
 #[cfg(feature = "controller")]
 pub(crate) use tables::{foreign_relations, foreign_tables_note, twin_tables_note};

@@ -11,7 +11,6 @@ use crate::controller::database::backend::{Inspection, Unusable};
 use crate::controller::database::binding::{InstanceObservation, LoginResult};
 use crate::controller::database::objects::{Database, Instance, tenant_key};
 use crate::controller::database::ownership;
-use crate::controller::database::provision::server_notes;
 use crate::controller::database::server::{Endpoint, ServerInfo, group_name, setup_notes, twin_name};
 use crate::process::clock;
 
@@ -154,7 +153,7 @@ impl Store {
             }
             Ok(info) => {
                 let known = self.graph.databases().map(|database| database.metadata.uid.clone()).collect();
-                let mut notes = server_notes(info, &known, &server.markers);
+                let mut notes = ownership::server_notes(info, &known, &server.markers);
                 notes.extend(
                     server.endpoint.iter().flat_map(|endpoint| setup_notes(info, endpoint, clock::now())),
                 );

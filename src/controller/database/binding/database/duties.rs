@@ -14,9 +14,10 @@ use crate::controller::database::binding::context::Context;
 use crate::controller::database::binding::graph::Graph;
 use crate::controller::database::binding::step::{Act, Operation, Status, Step, StepName};
 use crate::controller::database::binding::{pending, requests, texts};
-use crate::controller::database::duties::{self, Cause, ClusterView, Duties, Duty, Scope, Server, State};
+use crate::controller::database::duties::{
+    self, Cause, ClusterView, DropCause, Duties, Duty, Scope, Server, State,
+};
 use crate::controller::database::objects::{Database, REVOKED};
-use crate::controller::database::provision::DropCause;
 
 /// The next step for a Database, and what the backend may do if that step calls it.
 pub(crate) fn plan_duties(

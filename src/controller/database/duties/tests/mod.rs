@@ -1,8 +1,10 @@
 //! Every request in every state. `objects` tests that no state of an Instance, Database or Tenant hides a request from the
 //! backend or the status. `server` tests what is then decided for each state of the server and the stored credential.
+//! `parts` tests which part of a database is created or dropped next.
 
 #[cfg(feature = "controller")]
 mod objects;
+mod parts;
 mod server;
 mod steps;
 

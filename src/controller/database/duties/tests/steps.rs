@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
-use crate::controller::database::provision::{Creation, DropAction};
 use crate::controller::database::rotation::Method;
 
 const fn set_password(opens_owner: bool, relocates: bool) -> Action {

@@ -2,10 +2,13 @@
 
 #![expect(clippy::unnecessary_wraps, reason = "what is found is given as it is looked for: there, or not")]
 
-use super::*;
 use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::duties::{
+    Blocker, Creation, DropAction, DropCause, next_creation, next_drop,
+};
 use crate::controller::database::ownership::{Claimant, Evidence, Predecessor, decide};
-use crate::controller::database::server::{Catalog, CatalogDatabase, CatalogRole};
+use crate::controller::database::provision::{is_still_imported, lost_marker};
+use crate::controller::database::server::{Catalog, CatalogDatabase, CatalogRole, import_faults};
 
 const UID: &str = "7";
 
