@@ -2,7 +2,7 @@
 
 use kube::Client;
 
-use super::metadata::Metadata;
+use super::secrets::Metadata;
 use super::store::Origin;
 use super::{CredentialStore, StoreError, Stored, record, secrets};
 use crate::api::{Kind, names, raw};

@@ -2,7 +2,6 @@
 
 mod credential;
 mod import;
-pub(super) mod metadata;
 mod openbao;
 mod record;
 pub(super) mod secret_store;

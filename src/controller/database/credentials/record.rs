@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::metadata::Metadata;
+use super::secrets::Metadata;
 use super::store::Owner;
 use super::{Credential, Password};
 use crate::api::names;

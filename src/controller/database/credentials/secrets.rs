@@ -2,7 +2,11 @@
 //!
 //! The Secrets have no owner references, because the password of a retained database must outlive its Kubernetes objects.
 
+use std::collections::BTreeMap;
+
 use kube::Client;
+use serde::Deserialize;
+use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use super::store::Origin;
@@ -137,4 +141,24 @@ pub(crate) fn binding_is_missing(namespace: &str) -> String {
         names::NAMESPACE,
         names::CONTROLLER
     )
+}
+
+/// The metadata of a Secret that holds a credential.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct Metadata<'a> {
+    pub(crate) creation_timestamp: String,
+    pub(crate) deletion_timestamp: Option<String>,
+    pub(crate) owner_references: Vec<Value>,
+    pub(crate) labels: BTreeMap<String, String>,
+    /// The values are borrowed to avoid copying the password in memory. kubectl's last-applied annotation can contain the
+    /// whole Secret. A value is copied only when `annotation` is asked for it.
+    #[serde(borrow)]
+    annotations: BTreeMap<String, &'a RawValue>,
+}
+
+impl Metadata<'_> {
+    pub(crate) fn annotation(&self, name: &str) -> Option<String> {
+        serde_json::from_str(self.annotations.get(name)?.get()).ok()
+    }
 }

@@ -7,7 +7,7 @@ use super::Delivery;
 use super::content::Data;
 use crate::api::names;
 use crate::cluster::stored_secret::StoredSecret;
-use crate::controller::database::credentials::metadata::Metadata;
+use crate::controller::database::credentials::secrets::Metadata;
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]

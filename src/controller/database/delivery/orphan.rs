@@ -9,7 +9,7 @@ use super::{Delivery, DeliveryError};
 use crate::api::{Kind, names, raw};
 use crate::cluster::objects;
 use crate::cluster::stored_secret::StoredSecret;
-use crate::controller::database::credentials::metadata::Metadata;
+use crate::controller::database::credentials::secrets::Metadata;
 use crate::controller::database::server::twin_name;
 
 /// What a Secret or ExternalSecret with Covenant's type and labels says about where it came from.

@@ -10,7 +10,7 @@ use super::{Delivery, DeliveryError};
 use crate::api::names;
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::cluster::stored_secret::StoredSecret;
-use crate::controller::database::credentials::metadata::Metadata;
+use crate::controller::database::credentials::secrets::Metadata;
 use crate::controller::database::credentials::{Credential, Password};
 use crate::controller::database::rotation::Rotation;
 use crate::controller::database::server::Endpoint;

@@ -11,7 +11,7 @@ use crate::api::postgresql_tenant::delivery::DeliverySpec;
 use crate::api::{Kind, names};
 use crate::cluster::stored_secret::StoredSecret;
 use crate::controller::database::credentials::Credential;
-use crate::controller::database::credentials::metadata::Metadata;
+use crate::controller::database::credentials::secrets::Metadata;
 use crate::controller::database::server::Endpoint;
 
 /// The `type` field of every Secret that gives a Tenant its credentials.

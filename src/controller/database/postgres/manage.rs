@@ -7,7 +7,7 @@ use super::inspect::find;
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, statements};
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::server::{CatalogRole, Locale, replaced_marker};
+use crate::controller::database::server::{CatalogDatabase, CatalogRole, Locale, replaced_marker};
 
 impl Session {
     /// Creates a login role with `marker` as its comment. Only a SCRAM verifier of the password is sent to the server.
@@ -79,5 +79,20 @@ impl Session {
     pub async fn create_extension(&self, extension: &str) -> Result<(), PgError> {
         let sql = statements::create_extension(extension);
         self.run(LONG, &format!("cannot create extension \"{extension}\""), &sql).await
+    }
+
+    /// Records `tenant`, given as `namespace/name`, in a line of the comment on the database that was `found`.
+    ///
+    /// The rest of the comment is the team's. PostgreSQL stores it in the encoding of the database in which it was written, so
+    /// it may not be valid text in the administrator's session. It therefore never leaves the server.
+    pub(crate) async fn record_tenant(
+        &self,
+        name: &str,
+        found: &CatalogDatabase,
+        tenant: &str,
+    ) -> Result<(), PgError> {
+        let sql = statements::record_tenant(found.oid, found.tenant.as_deref(), tenant);
+        self.run(SHORT, &format!("cannot record the tenant in the comment on database \"{name}\""), &sql)
+            .await
     }
 }

@@ -16,8 +16,6 @@ mod session;
 mod settings;
 mod statements;
 mod stream;
-mod tables;
-mod tenant_record;
 mod x509;
 
 pub use error::{PgError, PgErrorKind};

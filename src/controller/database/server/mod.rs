@@ -2,12 +2,9 @@
 //! the checks that need nothing but this data. No I/O and no clock.
 
 mod catalog;
-mod endpoint;
 mod groups;
 mod names;
 mod notes;
-#[cfg(feature = "controller")]
-mod redact;
 mod requirements;
 mod settings;
 #[cfg(feature = "controller")]
@@ -15,15 +12,14 @@ mod tables;
 
 pub(crate) use catalog::ConnectRole;
 pub use catalog::{Catalog, CatalogDatabase, CatalogRole, MarkedRole, ServerInfo};
-pub use endpoint::Endpoint;
 pub(crate) use groups::{GrantCatalog, GuestRole, Host, Membership, Relation, Survey, Unshared, group_name};
 pub use names::{drop_name, marked_uid, marker, twin_name};
 pub(crate) use names::{is_prepared, other_login, prepared_marker, replaced_marker};
-pub use notes::setup_notes;
 #[cfg(feature = "controller")]
-pub(crate) use redact::redact;
+pub(crate) use notes::redact;
+pub use notes::setup_notes;
 pub(crate) use requirements::NEWEST;
 pub use requirements::{import_faults, import_note, server_faults};
-pub use settings::{Locale, needs_connection_limit, roles_without_admin_option};
+pub use settings::{Endpoint, Locale, needs_connection_limit, roles_without_admin_option};
 #[cfg(feature = "controller")]
 pub(crate) use tables::{foreign_relations, foreign_tables_note, twin_tables_note};

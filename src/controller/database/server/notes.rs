@@ -1,4 +1,4 @@
-//! Warnings about a server that works, but is set up in a way that will cause trouble.
+//! Texts about a server: warnings about a setup that will cause trouble, and its errors without secrets.
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -67,6 +67,14 @@ pub fn setup_notes(server: &ServerInfo, endpoint: &Endpoint, now: Timestamp) -> 
         ));
     }
     notes
+}
+
+/// Removes `secret` from the error of a server, which ends up in statuses, logs and Events.
+#[cfg(feature = "controller")]
+pub(crate) fn redact(text: &str, secret: &str) -> String {
+    /// A shorter secret may be an ordinary word. Removing it from a well-known message would reveal it.
+    const SHORTEST: usize = 12;
+    if secret.len() < SHORTEST { text.to_owned() } else { text.replace(secret, "[redacted]") }
 }
 
 #[cfg(test)]
