@@ -212,6 +212,15 @@ fn assert_no_ready_has_changed(cluster: &StoredRelease) {
     }
 }
 
+/// The Tenant's `status.grants`. A grant that waits for consent has no message here, because its advice has changed.
+fn grants(tenant: &Value) -> Vec<Value> {
+    let mut grants = tenant["status"]["grants"].as_array().cloned().unwrap_or_default();
+    for grant in grants.iter_mut().filter(|grant| grant["reason"] == "NoConsent") {
+        grant["message"] = Value::Null;
+    }
+    grants
+}
+
 fn assert_grants_are_kept(cluster: &StoredRelease, main: &PostgreSql) {
     let objects = cluster.objects();
     assert_pending_request_is_carried_out(cluster, main);
@@ -220,7 +229,8 @@ fn assert_grants_are_kept(cluster: &StoredRelease, main: &PostgreSql) {
     for tenant in ["shared", "viewer", "writer"] {
         let (stored, _) = objects.iter().find(|(stored, _)| stored["metadata"]["name"] == tenant).unwrap();
         cluster.until_tenant(tenant, "it has the grants that it had", |now| {
-            ["grants", "grantedAccess"].iter().all(|field| now["status"][*field] == stored["status"][*field])
+            grants(now) == grants(stored)
+                && now["status"]["grantedAccess"] == stored["status"]["grantedAccess"]
         });
     }
     for (guest, may_write) in [("viewer", false), ("writer", true)] {
