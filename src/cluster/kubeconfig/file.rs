@@ -72,6 +72,7 @@ fn normalize(value: &mut Value, parent: &str, folder: &Path) {
         // kube requires this field even in a context that is not used.
         fields.entry("cluster").or_insert(Value::Null);
     }
+    let has_username = fields.get("username").and_then(Value::as_str).is_some_and(|name| !name.is_empty());
     fields.retain(|name, value| {
         match (parent, name.as_str()) {
             (_, "name") | ("context", "cluster") | ("env", "value") => {
@@ -80,6 +81,8 @@ fn normalize(value: &mut Value, parent: &str, folder: &Path) {
                 }
                 return true;
             }
+            // kubectl sends a user name with an empty password.
+            ("user", "password") if has_username && value.is_string() => return true,
             (_, "extension") => return true,
             _ => {}
         }
@@ -140,6 +143,16 @@ mod tests {
         let written = plugin("command: first, command: last, args: [''], env: [{name: A, value: null}]");
         assert_eq!(written["env"], json!([{"name": "A", "value": ""}]));
         assert_eq!((&written["command"], &written["args"]), (&json!("last"), &json!([""])));
+    }
+
+    #[test]
+    fn an_empty_password_counts_only_with_a_user_name() {
+        let has_password = |username: &str| {
+            let text = format!("users: [{{name: u, user: {{username: '{username}', password: ''}}}}]");
+            let mut file = parse(&text, Path::new("")).unwrap();
+            file.auth_infos.remove(0).auth_info.is_some_and(|user| user.password.is_some())
+        };
+        assert!(has_password("shop") && !has_password(""));
     }
 
     #[test]
