@@ -276,7 +276,7 @@ fn an_upgrade_takes_the_lease_from_all_users_but_not_from_administrators() {
     };
     let tools: [&dyn Fn(); 4] =
         [&|| kubectl_apply(&[]), &|| kubectl_apply(&["--server-side"]), &|| helm_upgrade(3), &|| {
-            helm_upgrade(4)
+            helm_upgrade(4);
         }];
     for install in tools {
         kubectl(&["delete", "clusterrole,clusterrolebinding", "covenant-lease-viewer"]).success();

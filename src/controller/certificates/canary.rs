@@ -76,7 +76,7 @@ pub(super) async fn repeat(client: Client, metrics: Metrics) {
         let result = send(&client, &metrics).await;
         match (&result, has_failed) {
             (Err(error), false) => {
-                tracing::warn!(error, "certificates: the test request does not reach the webhook")
+                tracing::warn!(error, "certificates: the test request does not reach the webhook");
             }
             (Ok(()), true) => tracing::info!("certificates: the test request reaches the webhook again"),
             _ => {}

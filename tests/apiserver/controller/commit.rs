@@ -64,24 +64,24 @@ impl Team {
         cluster().apply(&json!({"apiVersion": "v1", "kind": "Secret",
             "metadata": {"name": "web", "namespace": self.namespace}, "data": data}));
     }
+}
 
-    /// Checks `input` with `--affected`, asserts the Ready status of the only contract, and returns the report.
-    #[track_caller]
-    fn expect(&self, ready: &str, input: &[&Value]) -> String {
-        self.expect_as(cluster().kubeconfig(), ready, input)
-    }
+/// Checks `input` with `--affected`, asserts the Ready status of the only contract, and returns the report.
+#[track_caller]
+fn expect(ready: &str, input: &[&Value]) -> String {
+    expect_as(cluster().kubeconfig(), ready, input)
+}
 
-    #[track_caller]
-    fn expect_as(&self, kubeconfig: &Path, ready: &str, input: &[&Value]) -> String {
-        let list = json!({"apiVersion": "v1", "kind": "List", "items": input}).to_string();
-        let run = covenant(kubeconfig, &["check", "--server", "--affected", "-o", "json", "-"], &list);
-        let report = run.json();
-        let results = report["results"].as_array().unwrap().iter();
-        let found: Vec<_> = results.filter_map(|result| result["ready"].as_str()).collect();
-        assert_eq!((found, run.code), (vec![ready], i32::from(ready == "False")), "{}{}", run.out, run.err);
-        assert!(!run.out.contains("CANARY"), "{}", run.out);
-        run.out + &run.err
-    }
+#[track_caller]
+fn expect_as(kubeconfig: &Path, ready: &str, input: &[&Value]) -> String {
+    let list = json!({"apiVersion": "v1", "kind": "List", "items": input}).to_string();
+    let run = covenant(kubeconfig, &["check", "--server", "--affected", "-o", "json", "-"], &list);
+    let report = run.json();
+    let results = report["results"].as_array().unwrap().iter();
+    let found: Vec<_> = results.filter_map(|result| result["ready"].as_str()).collect();
+    assert_eq!((found, run.code), (vec![ready], i32::from(ready == "False")), "{}{}", run.out, run.err);
+    assert!(!run.out.contains("CANARY"), "{}", run.out);
+    run.out + &run.err
 }
 
 fn with(object: &Value, field: &str, value: Value) -> Value {
@@ -123,21 +123,21 @@ fn a_new_or_changed_maker_gives_unknown_and_an_unchanged_one_changes_nothing() {
         let team = Team::new();
         let maker = team.object(kind, "web", spec);
         let changed = with(&maker, field, change);
-        team.expect("Unknown", &[&maker, &team.contract(key)]);
+        expect("Unknown", &[&maker, &team.contract(key)]);
 
         cluster().create(&maker);
-        team.expect("False", &[&maker, &team.contract(key)]);
+        expect("False", &[&maker, &team.contract(key)]);
         team.secret(&[key]);
-        team.expect("True", &[&maker, &team.contract(key)]);
-        team.expect("False", &[&maker, &team.contract(added)]);
-        team.expect("Unknown", &[&changed, &team.contract(added)]);
+        expect("True", &[&maker, &team.contract(key)]);
+        expect("False", &[&maker, &team.contract(added)]);
+        expect("Unknown", &[&changed, &team.contract(added)]);
 
         // The way back, against a contract that is only in the cluster.
         cluster().patch(kind[1], &team.namespace, "web", &json!({"spec": changed["spec"]}));
         team.secret(&[key, added]);
         cluster().create(&team.contract(added));
-        team.expect("True", &[&changed]);
-        team.expect(if kind == VAULT { "Unknown" } else { "False" }, &[&maker]);
+        expect("True", &[&changed]);
+        expect(if kind == VAULT { "Unknown" } else { "False" }, &[&maker]);
     }
 }
 
@@ -158,17 +158,17 @@ fn a_maker_that_is_not_compared_gives_unknown_only_for_what_is_missing() {
     let other = team.object(["onepassword.com/v1", "OnePasswordItem"], "web", json!({}));
     let contract = team.contract("token");
     let merging = with(&unreadable, "destination", json!({"name": "web"}));
-    team.expect("False", &[&merging, &contract]);
-    team.expect_as(reader, "Unknown", &[&other, &contract]);
-    let report = team.expect_as(reader, "Unknown", &[&unreadable, &contract]);
+    expect("False", &[&merging, &contract]);
+    expect_as(reader, "Unknown", &[&other, &contract]);
+    let report = expect_as(reader, "Unknown", &[&unreadable, &contract]);
     assert!(report.contains("the stored vaultstaticsecrets cannot be read"), "{report}");
 
     team.secret(&["token"]);
     let too_short = with(&contract, "requiredKeys", json!([{"name": "token", "minLength": 16}]));
     for maker in [&unreadable, &other] {
-        team.expect_as(reader, "True", &[maker, &contract]);
-        team.expect_as(reader, "False", &[maker, &too_short]);
-        team.expect_as(reader, "Unknown", &[maker, &team.contract("mail")]);
+        expect_as(reader, "True", &[maker, &contract]);
+        expect_as(reader, "False", &[maker, &too_short]);
+        expect_as(reader, "Unknown", &[maker, &team.contract("mail")]);
     }
 }
 
@@ -186,11 +186,11 @@ fn a_removed_field_is_a_change_unless_it_has_its_default() {
 
     let full = external(json!({"key": "web", "property": "token"}));
     assert_eq!(cluster().apply(&full)["spec"]["data"][0]["remoteRef"]["decodingStrategy"], "None");
-    team.expect("True", &[&full]);
-    team.expect("Unknown", &[&external(json!({"key": "web"}))]);
+    expect("True", &[&full]);
+    expect("Unknown", &[&external(json!({"key": "web"}))]);
 
     cluster().apply(&external(json!({"key": "web", "property": "token", "decodingStrategy": "Base64"})));
-    team.expect("Unknown", &[&full]);
+    expect("Unknown", &[&full]);
 }
 
 #[test]
@@ -205,17 +205,17 @@ fn a_renamed_target_takes_the_secret_from_its_contract() {
     cluster().create(&team.contract("token"));
     cluster().apply(&external("source", "web", "Owner"));
     let renamed = external("source", "new", "Owner");
-    let report = team.expect("False", &[&renamed]);
+    let report = expect("False", &[&renamed]);
     assert!(
         report.contains(r#"will be deleted, because ExternalSecret \"source\" names another"#),
         "{report}"
     );
-    team.expect("False", &[&renamed, &team.contract("token")]);
-    team.expect("Unknown", &[&renamed, &external("successor", "web", "Owner")]);
-    team.expect("Unknown", &[&renamed, &with(&team.contract("token"), "secretRef", json!({"name": "new"}))]);
+    expect("False", &[&renamed, &team.contract("token")]);
+    expect("Unknown", &[&renamed, &external("successor", "web", "Owner")]);
+    expect("Unknown", &[&renamed, &with(&team.contract("token"), "secretRef", json!({"name": "new"}))]);
 
     cluster().apply(&external("source", "web", "Orphan"));
-    team.expect("True", &[&external("source", "new", "Orphan")]);
+    expect("True", &[&external("source", "new", "Orphan")]);
 }
 
 #[test]
@@ -226,8 +226,8 @@ fn cert_manager_keeps_foreign_keys_and_the_old_secret() {
     cluster().create(&certificate);
     team.secret(&["tls.crt", "dhparam"]);
     cluster().create(&team.contract("dhparam"));
-    team.expect("Unknown", &[&with(&certificate, "dnsNames", json!(["shop.example"]))]);
-    team.expect("True", &[&with(&certificate, "secretName", json!("new"))]);
+    expect("Unknown", &[&with(&certificate, "dnsNames", json!(["shop.example"]))]);
+    expect("True", &[&with(&certificate, "secretName", json!("new"))]);
 }
 
 #[test]
@@ -244,7 +244,7 @@ fn the_commit_that_ends_a_refusal_of_the_guard_is_unknown() {
     cluster().create(&external);
     team.secret(&["token"]);
     cluster().create(&guarded("token"));
-    team.expect("False", &[&guarded("renamed")]);
+    expect("False", &[&guarded("renamed")]);
 
     let failed = json!({"status": {"conditions": [{"type": "Ready", "status": "False"}]}});
     cluster().patch("externalsecret", &team.namespace, "web/status", &failed);
@@ -263,19 +263,19 @@ fn the_commit_that_ends_a_refusal_of_the_guard_is_unknown() {
             "lastTimestamp": format!("2026-01-0{day}T00:00:00Z"),
             "involvedObject": {"kind": "ExternalSecret", "namespace": team.namespace, "name": "web"}}));
     };
-    team.expect("Unknown", &[&guarded("renamed")]);
+    expect("Unknown", &[&guarded("renamed")]);
     warn(1, &refusal);
-    let report = team.expect("Unknown", &[&guarded("renamed"), &external]);
+    let report = expect("Unknown", &[&guarded("renamed"), &external]);
     assert!(report.contains("changes what the sync guard refuses"), "{report}");
     let mut unlabelled = guarded("token");
     unlabelled["metadata"]["labels"] = json!({});
-    team.expect("Unknown", &[&unlabelled]);
+    expect("Unknown", &[&unlabelled]);
 
-    team.expect("False", &[&guarded("token"), &external]);
-    team.expect(
+    expect("False", &[&guarded("token"), &external]);
+    expect(
         "False",
         &[&with(&guarded("token"), "requiredKeys", json!([{"name": "token"}, {"name": "renamed"}]))],
     );
     warn(2, "the vault is sealed");
-    team.expect("False", &[&guarded("renamed")]);
+    expect("False", &[&guarded("renamed")]);
 }

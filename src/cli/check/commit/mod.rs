@@ -69,7 +69,7 @@ impl Commit {
             let stored = server.read(&reference.api_version, &plural, &reference.namespace, &reference.name);
             match &stored {
                 Lookup::Found(stored) => {
-                    drop(commit.before.insert(&reference, Maker::of_object(stored, &reference)))
+                    commit.before.insert(&reference, Maker::of_object(stored, &reference));
                 }
                 Lookup::Forbidden | Lookup::Failed(_) => drop(unread.insert(plural)),
                 _ => {}

@@ -226,7 +226,7 @@ impl Planner<'_> {
             _ if !workload.emptied_keys.is_empty() => {
                 return (R::RestartBlocked, emptied(&workload.emptied_keys));
             }
-            (_, Some(blocker)) => (R::RestartBlocked, advice(blocker)),
+            (_, Some(obstacle)) => (R::RestartBlocked, advice(obstacle)),
             _ if restarts => return self.schedule(index, workload, rollout, changed),
             _ if rollout.is_running => {
                 return (R::RestartRunning, with_rollout_advice(workload.kind, REPLACING));

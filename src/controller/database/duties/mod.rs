@@ -93,6 +93,7 @@ impl Duty {
 
 /// How far a duty is.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "a Database has at most one state for each duty")]
 pub(crate) enum State {
     /// The duty is fulfilled, or was never owed.
     Done,

@@ -209,10 +209,10 @@ impl Store {
 /// example, the controller does not watch an unrelated Secret with the same name.
 fn needs_retry(context: &Context, findings: &Findings) -> bool {
     let has_failed = match &context.delivery {
-        // The next inspection or check enqueues the Tenant.
-        Delivery::Failed { reason: TenantReason::ConnectionNotSecure, .. } => false,
+        // After a failed inspection or check, the next one enqueues the Tenant.
         Delivery::Unknown if findings.fits_spec => context.observation.verification().is_some(),
-        Delivery::Failed { .. } | Delivery::Unknown | Delivery::Untested => true,
+        Delivery::Failed { reason, .. } => *reason != TenantReason::ConnectionNotSecure,
+        Delivery::Unknown | Delivery::Untested => true,
         Delivery::Due | Delivery::NotYet | Delivery::Delivered { .. } => false,
     };
     has_failed || context.secret_name == SecretName::Taken

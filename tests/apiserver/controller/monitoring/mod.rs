@@ -79,7 +79,7 @@ fn alerts_name_their_objects_and_the_dashboard_has_data() {
     let controller = start_controller(&covenant);
     let prometheus = Prometheus::start(&covenant, &[&controller]);
     let until_firing = |expected: &[&str]| {
-        prometheus.until_firing("reason!=''", &["alertname", "namespace", "name"], expected)
+        prometheus.until_firing("reason!=''", &["alertname", "namespace", "name"], expected);
     };
     let set_token = |team, name, token| set_secret(&covenant, team, name, &json!({"token": token}));
     let server = Server::register(&covenant);

@@ -42,15 +42,21 @@ fn an_outage_alone_leaves_working_tenants_ready_across_a_restart() {
     let assert_stay_ready = || {
         world.check_again("orders");
         world.check_across_restart("reports");
-        first.iter().for_each(|tenant| world.assert_ready_unchanged(tenant));
+        for tenant in &first {
+            world.assert_ready_unchanged(tenant);
+        }
     };
 
-    TENANTS.iter().for_each(|tenant| world.fail(tenant));
+    for tenant in TENANTS {
+        world.fail(tenant);
+    }
     assert_stay_ready();
     // This edit does not touch the Secret.
     lab.patch(TENANT, "orders", &json!({"spec": {"rotation": {"maxOverlap": "1h"}}})).unwrap();
     lab.until(TENANT, "orders", "Ready for the edit", is_ready_for_its_generation);
-    TENANTS.iter().for_each(|tenant| world.recover(tenant));
+    for tenant in TENANTS {
+        world.recover(tenant);
+    }
 
     server.stop().unwrap();
     until_instance(&world, "False");
@@ -84,7 +90,9 @@ fn two_login_rotations_and_a_new_ca_leave_tenants_ready() {
             assert!(world.logs_in(&world.until_rotated(tenant, request)));
         }
     }
-    first.iter().for_each(|tenant| world.assert_ready_unchanged(tenant));
+    for tenant in &first {
+        world.assert_ready_unchanged(tenant);
+    }
 
     let hours = |hours| clock::now() + SignedDuration::from_hours(hours);
     let ca = Authority::new("next", hours(-1), hours(24 * 365)).unwrap();
@@ -110,5 +118,7 @@ fn two_login_rotations_and_a_new_ca_leave_tenants_ready() {
     trust(&ca.cert_pem());
     until_instance(&world, "True");
     world.lab.quiet();
-    first.iter().for_each(|tenant| world.assert_ready_unchanged(tenant));
+    for tenant in &first {
+        world.assert_ready_unchanged(tenant);
+    }
 }
