@@ -31,6 +31,22 @@ jobs:
       # Installing packages and the tests on a node need root.
       - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run
 
+  # The crash matrices, the longest tests and the image on a node do not run for every change.
+  nightly:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [slow, node]
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v6
+        with: {go-version: "1.26", cache: false}
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run nightly ${{ matrix.part }}
+
   linux:
     strategy:
       matrix:
@@ -71,7 +87,7 @@ jobs:
         with: {name: darwin-arm64, path: dist}
 
   publish:
-    needs: [test, linux, macos]
+    needs: [test, nightly, linux, macos]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
