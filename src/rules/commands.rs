@@ -10,9 +10,11 @@ use super::text;
 const PROGRAMS: [&str; 4] = ["kubectl ", "helm ", "covenant ", "request=$("];
 
 /// The beginnings of SQL statements.
-const STATEMENTS: [&str; 10] = [
+const STATEMENTS: [&str; 12] = [
     "ALTER ",
+    "BEGIN;",
     "COMMENT ON ",
+    "COMMIT;",
     "CREATE ",
     "DO $$",
     "DROP ",
@@ -173,6 +175,11 @@ mod tests {
             (
                 "It runs: REVOKE a FROM b; DROP OWNED BY b; Then go.",
                 "REVOKE a FROM b; DROP OWNED BY b;",
+                "Then go.",
+            ),
+            (
+                "It runs: BEGIN; DROP OWNED BY b; COMMIT; Then go.",
+                "BEGIN; DROP OWNED BY b; COMMIT;",
                 "Then go.",
             ),
             ("It runs: DO $$BEGIN a; IN (b); END$$;.", "DO $$BEGIN a; IN (b); END$$;", ""),

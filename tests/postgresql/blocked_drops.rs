@@ -106,6 +106,7 @@ async fn objects_and_databases_of_the_role_elsewhere_are_kept() {
         fixture.drop_database().await.unwrap();
         let (_, message) = fixture.report(fixture.drop_role().await).await;
         assert!(message.contains("Objects remain in the database \"host\""), "{message}");
+        assert!(message.contains("BEGIN; REASSIGN OWNED"), "a refusal must stop DROP OWNED: {message}");
         server.sql("host", &statements(&message).concat());
         fixture.drop_role().await.unwrap();
         assert_eq!(server.sql("host", "TABLE precious"), "7");

@@ -187,15 +187,22 @@ impl Remains {
             ),
             DropBlocker::Dependencies { database, new_owner } => {
                 let roles = self.roles.iter().map(|role| identifier(role)).collect::<Vec<_>>().join(", ");
-                // Advise REASSIGN OWNED first. DROP OWNED alone would delete the objects, which are another team's data.
-                let reassign = new_owner
-                    .as_ref()
-                    .map(|owner| format!("REASSIGN OWNED BY {roles} TO {}; ", identifier(owner)));
-                let what = if reassign.is_some() { "Objects" } else { "Privileges" };
+                let (what, statements) = match new_owner {
+                    // The objects are another team's data. If REASSIGN OWNED is refused, DROP OWNED must not run and delete them.
+                    Some(owner) => {
+                        let owner = identifier(owner);
+                        (
+                            "Objects",
+                            format!(
+                                "BEGIN; REASSIGN OWNED BY {roles} TO {owner}; DROP OWNED BY {roles}; COMMIT;"
+                            ),
+                        )
+                    }
+                    None => ("Privileges", format!("DROP OWNED BY {roles};")),
+                };
                 format!(
-                    "{what} remain in the database {}. There, an administrator of the server runs: {}DROP OWNED BY {roles};",
-                    identifier(database),
-                    reassign.unwrap_or_default()
+                    "{what} remain in the database {}. There, an administrator of the server runs: {statements}",
+                    identifier(database)
                 )
             }
         }
