@@ -380,7 +380,7 @@ spec:
             description: >-
               {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
               {{ with $labels.tenant }}It concerns the database {{ $labels.database }} of {{ $labels.tenant_namespace }}/{{ . }}.{{ end }}
-              The data is still on the server; the Ready condition of the object says what to do.
+              The Ready condition of the object says what is left, and what to do.
             runbook: docs/alerts.md#covenantdeletionblocked
 
         - alert: CovenantDatabaseNotReady
