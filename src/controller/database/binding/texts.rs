@@ -287,7 +287,7 @@ pub(super) fn shared_database_untried(name: &str) -> String {
 
 pub(super) const EARLIER_ENDPOINT: &str = "the Secret keeps the earlier endpoint and CA until its login works with those of the PostgreSQLInstance.";
 
-pub(super) const UNTESTED: &str = "The stored password is not the one that was last delivered. The Secret stays as it is \
+pub(super) const UNTESTED: &str = "The password in the Secret or the stored one has changed. The Secret stays as it is \
     until Covenant has logged in with the stored one.";
 
 pub(super) fn extension_to_come(name: &str) -> String {
