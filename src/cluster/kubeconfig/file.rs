@@ -63,6 +63,9 @@ fn parse(text: &str, folder: &Path) -> Result<Kubeconfig, KubeconfigError> {
 /// base64, and resolves paths against `folder`.
 fn normalize(value: &mut Value, parent: &str, folder: &Path) {
     if let Value::Array(items) = value {
+        if matches!(parent, "clusters" | "contexts" | "users") {
+            items.retain(|item| !item.is_null());
+        }
         for item in items {
             normalize(item, parent, folder);
         }
@@ -157,8 +160,7 @@ mod tests {
 
     #[test]
     fn every_document_of_a_file_counts() {
-        let text =
-            "current-context: ''\n---\ncurrent-context: b\nusers: [{name: u}]\n---\ncurrent-context: c\n";
+        let text = "current-context: ''\n---\ncurrent-context: b\nusers: [null, {name: u}]\n---\ncurrent-context: c\n";
         let file = parse(text, Path::new("")).unwrap();
         assert_eq!((file.current_context.as_deref(), file.auth_infos.len()), (Some("b"), 1));
     }
