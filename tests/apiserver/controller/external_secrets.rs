@@ -396,7 +396,12 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
     let found = site.until("web", "Unknown", "AccessDenied");
     assert_eq!(condition(&found, "SecretExists"), Some(("True".into(), "SecretFound".into())));
     assert_eq!(condition(&found, "Ready"), Some(("Unknown".into(), "AccessDenied".into())));
-    assert_eq!(controller.log().matches("cannot watch externalsecrets").count(), 1);
+    // The watch fails independently of the reconcile.
+    let warnings = eventually("the failed watch is logged", || {
+        let count = controller.log().matches("cannot watch externalsecrets").count();
+        (count > 0).then_some(count)
+    });
+    assert_eq!(warnings, 1);
     assert_eq!(controller.http("/readyz").0, 200);
     assert_eq!(controller.stop(), Some(0));
 }
