@@ -402,6 +402,7 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
         (count > 0).then_some(count)
     });
     assert_eq!(warnings, 1);
-    assert_eq!(controller.http("/readyz").0, 200);
+    // The other watches may still be listing.
+    controller.ready();
     assert_eq!(controller.stop(), Some(0));
 }
