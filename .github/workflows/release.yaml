@@ -1,4 +1,4 @@
-# Publishes the image, the chart and the command-line tool for a tag vX.Y.Z. CONTRIBUTING.md says what to set up first.
+# Publishes the image, the chart, the manifests and the command-line tool for a tag vX.Y.Z. CONTRIBUTING.md says what to set up first.
 name: release
 on:
   push:
@@ -31,7 +31,7 @@ jobs:
       # Installing packages and the tests on a node need root.
       - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run
 
-  # The longest tests, the real External Secrets Operator and the image on a node do not run for every change.
+  # The longest tests, the real External Secrets Operator, the image on a node and the rehearsal do not run for every change.
   nightly:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
@@ -92,6 +92,9 @@ jobs:
     permissions:
       contents: write
       packages: write
+    env:
+      # skopeo's default is in a login session's folder, which a runner may lack.
+      REGISTRY_AUTH_FILE: /tmp/registry-auth.json
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
@@ -102,26 +105,15 @@ jobs:
           USERNAME: ${{ vars.REGISTRY_USERNAME || github.actor }}
           PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
         run: |
-          docker login "${REGISTRY%%/*}" --username "$USERNAME" --password-stdin <<<"$PASSWORD"
+          skopeo login "${REGISTRY%%/*}" --username "$USERNAME" --password-stdin <<<"$PASSWORD"
           helm registry login "${REGISTRY%%/*}" --username "$USERNAME" --password-stdin <<<"$PASSWORD"
-      - name: Publish the image
+      - name: Publish the image and the chart, and write the files of the release
         run: |
-          image=$REGISTRY/covenant:${GITHUB_REF_NAME#v}
-          for arch in amd64 arm64; do
-            docker load --input "dist/image-$arch.tar"
-            docker tag "covenant:$arch" "$image-$arch"
-            docker push "$image-$arch"
-          done
-          docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
-      - name: Publish the chart
-        run: |
-          sed -i "s|^  repository: covenant$|  repository: $REGISTRY/covenant|" manifests/chart/values.yaml
-          helm package manifests/chart --destination dist
-          helm push dist/covenant-*.tgz "oci://$REGISTRY/charts"
+          repository=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY
+          .ci/publish --tag "$GITHUB_REF_NAME" --registry "$REGISTRY" --platforms linux/amd64,linux/arm64,darwin/arm64 \
+            --downloads "$repository/releases/download/$GITHUB_REF_NAME" --sources "$repository/blob/$GITHUB_REF_NAME" \
+            --input dist --output release
       - name: Create the release
         env:
           GH_TOKEN: ${{ github.token }}
-        run: |
-          (cd dist && sha256sum covenant-* >SHA256SUMS)
-          awk -v version="${GITHUB_REF_NAME#v}" '/^## / { found = $2 == version; next } found' CHANGELOG.md >notes.md
-          gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file notes.md dist/covenant-* dist/SHA256SUMS
+        run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file release/notes.md release/covenant-* release/SHA256SUMS

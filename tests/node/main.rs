@@ -15,6 +15,7 @@ mod helm;
 mod injection;
 mod kustomize;
 mod platforms;
+mod release;
 mod restarts;
 mod rotation;
 mod team;

@@ -1,0 +1,142 @@
+//! Tests `.ci/publish` with a real registry on loopback. The tests need Debian's `buildah`, `docker-registry`, `jq` and `skopeo`.
+
+mod publishing;
+mod rehearsal;
+
+use std::process::Command;
+use std::{env, fs};
+
+use covenant::controlplane::{Output, Processes, free_port};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// The password of the registry's user `publisher`.
+const PASSWORD: &str = "password-of-the-registry";
+
+/// The line that `htpasswd -B` writes for that user.
+const HTPASSWD: &str = "publisher:$2b$04$uu3jWexMa43aSxswp57ywez4tSVhPSLa9MHeuWOVnf9tkFWYL8VzK\n";
+
+/// Shell functions that write input for the script into `built`.
+const FAKES: &str = r#"
+fake_tool() { # OS-ARCH
+    echo "fake for $1" >covenant
+    chmod +x covenant
+    tar -czf "built/covenant-$VERSION-$1.tar.gz" covenant
+}
+fake_image() { # FILE ARCH VERSION CONTENT
+    local buildah=(buildah --root "$PWD/buildah" --runroot "$PWD/buildah-run" --storage-driver vfs) container
+    echo "$4" >fake
+    container=$("${buildah[@]}" from scratch)
+    "${buildah[@]}" copy --quiet "$container" fake /fake
+    "${buildah[@]}" config --arch "$2" --label "org.opencontainers.image.version=$3" "$container"
+    rm -f "built/$1"
+    "${buildah[@]}" commit --quiet --rm "$container" "docker-archive:built/$1:covenant:$2"
+}
+"#;
+
+/// A registry, and a folder in which a release is made. It has a copy of what the script reads in `checkout`, the script's
+/// input in `built`, and its output in `release`.
+struct Release {
+    processes: Processes,
+    /// The registry's host and port.
+    host: String,
+    /// The address at which a rehearsal serves the folder `release`.
+    downloads: String,
+    /// A `PATH` with Helm and kubectl.
+    path: String,
+}
+
+impl Release {
+    /// Starts a registry that is open to everyone.
+    fn new() -> Self {
+        Self::start("")
+    }
+
+    /// Starts a registry that asks for [`PASSWORD`].
+    fn with_password() -> Self {
+        Self::start("auth: {htpasswd: {realm: test, path: htpasswd}}")
+    }
+
+    fn start(settings: &str) -> Self {
+        let helm = format!("kubernetes-helm={}", env::var("COVENANT_TEST_HELM").as_deref().unwrap_or("4"));
+        let kubernetes = ["kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34", "etcd"];
+        let release = Self {
+            processes: Processes::new().unwrap(),
+            host: format!("127.0.0.1:{}", free_port().unwrap()),
+            downloads: format!("http://127.0.0.1:{}", free_port().unwrap()),
+            path: format!("{}:{}:{}", fetch(&[&helm]), fetch(&kubernetes), env::var("PATH").unwrap()),
+        };
+        let host = &release.host;
+        release.write("htpasswd", HTPASSWD);
+        release.write(
+            "registry.yaml",
+            &format!(
+                "version: 0.1\nhttp: {{addr: '{host}'}}\nstorage: {{filesystem: {{rootdirectory: ./storage}}}}\n{settings}"
+            ),
+        );
+        release.sh(r#"type buildah curl docker-registry jq skopeo
+            mkdir built checkout storage
+            (cd "$REPOSITORY"; cp -R --parents .ci/publish CHANGELOG.md Cargo.toml manifests "$HOME/checkout")"#);
+        release.serve("registry", &["docker-registry", "serve", "registry.yaml"], host);
+        release
+    }
+
+    /// Starts a server, and waits until it answers at `address`.
+    fn serve(&self, name: &str, words: &[&str], address: &str) {
+        let mut command = Command::new(words[0]);
+        command.args(&words[1..]);
+        self.processes.start(name, command).unwrap();
+        self.sh(&format!(
+            "curl -sS --retry 240 --retry-delay 1 --retry-connrefused {address} || ! cat {name}.log"
+        ));
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        fs::write(self.processes.folder().join(name), text).unwrap();
+    }
+
+    /// Runs a shell script in the folder. The script sees no login and no proxy of the person who runs the tests.
+    fn run(&self, script: &str) -> Output {
+        let folder = self.processes.folder();
+        let mut command = Command::new("bash");
+        command.args(["-euo", "pipefail", "-c", &format!("{FAKES}{script}")]).current_dir(folder).env_clear();
+        command.env("PATH", &self.path).env("HOME", folder).env("XDG_RUNTIME_DIR", folder);
+        command.env("REPOSITORY", env!("CARGO_MANIFEST_DIR")).env("VERSION", VERSION).env("HOST", &self.host);
+        let output = self.processes.output(command, "").unwrap();
+        assert!(!output.stdout.contains(PASSWORD) && !output.stderr.contains(PASSWORD), "{output:?}");
+        output
+    }
+
+    /// Like [`Self::run`], but panics if the script fails. Returns its stdout.
+    #[track_caller]
+    fn sh(&self, script: &str) -> String {
+        let output = self.run(script);
+        assert!(output.is_success(), "{script}\n{}{}", output.stdout, output.stderr);
+        output.stdout.trim().to_owned()
+    }
+
+    /// The command that publishes for three platforms. An option that is appended replaces the one in it.
+    fn command(&self) -> String {
+        format!(
+            "checkout/.ci/publish --tag v{VERSION} --registry {}/team --platforms linux/amd64,linux/arm64,darwin/arm64 \
+             --downloads {} --sources https://sources.invalid/v{VERSION} --input built --output release --plain-http",
+            self.host, self.downloads
+        )
+    }
+
+    fn image(&self) -> String {
+        format!("{}/team/covenant:{VERSION}", self.host)
+    }
+
+    /// Writes fake input for all platforms of [`Self::command`].
+    fn build_fakes(&self) {
+        self.sh("for arch in amd64 arm64; do fake_image image-$arch.tar $arch $VERSION first; done
+                 for platform in linux-amd64 linux-arm64 darwin-arm64; do fake_tool $platform; done");
+    }
+}
+
+fn fetch(packages: &[&str]) -> String {
+    let output = Command::new("tests/fetch").args(packages).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap().trim().to_owned()
+}
