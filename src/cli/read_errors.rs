@@ -18,15 +18,15 @@ pub(super) fn place(is_namespaced: bool, namespace: Option<&str>) -> String {
 /// Converts a failed get or list request to an error message with a remedy.
 pub(super) fn unreadable(kind: Kind, verb: &str, namespace: Option<&str>, failure: ReadFailure) -> Failure {
     let place = place(kind.namespaced(), namespace);
-    let remedy = match kind {
-        Kind::SecretContract => "an administrator can bind the ClusterRole covenant-contract-viewer to you",
-        Kind::PostgreSQLTenant => "an administrator can bind the ClusterRole covenant-tenant-viewer to you",
-        // The only shipped role for reading all of these can also drop every database.
-        Kind::PostgreSQLInstance | Kind::PostgreSQLDatabase => "ask the platform team, which manages them",
-    };
     match failure {
         ReadFailure::Status(401 | 403) => {
-            Failure::new(format!("you may not {verb} {}{place}", kind.resource()), remedy)
+            // A team may read only its own namespaces, so the likeliest cause is a forgotten flag.
+            let first = if kind.namespaced() && namespace.is_some() {
+                "if you mean another namespace, name it with -n. Otherwise, "
+            } else {
+                ""
+            };
+            refusal(kind, verb, namespace, first)
         }
         ReadFailure::Status(404) => Failure::new(
             format!("the cluster does not know the kinds of {}", kind.group()),
@@ -34,6 +34,25 @@ pub(super) fn unreadable(kind: Kind, verb: &str, namespace: Option<&str>, failur
         ),
         other => failed_read(&format!("{} cannot be read{place}", kind.resource()), other),
     }
+}
+
+/// The error for a missing permission in a namespace that is known to be the user's.
+pub(super) fn forbidden(kind: Kind, verb: &str, namespace: Option<&str>) -> Failure {
+    refusal(kind, verb, namespace, "")
+}
+
+fn refusal(kind: Kind, verb: &str, namespace: Option<&str>, first: &str) -> Failure {
+    let remedy = match kind {
+        Kind::SecretContract => {
+            "an administrator can bind the ClusterRole covenant-contract-viewer to you, or covenant-contract-editor if \
+             you also write contracts; the roles view and edit include neither"
+        }
+        Kind::PostgreSQLTenant => "an administrator can bind the ClusterRole covenant-tenant-viewer to you",
+        // The only shipped role for reading all of these can also drop every database.
+        Kind::PostgreSQLInstance | Kind::PostgreSQLDatabase => "ask the platform team, which manages them",
+    };
+    let place = place(kind.namespaced(), namespace);
+    Failure::new(format!("you may not {verb} {}{place}", kind.resource()), format!("{first}{remedy}"))
 }
 
 /// The error for a named object that does not exist.

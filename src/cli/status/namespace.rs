@@ -8,7 +8,7 @@ use super::subject::Subject;
 use crate::api::Kind;
 use crate::cli::exit::{Failure, tell};
 use crate::cli::json::text_at;
-use crate::cli::read_errors::unreadable;
+use crate::cli::read_errors::{forbidden, unreadable};
 use crate::cli::server::Server;
 use crate::format::shell::quote;
 use crate::rules::facts::ReadFailure;
@@ -41,6 +41,9 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
                 subjects.extend(all.filter(|one| is_own || used.contains(&(kind, one.report.name.clone()))));
             }
             Err(ReadFailure::Status(401 | 403)) if !kind.namespaced() => hidden.push(format!("{kind}s")),
+            Err(ReadFailure::Status(403)) if lacks_contracts => {
+                failures.push(forbidden(kind, "list", namespace))
+            }
             Err(failure) => {
                 let failure = unreadable(kind, "list", namespace, failure);
                 if !failures.contains(&failure) {

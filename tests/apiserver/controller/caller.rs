@@ -371,3 +371,36 @@ fn advice_fits_a_delivered_secret_and_a_deletion_without_a_controller() {
         r#"{"metadata":{"finalizers":null}}"#,
     ]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_refusal_names_the_namespace_flag_or_the_role_that_a_team_lacks() {
+    let namespace = &namespace("team");
+    let account = format!("--serviceaccount={namespace}:team");
+    kubectl(&["create", "serviceaccount", "team", "-n", namespace]);
+    kubectl(&[
+        "create",
+        "rolebinding",
+        "team",
+        "--clusterrole=covenant-tenant-editor",
+        &account,
+        "-n",
+        namespace,
+    ]);
+    let team = &cluster().kubeconfig_for_service_account(namespace, "team").unwrap();
+
+    let own = eventually("the role counts", || {
+        Some(covenant(team, &["status", "-n", namespace], "")).filter(|run| run.code == 1)
+    });
+    assert!(own.err.contains("covenant-contract-editor if you also write contracts"), "{}", own.err);
+    assert!(!own.err.contains("another namespace"), "{}", own.err);
+
+    let switched =
+        cluster().kubectl_as(team, &["config", "set-context", "--current", "--namespace=default"], None);
+    switched.unwrap().success();
+    for command in [&["status"][..], &["status", "pgt/orders"], &["rotate", "pgt/orders", "--yes"]] {
+        let run = covenant(team, command, "");
+        let first = " in namespace default; if you mean another namespace, name it with -n. Otherwise, ";
+        assert!(run.code == 2 && run.err.contains(first), "{}", run.err);
+    }
+}

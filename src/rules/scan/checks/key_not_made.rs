@@ -45,8 +45,15 @@ fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) 
         [maker] => format!("{maker} makes"),
         _ => format!("{} make", first_of(makers.iter().cloned(), MAX_LISTED)),
     };
+    let mut listed: Vec<&String> = keys.iter().collect();
+    if listed.len() > MAX_LISTED {
+        // The list is cut, so begin with the keys that may be meant.
+        listed.sort_by_cached_key(|key| {
+            !missing.iter().take(MAX_LISTED).any(|missing| is_related(key, missing))
+        });
+    }
     let present =
-        if keys.is_empty() { "no keys".to_owned() } else { format!("only {}", quoted(keys.iter())) };
+        if keys.is_empty() { "no keys".to_owned() } else { format!("only {}", quoted(listed.into_iter())) };
     let summary = format!(
         "{} takes {} of {}; {has} {present}{}",
         user.object,
@@ -87,9 +94,24 @@ fn remedy_for_keys(
         "name the key, in quotes if it looks like a number or a boolean".to_owned()
     } else if let Some(meant) = nearest(first, keys.iter().take(256).map(String::as_str)) {
         format!("is {} meant?", quote_bounded(redact::key(meant)))
+    } else if let Some(tenant) = row.makers.iter().map(|maker| &maker.object).find(|it| it.is_tenant()) {
+        let add = format!("add the key to spec.delivery.keys of {tenant}");
+        match keys.iter().find(|key| is_related(key, first)) {
+            Some(meant) => format!("is {} meant? Otherwise, {add}", quote_bounded(redact::key(meant))),
+            None => format!("{add}, or correct the reference"),
+        }
     } else {
         "add the key where the Secret is made, correct the reference, or mark it as optional".to_owned()
     }
+}
+
+/// Whether one key's name is part of the other's, as in `user` and `username`, or `DB_HOST` and `host`.
+fn is_related(key: &str, other: &str) -> bool {
+    /// Shorter names are part of others by chance.
+    const SHORTEST: usize = 3;
+    let key = key.to_lowercase();
+    let other = other.to_lowercase();
+    key.len().min(other.len()) >= SHORTEST && (key.contains(&other) || other.contains(&key))
 }
 
 /// Formats keys for a message, such as `the keys "a", "b"`. An empty string in `keys` is printed as `an empty or non-string

@@ -1,6 +1,6 @@
 //! Collects what the checks need to know about PostgreSQLTenants and their Secrets.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde::Deserialize as _;
 use serde_json::Value;
@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::api::conditions::TenantReason;
 use crate::api::postgresql_tenant::delivery::DeliverySpec;
 use crate::api::{names, raw};
-use crate::rules::scan::makers::{Maker, Makers};
+use crate::rules::scan::makers::{Maker, Makers, Reach};
 use crate::rules::scan::{ObjectRef, SecretName, items_at, word, word_at};
 
 #[derive(Debug, Default)]
@@ -17,6 +17,8 @@ pub(crate) struct Tenants {
     pub rotating: HashMap<usize, DeliverySpec>,
     /// The Secrets that Covenant has delivered, in the cluster or in manifests exported from it.
     pub delivered: BTreeSet<SecretName>,
+    /// The Secret of each Tenant in the cluster, by the Tenant's namespace and name.
+    pub stored: BTreeMap<SecretName, Maker>,
 }
 
 impl Tenants {
@@ -41,7 +43,17 @@ impl Tenants {
         let is_name_taken =
             |condition| word_at(condition, "/reason") == Some(TenantReason::SecretNameTaken.as_str());
         if reference.is_tenant() && !items_at(object, "/status/conditions").any(is_name_taken) {
-            self.delivered.extend(Maker::of_object(object, reference).iter().map(Maker::target));
+            let makers = Maker::of_object(object, reference);
+            self.delivered.extend(makers.iter().map(Maker::target));
+            let Some(mut maker) = makers.into_iter().next() else { return };
+            // With `databaseRef`, only the status has the default name, which starts with the Instance.
+            if let Some(name) = word_at(object, "/status/secretName") {
+                name.clone_into(&mut maker.secret);
+                maker.reach = Reach::Namespace;
+            }
+            if maker.reach == Reach::Namespace {
+                self.stored.insert(SecretName::new(&reference.namespace, &reference.name), maker);
+            }
         }
     }
 }

@@ -9,6 +9,7 @@ mod namespace;
 mod no_maker;
 mod similar;
 mod swapped;
+mod tenant;
 
 use std::borrow::Cow;
 
@@ -28,6 +29,7 @@ const EXPLANATIONS: &[(Explain, &[Premise])] = &[
     (left_out::in_other_root, &[FilesAreRead, MakersAreKnown]),
     (swapped::name_and_key, &[]),
     (similar::secret, &[NamesAreKnown]),
+    (tenant::named_instead, &[]),
     (no_maker::advice, &[]),
     (changed::new_unused_maker, &[NamesAreKnown, BaseIsKnown]),
     (changed::mistyped_name, &[NamesAreKnown, BaseIsKnown]),
