@@ -109,9 +109,15 @@ impl Server {
         }
     }
 
-    /// Reads one object of any namespaced resource.
-    pub(super) fn read(&self, api_version: &str, plural: &str, namespace: &str, name: &str) -> Lookup<Value> {
-        let Some(path) = collection(api_version, plural, Some(namespace)) else { return Lookup::Absent };
+    /// Reads one object of any resource. `namespace` is `None` for a cluster-scoped one.
+    pub(super) fn read(
+        &self,
+        api_version: &str,
+        plural: &str,
+        namespace: Option<&str>,
+        name: &str,
+    ) -> Lookup<Value> {
+        let Some(path) = collection(api_version, plural, namespace) else { return Lookup::Absent };
         self.wait(objects::read(&self.client, &path, name))
     }
 

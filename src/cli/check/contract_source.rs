@@ -34,6 +34,26 @@ const OTHER_VERSION: &str = "name its version with --external-secret-api-version
 const RENAMED_BY_KUSTOMIZE: &str = "list Covenant's manifests/recipes/kustomize/names.yaml under configurations in the kustomization, so that \
                       the contract follows it";
 
+/// Where the values of a contract's Secret were read.
+pub enum Origin {
+    /// In the input, or nowhere.
+    Input,
+    /// In the cluster.
+    Cluster,
+    /// In the cluster, where the Secret's ExternalSecret cannot update them.
+    Frozen { advice: String },
+}
+
+impl Origin {
+    /// How to get a change into a Secret that is not updated. Empty for any other Secret.
+    fn advice(&self) -> &str {
+        match self {
+            Self::Frozen { advice } => advice,
+            Self::Input | Self::Cluster => "",
+        }
+    }
+}
+
 /// A contract's manifest and the input objects that it can refer to.
 #[derive(Clone, Copy)]
 pub struct ContractSource<'a> {
@@ -49,6 +69,8 @@ pub struct ContractSource<'a> {
     pub workloads: &'a [Lookup<WorkloadFacts>],
     /// Whether a PostgreSQLTenant owns the evaluated Secret.
     pub has_tenant_owner: bool,
+    /// Where the evaluated Secret was read.
+    pub origin: &'a Origin,
 }
 
 impl<'a> ContractSource<'a> {
@@ -235,6 +257,7 @@ impl<'a> ContractSource<'a> {
         let has_tenant_maker =
             makers.iter().any(|maker| maker.object.kind == Kind::PostgreSQLTenant.as_str());
         let is_delivered = source.is_none() && (self.has_tenant_owner || has_tenant_maker);
+        let frozen = self.origin.advice();
         let mut parts = Vec::new();
         let mut add = |key: &str, field: &str, message: &str, remedy: &str| {
             let (order, at) = match rule_of(key) {
@@ -250,8 +273,10 @@ impl<'a> ContractSource<'a> {
             let similar = suggestion::nearest(key, undeclared).filter(|_| key.len() >= SHORTEST);
             let remedy = match similar.map(quote_bounded).zip(similar.and_then(place_of)) {
                 Some((key, place)) => {
-                    format!("is {key} meant, {place}? Give it the same name in both places")
+                    let remedy = format!("is {key} meant, {place}? Give it the same name in both places");
+                    join_texts(&remedy, frozen)
                 }
+                None if !frozen.is_empty() => frozen.to_owned(),
                 None if is_delivered => format!(
                     "add the key to spec.delivery.keys of the Tenant that delivers the {target}, or correct this rule"
                 ),
@@ -262,7 +287,11 @@ impl<'a> ContractSource<'a> {
         for found in &report.violations {
             let Message { summary, remedy } = &found.text;
             let remedy = if remedy.is_empty() { "correct the value, or this rule" } else { remedy };
-            let place = place_of(&found.key).map(|place| format!("the value is {place}"));
+            let place = match self.origin {
+                Origin::Input => place_of(&found.key).map(|place| format!("the value is {place}")),
+                Origin::Cluster => Some("the value is in the cluster".to_owned()),
+                Origin::Frozen { advice } => Some(advice.clone()),
+            };
             add(&found.key, found.rule.as_str(), summary, &join_texts(remedy, &place.unwrap_or_default()));
         }
         parts.sort_by_key(|(order, _)| *order);

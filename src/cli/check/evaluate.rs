@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 use super::commit::{self, Commit};
-use super::contract_source::ContractSource;
+use super::contract_source::{ContractSource, Origin};
 use super::facts::{key, referred};
 use super::injection::InputContracts;
 use super::inventory::Inventory;
@@ -147,10 +147,11 @@ impl Evaluator {
         let contract = &EffectiveContract::of_object(&object.value);
         let namespace = self.inventory.namespace_of(object);
         let mut has_tenant_owner = false;
+        let mut origin = Origin::Input;
         let (report, workloads) = if let Some(report) = state::Report::of_invalid_spec(shape) {
             (report, Vec::new())
         } else {
-            let mut facts = self.facts(contract, namespace);
+            let mut facts = self.facts(contract, namespace, &mut origin);
             if let Some((server, stored)) = self.server.as_ref().zip(stored)
                 && commit::guard::may_release_sync(server, stored, &object.value, &facts)
                 && self
@@ -175,6 +176,7 @@ impl Evaluator {
             facts: &self.inventory.facts,
             workloads: &workloads,
             has_tenant_owner,
+            origin: &origin,
         };
         super::state::describe(entry, &report, source, self.strict);
         entry.findings.extend(still_encrypted(source));
@@ -184,15 +186,16 @@ impl Evaluator {
         state::Report::judge(contract, facts, &state::Settings::default(), self.now)
     }
 
-    fn facts(&self, contract: &EffectiveContract<'_>, namespace: &str) -> ContractFacts {
+    /// Gathers the objects that a contract refers to. Sets `origin` if the Secret is taken from the cluster.
+    fn facts(&self, contract: &EffectiveContract<'_>, namespace: &str, origin: &mut Origin) -> ContractFacts {
         let Inventory { facts: given, installation, .. } = &self.inventory;
         let mut facts = given.of_contract(contract, namespace);
-        let mut may_gain_keys = false;
+        let is_in_input = !matches!(facts.secret, Lookup::NotInInput);
         if let Some(server) = &self.server {
             let mut stored = server.facts(namespace, contract, installation);
-            if matches!(facts.secret, Lookup::NotInInput) {
-                self.commit.apply(given, contract, namespace, &mut facts, &mut stored);
-                may_gain_keys = self.commit.may_add_keys(given, contract, namespace);
+            if !is_in_input {
+                let advice = self.commit.apply(given, contract, namespace, &mut facts, &mut stored);
+                *origin = advice.map_or(Origin::Cluster, |advice| Origin::Frozen { advice });
             }
             if self.is_preview && lacks_required_key(contract, &facts) {
                 stored.secret = Lookup::NotInInput;
@@ -200,7 +203,12 @@ impl Evaluator {
             lookup::complete(&mut facts, stored);
         }
         self.injecting.complete(&mut facts, contract, namespace, &self.inventory, self.server.as_ref());
-        if may_gain_keys && misses_key(&self.report(contract, &facts)) {
+        if let Some(server) = &self.server
+            && !is_in_input
+            && given.has_maker(namespace, contract.secret_name.unwrap_or_default())
+            && misses_key(&self.report(contract, &facts))
+            && self.commit.may_add_keys(server, given, contract, namespace)
+        {
             facts.secret = Lookup::NotInInput;
         }
         // Treat the Secret as absent if kustomize added a hash suffix to its name but not to the contract's reference. The

@@ -41,6 +41,8 @@ pub struct InputFacts {
     makers: Makers,
     /// The manifests of the [compared](is_compared) makers that are not facts, such as Certificates.
     other_makers: BTreeMap<Key, Object>,
+    /// The manifests of the remaining makers of known kinds, such as Ingresses. They are looked up only if a key is missing.
+    uncompared_makers: BTreeMap<ObjectRef, Object>,
 }
 
 /// An object that contracts may refer to.
@@ -67,11 +69,23 @@ impl InputFacts {
     /// Records which Secrets `object` creates, for example as an ExternalSecret or a Certificate.
     pub fn insert_makers(&mut self, object: &Object, namespace: &str) {
         let reference = ObjectRef::new(&object.value, namespace, 0);
-        self.makers.insert(&reference, Maker::of_object(&object.value, &reference));
-        if is_compared(&reference) && !is_fact(object.api_version(), object.kind()) {
+        let made = Maker::of_object(&object.value, &reference);
+        let is_known_maker = !made.is_empty() && makers::has_row(reference.group(), &reference.kind);
+        self.makers.insert(&reference, made);
+        if is_fact(object.api_version(), object.kind()) {
+            return;
+        }
+        if is_compared(&reference) {
             self.other_makers
                 .insert(key(&reference.kind, &reference.namespace, &reference.name), object.clone());
+        } else if is_known_maker {
+            self.uncompared_makers.insert(reference, object.clone());
         }
+    }
+
+    /// The manifest of a maker whose kind is known, but not [compared](is_compared).
+    pub fn uncompared_maker(&self, maker: &ObjectRef) -> Option<&Object> {
+        self.uncompared_makers.get(maker)
     }
 
     /// The objects in the input that create this Secret or write keys into it.
@@ -102,8 +116,11 @@ impl InputFacts {
         } else if let Some(Fact { object, is_readable: true, is_sample }) = source {
             match (object.kind(), secret::encrypted_keys(object)) {
                 ("SealedSecret", _) => {
-                    facts.sealed_keys = makers::sealed_keys(&object.value);
-                    facts.made_by = Some(ObjectRef::new(&object.value, namespace, 0).to_string());
+                    // The maker knows the annotations with which the Secret keeps keys that are not sealed here.
+                    let reference = ObjectRef::new(&object.value, namespace, 0);
+                    let maker = makers.iter().find(|maker| maker.object == reference);
+                    facts.sealed_keys = maker.and_then(|maker| maker.keys.clone());
+                    facts.made_by = Some(reference.to_string());
                 }
                 (_, Some(keys)) => facts.sealed_keys = Some(keys),
                 (_, None) if *is_sample => {

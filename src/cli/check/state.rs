@@ -1,6 +1,6 @@
 //! Copies the result of a contract's evaluation into its report entry.
 
-use super::contract_source::ContractSource;
+use super::contract_source::{ContractSource, Origin};
 use super::report::{Condition, Entry, Finding, Part, Violation, WorkloadFinding};
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
 use crate::rules::finding::Severity;
@@ -16,7 +16,13 @@ pub fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, 
             let counts = state::counts(*condition, source.contract.policy);
             let severity = if counts { Severity::Error } else { Severity::Warning };
             let parts = source.problems(*condition, verdict, report);
-            entry.findings.push(Finding::new(severity, reason, &message, "").with_parts(parts));
+            let finding = match (condition, source.origin) {
+                (ContractCondition::KeysValid, Origin::Frozen { advice }) => {
+                    Finding::new(severity, reason, &verdict.text.summary, advice)
+                }
+                _ => Finding::new(severity, reason, &message, ""),
+            };
+            entry.findings.push(finding.with_parts(parts));
         }
         entry.conditions.push(Condition { type_: condition.as_str(), status, reason, message });
     }

@@ -3,7 +3,7 @@
 //! The format is `::level key=value,…::message`. Delimiters are escaped, so that a name in a manifest cannot end a
 //! command or start another.
 
-use super::entry::{Entry, Finding, findings};
+use super::entry::{Entry, Finding, Part, findings};
 use super::files::FileNames;
 use crate::cli::exit::printable;
 use crate::rules::finding::Severity;
@@ -37,16 +37,23 @@ fn command(entry: &Entry, finding: &Finding, files: &FileNames) -> String {
 }
 
 fn message(entry: &Entry, finding: &Finding) -> String {
-    let mut lines = vec![finding.sentence()];
+    let mut lines = vec![match finding.parts.first() {
+        Some(first) if finding.is_summary => with_remedy(first),
+        _ => finding.sentence(),
+    }];
     lines.extend(entry.hints_in_diff(finding));
     for related in finding.related() {
         lines.push(if entry.file_at(related) == entry.file_of(finding) {
-            format!("line {}: {}", entry.line_at(related), related.message)
+            format!("line {}: {}", entry.line_at(related), with_remedy(related))
         } else {
-            entry.prefix(related) + &related.message
+            entry.prefix(related) + &with_remedy(related)
         });
     }
     lines.join("\n")
+}
+
+fn with_remedy(Part { message, remedy, .. }: &Part) -> String {
+    if remedy.is_empty() { message.clone() } else { format!("{message}; {remedy}") }
 }
 
 /// Escapes line breaks and control characters in a message.

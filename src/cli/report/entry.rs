@@ -155,6 +155,9 @@ pub struct Finding {
     /// The individual problems, such as each missing key, with their lines. Never empty.
     #[serde(skip)]
     pub parts: Vec<Part>,
+    /// Whether `message` only sums up `parts`, and so lacks their remedies.
+    #[serde(skip)]
+    pub(crate) is_summary: bool,
     /// An extra hint to print below the message, such as a likely typo.
     #[serde(skip)]
     pub hint: Option<String>,
@@ -320,6 +323,7 @@ impl Finding {
             rule: None,
             place: None,
             parts: vec![part],
+            is_summary: false,
             hint: None,
             other_end: None,
             changed_at: None,
@@ -361,6 +365,7 @@ impl Finding {
     pub fn with_parts(mut self, parts: Vec<Part>) -> Self {
         if !parts.is_empty() {
             self.parts = parts;
+            self.is_summary = true;
         }
         self
     }

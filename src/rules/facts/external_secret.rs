@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::api::raw;
+use crate::go::duration;
 
 /// The relevant fields of an ExternalSecret, in any allowed API version. An empty name or enum value becomes `None`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -77,6 +78,18 @@ impl ExternalSecretFacts {
             }),
             refresh_time: word(status, "refreshTime"),
             synced_resource_version: word(status, "syncedResourceVersion"),
+        }
+    }
+
+    /// The setting that makes the operator sync only once, and ignore later changes of the spec.
+    pub(crate) fn single_sync_setting(&self) -> Option<&'static str> {
+        match self.refresh_policy.as_deref() {
+            Some("CreatedOnce") => Some("refreshPolicy: CreatedOnce"),
+            Some("OnChange") => None,
+            _ => {
+                let interval = duration::parse(self.refresh_interval.as_deref()?).ok()?;
+                (interval.nanoseconds() <= 0).then_some("refreshInterval: 0")
+            }
         }
     }
 }

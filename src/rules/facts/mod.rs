@@ -106,6 +106,8 @@ pub struct ContractFacts {
     pub made_by: Option<String>,
     /// The keys that the object in `made_by` will write to the Secret, if they are known.
     pub produced_keys: Option<BTreeSet<String>>,
+    /// Whether `produced_keys` has `ca.crt` for a Certificate, although its issuer has returned no CA certificate so far.
+    pub may_lack_ca: bool,
     /// The `type` of a Secret that another object will create, such as `kubernetes.io/tls` for a cert-manager Certificate.
     /// `None` if the type is not known.
     pub future_type: Option<String>,
@@ -132,6 +134,7 @@ impl ContractFacts {
             sealed_keys: None,
             made_by: None,
             produced_keys: None,
+            may_lack_ca: false,
             future_type: None,
             generated_name: None,
             deleted_by: None,

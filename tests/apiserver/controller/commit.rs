@@ -2,7 +2,9 @@
 //!
 //! No operator runs. The makers' CRDs are stand-ins, and the tests write the Secrets that the operators would.
 
-use std::path::Path;
+mod kept;
+
+use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
@@ -56,6 +58,19 @@ impl Team {
     /// A contract for the Secret `web`.
     fn contract(&self, key: &str) -> Value {
         self.object(CONTRACT, "web", json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": key}]}))
+    }
+
+    /// The kubeconfig of a pipeline that may read only Secrets and contracts.
+    fn reader(&self) -> PathBuf {
+        let account = format!("--serviceaccount={}:reader", self.namespace);
+        for arguments in [
+            &["serviceaccount", "reader"][..],
+            &["role", "reader", "--verb=get,list", "--resource=secrets,secretcontracts"],
+            &["rolebinding", "reader", "--role=reader", &account],
+        ] {
+            kubectl(&[&["create", "-n", &self.namespace], arguments].concat());
+        }
+        cluster().kubeconfig_for_service_account(&self.namespace, "reader").unwrap()
     }
 
     /// Writes the Secret `web`.
@@ -145,15 +160,7 @@ fn a_new_or_changed_maker_gives_unknown_and_an_unchanged_one_changes_nothing() {
 fn a_maker_that_is_not_compared_gives_unknown_only_for_what_is_missing() {
     serve(VAULT, &json!({}));
     let team = Team::new();
-    let account = format!("--serviceaccount={}:reader", team.namespace);
-    for arguments in [
-        &["serviceaccount", "reader"][..],
-        &["role", "reader", "--verb=get,list", "--resource=secrets,secretcontracts"],
-        &["rolebinding", "reader", "--role=reader", &account],
-    ] {
-        kubectl(&[&["create", "-n", &team.namespace], arguments].concat());
-    }
-    let reader = &cluster().kubeconfig_for_service_account(&team.namespace, "reader").unwrap();
+    let reader = &team.reader();
     let unreadable = team.object(VAULT, "web", json!({"destination": {"name": "web", "create": true}}));
     let other = team.object(["onepassword.com/v1", "OnePasswordItem"], "web", json!({}));
     let contract = team.contract("token");

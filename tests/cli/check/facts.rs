@@ -320,3 +320,16 @@ fn secret_is_found_through_its_producer() {
         assert!(!run.out.contains("not part of") && !run.out.contains("give it to"), "{}", run.out);
     }
 }
+
+#[test]
+fn a_sealed_secret_that_patches_may_have_other_keys() {
+    let contract =
+        contract("web", "{secretRef: {name: web}, requiredKeys: [{name: password}, {name: user}]}");
+    for (patch, ready, code) in [("true", "Unknown", 0), ("false", "False", 1)] {
+        let sealed = json!({"apiVersion": "bitnami.com/v1alpha1", "kind": "SealedSecret", "metadata": {"name": "web"},
+            "spec": {"encryptedData": {"password": "QUJD"},
+                "template": {"metadata": {"annotations": {"sealedsecrets.bitnami.com/patch": patch}}}}});
+        let run = check_input(&["-o", "json"], &format!("{contract}---\n{sealed}"));
+        assert_eq!((&run.json()["results"][0]["ready"], run.code), (&json!(ready), code), "{}", run.out);
+    }
+}

@@ -192,6 +192,20 @@ fn annotations_point_at_the_line_of_the_field() {
 }
 
 #[test]
+fn an_annotation_has_the_remedies_of_the_text() {
+    let keys = "[{name: dsn}, {name: url, minLength: 100}]";
+    let input =
+        contract("web", &format!("{{secretRef: {{name: web}}, requiredKeys: {keys}}}")) + "---\n" + SECRET;
+    let text = check_input(&["-o", "text"], &input).out;
+    let annotations = check_input(&["-o", "github"], &input).out;
+    let remedies: Vec<_> = text.lines().filter_map(|line| line.trim().strip_prefix("→ ")).collect();
+    assert_eq!(remedies.len(), 2, "{text}");
+    for remedy in remedies {
+        assert_eq!(annotations.matches(remedy).count(), 1, "{remedy:?} in {annotations}");
+    }
+}
+
+#[test]
 fn annotations_are_the_default_in_github_actions() {
     let folder = Folder::new("workflow");
     folder.file("app/seven.yaml", SEVEN);

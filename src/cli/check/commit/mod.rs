@@ -4,13 +4,17 @@
 //! compared with its stored version, which gives its [`Effect`].
 
 mod fields;
+mod frozen;
 pub(super) mod guard;
+mod tenant;
+mod uncompared;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
 use self::fields::Schemas;
+use self::frozen::UpdatePolicy;
 use super::facts::InputFacts;
 use super::inventory::Inventory;
 use crate::api::Kind;
@@ -23,6 +27,9 @@ use crate::rules::scan::collect::definitions::changes_maker;
 use crate::rules::scan::makers::{Maker, Makers, Role};
 use crate::rules::scan::unknown::is_unknown;
 
+/// The annotation of a Secret with which the Sealed Secrets operator keeps the keys that a SealedSecret does not have.
+const PATCH_ANNOTATION: &str = "sealedsecrets.bitnami.com/patch";
+
 /// What applying a maker does to its Secret.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Effect {
@@ -32,6 +39,8 @@ enum Effect {
     Ignored,
     /// The maker is new or changed, so the values are unknown.
     Rewrites,
+    /// The change does not shape the Secret. It may still be the repair that lets the maker create it.
+    MayCreate,
     /// The maker was not compared. It may create the Secret or add a key; otherwise the Secret in the cluster counts.
     MayAdd,
 }
@@ -41,6 +50,8 @@ struct Compared {
     effect: Effect,
     /// The name of the Secret that the manifest makes.
     secret: Option<String>,
+    /// Set for an ExternalSecret that is in the cluster.
+    update_policy: Option<UpdatePolicy>,
     place: Place,
 }
 
@@ -65,11 +76,16 @@ impl Commit {
             if !is_affected && !namespaces.contains(reference.namespace.as_str()) {
                 continue;
             }
-            let plural = format!("{}s", reference.kind.to_lowercase());
-            let stored = server.read(&reference.api_version, &plural, &reference.namespace, &reference.name);
+            let plural = uncompared::plural(&reference.kind);
+            let stored =
+                server.read(&reference.api_version, &plural, Some(&reference.namespace), &reference.name);
+            let mut update_policy = None;
             match &stored {
                 Lookup::Found(stored) => {
                     commit.before.insert(&reference, Maker::of_object(stored, &reference));
+                    if reference.kind == "ExternalSecret" {
+                        update_policy = Some(UpdatePolicy::new(&object.value, stored));
+                    }
                 }
                 Lookup::Forbidden | Lookup::Failed(_) => drop(unread.insert(plural)),
                 _ => {}
@@ -80,6 +96,7 @@ impl Commit {
                     .into_iter()
                     .next()
                     .map(|maker| maker.secret),
+                update_policy,
                 place: object.place.clone(),
             };
             commit.compared.insert(reference, compared);
@@ -94,6 +111,8 @@ impl Commit {
 
     /// Changes `stored`, the cluster's facts of a contract, to what will hold after the input is applied. `facts` are those of
     /// the input, which does not have the Secret's values.
+    ///
+    /// If the Secret's ExternalSecret cannot update it, returns the advice for a rule that the Secret breaks.
     pub fn apply(
         &self,
         given: &InputFacts,
@@ -101,23 +120,40 @@ impl Commit {
         namespace: &str,
         facts: &mut ContractFacts,
         stored: &mut ContractFacts,
-    ) {
+    ) -> Option<String> {
         let makers = given.makers(namespace, contract.secret_name.unwrap_or_default());
         let has = |effect| makers.iter().any(|maker| self.effect(maker) == effect);
         let is_created = makers.iter().any(|maker| maker.role != Role::Merges);
         let mut renamed = None;
+        let mut frozen = None;
         if let Lookup::Found(secret) = &stored.secret {
             renamed = self.renamed_owner(namespace, secret);
             if let Some(keys) = &mut facts.produced_keys {
                 keys.extend(self.foreign_keys(&makers, namespace, secret));
             }
+            let is_patched =
+                secret.annotations.get(PATCH_ANNOTATION).is_some_and(|it| it.expose() == b"true");
+            if is_patched
+                && let Some(keys) = &mut facts.sealed_keys
+                && makers.iter().any(|maker| maker.object.kind == "SealedSecret")
+            {
+                keys.extend(secret.data.keys().cloned());
+            }
+            facts.may_lack_ca = !secret.data.contains_key("ca.crt")
+                && makers.iter().all(|maker| maker.object.kind == "Certificate");
+            if renamed.is_none() {
+                frozen = self.advice_if_frozen(&makers, namespace, secret);
+            }
         }
         let is_missing = renamed.is_some() || matches!(stored.secret, Lookup::Absent);
-        if is_missing && !is_created {
+        let may_be_created = has(Effect::MayAdd) || has(Effect::MayCreate);
+        if frozen.is_some() {
+            facts.produced_keys = None;
+        } else if is_missing && !is_created {
             stored.secret = Lookup::Absent;
             facts.deleted_by = renamed.map(ObjectRef::to_string);
             facts.made_by = None;
-        } else if renamed.is_some() || has(Effect::Rewrites) || is_missing && has(Effect::MayAdd) {
+        } else if renamed.is_some() || has(Effect::Rewrites) || is_missing && may_be_created {
             stored.secret = Lookup::NotInInput;
             // These kinds can create the contract's ExternalSecret too.
             let is_indirect = |maker: &&Maker| {
@@ -135,17 +171,33 @@ impl Commit {
         if makers.iter().any(|maker| is_external(maker) && self.effect(maker) == Effect::Unchanged) {
             facts.external_secret = stored.external_secret.take();
         }
+        frozen
     }
 
-    /// Whether a maker that was not compared may add keys to the contract's Secret.
+    /// Explains why `secret` stays as it is, if its only maker is an ExternalSecret that cannot update it.
+    fn advice_if_frozen(&self, makers: &[&Maker], namespace: &str, secret: &SecretFacts) -> Option<String> {
+        let [Maker { object, .. }] = makers else { return None };
+        // The operator does write a Secret that the ExternalSecret did not name before.
+        if self.before.of_secret(namespace, &secret.name).iter().all(|old| old.object != *object) {
+            return None;
+        }
+        self.compared.get(object)?.update_policy.as_ref()?.advice(object, secret)
+    }
+
+    /// Whether a maker that was not compared may add keys to the contract's Secret. This may read that maker.
     pub fn may_add_keys(
         &self,
+        server: &Server,
         given: &InputFacts,
         contract: &EffectiveContract<'_>,
         namespace: &str,
     ) -> bool {
         let makers = given.makers(namespace, contract.secret_name.unwrap_or_default());
-        makers.iter().any(|maker| self.effect(maker) == Effect::MayAdd)
+        let keeps_keys = |maker: &Maker| {
+            let manifest = given.uncompared_maker(&maker.object);
+            manifest.is_some_and(|manifest| uncompared::keeps_keys(server, manifest, maker))
+        };
+        makers.iter().any(|maker| self.effect(maker) == Effect::MayAdd && !keeps_keys(maker))
     }
 
     /// The position of a compared manifest that makes this Secret, or whose stored version does.
@@ -198,16 +250,30 @@ fn effect(manifest: &Object, stored: &Lookup<Value>, schemas: &mut Schemas<'_>) 
     // hide a Secret that can.
     let is_strict = matches!(manifest.kind(), "ExternalSecret" | "SealedSecret");
     match stored {
-        Lookup::Found(stored) => {
-            if changes_maker(&manifest.value, stored) || schemas.removes_field(manifest, stored) {
-                Effect::Rewrites
-            } else {
-                Effect::Unchanged
-            }
-        }
+        Lookup::Found(stored) => effect_of_update(manifest, stored, schemas),
         Lookup::Absent => Effect::Rewrites,
         Lookup::NotServed if is_strict => Effect::Ignored,
         _ if is_strict => Effect::Rewrites,
         _ => Effect::MayAdd,
     }
+}
+
+fn effect_of_update(manifest: &Object, stored: &Value, schemas: &mut Schemas<'_>) -> Effect {
+    if manifest.kind() == "ExternalSecret" && frozen::resumes(&manifest.value, stored) {
+        return Effect::Rewrites;
+    }
+    let mut differs = |manifest: &Object, stored: &Value| {
+        changes_maker(&manifest.value, stored) || schemas.removes_field(manifest, stored)
+    };
+    if !differs(manifest, stored) {
+        return Effect::Unchanged;
+    }
+    if manifest.kind() != Kind::PostgreSQLTenant.as_str()
+        || tenant::is_failing(stored)
+        || tenant::switches_logins(&manifest.value, stored)
+    {
+        return Effect::Rewrites;
+    }
+    let shaping = Object { value: tenant::shaping_fields(&manifest.value), ..manifest.clone() };
+    if differs(&shaping, &tenant::shaping_fields(stored)) { Effect::Rewrites } else { Effect::MayCreate }
 }

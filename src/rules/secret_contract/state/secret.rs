@@ -114,6 +114,17 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         return Verdict::unread(&format!("Secret \"{name}\""), secret);
     };
     let has_all = contract.keys.iter().any(|key| key.required) && missing_from(contract, keys).is_empty();
+    if has_all
+        && facts.may_lack_ca
+        && contract.keys.iter().any(|key| key.required && key.name == Some("ca.crt"))
+    {
+        let summary = format!(
+            "Secret \"{name}\" is {made}. It has no \"ca.crt\" in the cluster, and cert-manager writes that key only \
+             if the issuer returns a CA certificate"
+        );
+        return Verdict::unknown(ContractReason::NotInInput, summary)
+            .advising("use an issuer that does, or do not require the key");
+    }
     let keys = if has_all { "every required one is among them" } else { "nothing more" };
     let form = if facts.sealed_keys.is_some() { "part of the input only in encrypted form" } else { &made };
     Verdict::unknown(

@@ -26,8 +26,7 @@ pub(super) fn evaluate(
     let interval = interval(facts);
     // With CreatedOnce or a zero interval, the operator syncs only once and ignores later spec changes. So skip the check
     // that it has synced the current generation.
-    let syncs_once = facts.refresh_policy.as_deref() == Some("CreatedOnce")
-        || is_periodic && interval.is_some_and(|interval| !interval.is_positive());
+    let syncs_once = facts.single_sync_setting().is_some();
     if !syncs_once && !is_synced(facts) {
         return Err(report(if facts.generation.and(synced_generation(facts)).is_some() {
             "is about an earlier version of it"
