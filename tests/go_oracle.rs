@@ -7,6 +7,8 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
+#[path = "support/environment.rs"]
+mod environment;
 #[path = "go_oracle/generate.rs"]
 mod generate;
 #[path = "go_oracle/oracle.rs"]

@@ -2,6 +2,8 @@
 //! fires when it should, and only then.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
+#[path = "../support/environment.rs"]
+mod environment;
 #[path = "../support/registered_metrics.rs"]
 #[expect(dead_code, reason = "the help texts are for the reference")]
 mod registered_metrics;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use covenant::controlplane::{Binaries, ControlPlane, ETCD, KUBE_APISERVER, Processes, Signal};
 use kube::Api;
-use kube::config::{KubeConfigOptions, Kubeconfig};
+use kube::config::Kubeconfig;
 use serde_json::{Value, json};
 
 use crate::support::audit::{AuditEvent, audit};
@@ -107,9 +107,7 @@ async fn anonymous_requests_reach_only_health_endpoints() {
     for user in &mut kubeconfig.auth_infos {
         user.auth_info = None;
     }
-    let config =
-        kube::Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await.unwrap();
-    let client = kube::Client::try_from(config).unwrap();
+    let client = crate::support::client(kubeconfig).await;
     let get = |path: &str| client.request_text(http::Request::get(path).body(Vec::new()).unwrap());
     assert_eq!(get("/livez").await.unwrap(), "ok");
     for path in ["/version", "/api", "/api/v1/namespaces", "/metrics", "/openapi/v2"] {

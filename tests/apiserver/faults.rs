@@ -2,7 +2,7 @@
 //! what the API server stores.
 
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -12,6 +12,7 @@ use kube::api::{Api, ListParams, PostParams};
 use serde_json::json;
 use tokio::task::block_in_place;
 
+use crate::environment::Command;
 use crate::fault::{Fault, Rig, Write, point};
 use crate::shipped::User;
 use crate::support::{Finished as _, cluster, eventually, kubectl};

@@ -1,12 +1,11 @@
 //! Tests injecting environment variables into Pods, on a real API server. The webhook and the controller run under their
 //! service accounts, with an externally issued certificate. The demo and `tests/node` cover the self-managed certificate.
 
-use std::process::Command;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
+use crate::environment::Command;
 use crate::installation::Installation;
 use crate::support::{COVENANT, Finished as _, eventually, eventually_or, program};
 
@@ -114,7 +113,7 @@ fn until_configured(covenant: &Installation, namespace: &str, contract: &str, ex
 fn cli(covenant: &Installation, arguments: &[&str], input: &str) -> String {
     let mut command = Command::new(COVENANT);
     command.args(arguments).arg("--server").arg("--kubeconfig").arg(covenant.plane.kubeconfig());
-    let run = program::run(command.env_remove("GITHUB_ACTIONS"), input);
+    let run = program::run(&mut command, input);
     (run.out + &run.err).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 

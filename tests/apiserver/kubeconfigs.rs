@@ -4,13 +4,13 @@ use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
 use std::path::PathBuf;
-use std::process::Command;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use covenant::controlplane::Processes;
 use serde_json::{Value, json};
 
+use crate::environment::Command;
 use crate::support::program::{Run, run};
 use crate::support::{COVENANT, cluster, eventually};
 
@@ -65,9 +65,9 @@ impl Laptop {
         self.user(name, json!({"exec": plugin}));
     }
 
-    fn command(&self, (program, line): (&str, &str), files: &str) -> Command {
+    fn command(&self, (program, line): (&str, &str), files: &str) -> std::process::Command {
         let mut command = Command::new(program);
-        command.args(line.split(' ')).current_dir(&self.folder).env_remove("KUBERNETES_SERVICE_HOST");
+        command.args(line.split(' ')).current_dir(&self.folder);
         command.env("KUBECONFIG", files).env("HOME", &self.folder);
         command
     }

@@ -5,6 +5,8 @@
 #[allow(dead_code, unused_imports, reason = "other places use the rest of it")]
 #[path = "../corpus/case/mod.rs"]
 mod corpus;
+#[path = "../support/environment.rs"]
+mod environment;
 #[allow(dead_code, unused_imports, reason = "the bar uses the rest of it")]
 #[path = "../support/mod.rs"]
 mod support;

@@ -1,11 +1,10 @@
 //! Applies the files under `manifests/` to a real API server. Checks that every object is accepted without a warning, and
 //! that the RBAC roles grant the intended permissions.
 
-use std::process::Command;
-
 use base64::Engine as _;
 use serde_json::{Value, json};
 
+use crate::environment::Command;
 use crate::support::{Finished, cluster, eventually, kubectl, kubectl_with_input, namespace};
 
 /// Returns the absolute path of `manifests/<name>`.

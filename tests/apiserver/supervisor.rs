@@ -5,11 +5,12 @@
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
 use covenant::controlplane::ControlPlane;
 
+use crate::environment::Command;
 use crate::support::cluster::make_room;
 use crate::support::{binaries, eventually};
 
@@ -37,7 +38,7 @@ fn a_control_plane_ends_with_the_process_that_started_it() {
     binaries();
     make_room();
     let file = std::env::temp_dir().join(format!("covenant-test-holder-{}", std::process::id()));
-    let mut holder = Command::new(std::env::current_exe().unwrap());
+    let mut holder = Command::downloading(std::env::current_exe().unwrap());
     holder
         .args([std::thread::current().name().unwrap(), "--exact", "--include-ignored"])
         .env(HOLDER, &file)

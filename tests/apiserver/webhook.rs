@@ -1,9 +1,8 @@
 //! Tests the webhook behind a real API server, by checking what users see in kubectl.
 
-use std::process::Command;
-
 use serde_json::{Value, json};
 
+use crate::environment::Command;
 use crate::installation::{Installation, shipped};
 use crate::support::{COVENANT, Finished as _, eventually, program};
 
@@ -148,8 +147,7 @@ fn cluster_and_check_refuse_the_same_grants() {
             "spec": {"provision": {"instanceRef": {"name": "main"}}, "grants": grants}})
         .to_string();
         let created = covenant.kubectl_with_input(&["create", "--dry-run=server", "-f-"], &tenant);
-        let checked =
-            program::run(Command::new(COVENANT).args(["check", "-"]).env_remove("GITHUB_ACTIONS"), &tenant);
+        let checked = program::run(Command::new(COVENANT).args(["check", "-"]), &tenant);
         for (is_accepted, printed) in
             [(created.is_success(), created.stderr), (checked.code == 0, checked.out)]
         {

@@ -19,6 +19,8 @@ mod alerts;
 #[allow(dead_code, unused_imports, reason = "the tests of the API server use the rest of it")]
 #[path = "../corpus/case/mod.rs"]
 mod corpus;
+#[path = "../support/environment.rs"]
+mod environment;
 #[allow(dead_code, unused_imports, reason = "the tests of the API server use the rest of it")]
 #[path = "../support/mod.rs"]
 mod support;

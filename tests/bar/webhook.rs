@@ -1,10 +1,11 @@
 //! Starts, measures and signals a real webhook process. Dropping the [`Webhook`] kills the process.
 
 use std::net::SocketAddr;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::caller::Endpoint;
+use crate::environment::Command;
 use crate::figures;
 use crate::reviews::Template;
 use crate::rig::Rig;

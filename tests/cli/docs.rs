@@ -4,10 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use clap::CommandFactory as _;
 use regex::Regex;
+
+use crate::environment::Command;
 
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 
@@ -164,12 +165,7 @@ fn the_examples_of_the_readme_are_true() {
         let block = |text: &str| text.split_once("```").unwrap().0.to_owned();
         std::fs::write(folder.join(file), block(before.rsplit_once("```yaml\n").unwrap().1)).unwrap();
         let mut covenant = Command::new(COVENANT);
-        let output = covenant
-            .args([command, file])
-            .current_dir(&folder)
-            .env_remove("GITHUB_ACTIONS")
-            .output()
-            .unwrap();
+        let output = covenant.args([command, file]).current_dir(&folder).output().unwrap();
         assert_eq!(String::from_utf8(output.stdout).unwrap(), block(after));
     }
 }

@@ -4,11 +4,12 @@
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use covenant::controlplane::Processes;
 
+use crate::environment::Command;
 use crate::program::{self, Run};
 
 /// An empty cache, and a `PATH` with only a few basic programs.
@@ -50,7 +51,7 @@ impl Machine {
         self
     }
 
-    fn command(&self, program: impl AsRef<Path>) -> Command {
+    fn command(&self, program: impl AsRef<Path>) -> std::process::Command {
         let mut command = Command::new(program.as_ref());
         command.env_clear().env("PATH", self.path("bin")).env("TMPDIR", self.path("tmp"));
         command.envs(["HOME", "XDG_CACHE_HOME", "PG_PREFIXES"].map(|name| (name, self.0.folder())));

@@ -2,13 +2,14 @@
 //! commands run in a local shell.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Output;
 
 use covenant::api::Kind;
 use covenant::cli::input::yaml;
 use serde_json::Value;
 
 use crate::charts::{HELMS, path_with};
+use crate::environment::Command;
 
 fn recipes() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/recipes")
@@ -47,7 +48,6 @@ impl Repository {
             .args(["--noprofile", "--norc", "-e", "-o", "pipefail", "-c", line])
             .current_dir(&self.0)
             .env("PATH", path)
-            .env_remove("GITHUB_ACTIONS")
             .envs(crate::roots::GIT_ENVIRONMENT)
             .envs(variables.iter().copied())
             .output()

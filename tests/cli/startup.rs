@@ -4,9 +4,11 @@
 
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Output, Stdio};
 
 use covenant::pki::{Authority, LeafRequest};
+
+use crate::environment::Command;
 
 const WEBHOOK: &str = env!("CARGO_BIN_EXE_covenant-webhook");
 const CONTROLLER: &str = env!("CARGO_BIN_EXE_covenant-controller");
@@ -55,7 +57,6 @@ impl Drop for Folder {
 fn run(program: &str, arguments: &[&str]) -> Output {
     Command::new(program)
         .args(arguments)
-        .env_remove("KUBECONFIG")
         .env("HOME", "/nonexistent")
         .env("PATH", "/nonexistent")
         .env_remove("KUBEBUILDER_ASSETS")

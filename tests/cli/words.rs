@@ -1,9 +1,11 @@
 //! Tests `covenant explain`, `completions`, `man` and `--version`, and running the binary as a kubectl plugin.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Output;
 
 use serde_json::Value;
+
+use crate::environment::Command;
 
 fn covenant(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_covenant")).args(arguments).output().unwrap()

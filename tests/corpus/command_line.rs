@@ -1,13 +1,13 @@
 //! Runs the corpus through the real binary, with `covenant check -o json`.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 use serde_json::Value;
 
 use crate::case::{Case, Fault, Given, NAMESPACE, Outcome, Place, differ};
+use crate::environment::Command;
 use crate::json_schema;
 
 #[test]

@@ -8,6 +8,8 @@
 mod case;
 mod command_line;
 mod coverage;
+#[path = "../support/environment.rs"]
+mod environment;
 mod false_alarms;
 #[path = "../support/json_schema.rs"]
 mod json_schema;

@@ -3,7 +3,7 @@
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -13,6 +13,7 @@ use rustls::pki_types::{CertificateDer, ServerName};
 use serde_json::{Value, json};
 
 use crate::case::{Case, Fault, NAMESPACE, Place, differ};
+use crate::environment::Command;
 
 /// The maximum length of an admission warning, in characters. The webhook truncates longer ones.
 const MAX_WARNING_CHARS: usize = 250;

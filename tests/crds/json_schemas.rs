@@ -1,11 +1,12 @@
 //! Generates `manifests/schemas` from the CRDs, and tries the result with kubeconform.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::LazyLock;
 
 use covenant::api::Kind;
 use serde_json::{Value, json};
+
+use crate::environment::Command;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 /// The argument that the manual gives.
@@ -69,7 +70,7 @@ fn committed_schemas_match_the_crds() {
 /// conda-forge does not have kubeconform, so it is built, without optimizations.
 static KUBECONFORM: LazyLock<PathBuf> = LazyLock::new(|| {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR"));
-    let built = Command::new("go")
+    let built = Command::downloading("go")
         .args([
             "install",
             "-trimpath",

@@ -10,6 +10,8 @@
 )]
 #![cfg(feature = "cli")]
 
+#[path = "../support/environment.rs"]
+mod environment;
 mod json_schemas;
 
 use std::path::Path;

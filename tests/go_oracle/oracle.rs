@@ -5,8 +5,10 @@ use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::OnceLock;
+
+use crate::environment::Command;
 
 /// One input for the Go program to evaluate, such as a pattern or a duration.
 pub struct Question(serde_json::Value);
@@ -57,7 +59,7 @@ impl Oracle {
 
     fn build() -> Result<Self, String> {
         let program = Path::new(env!("CARGO_TARGET_TMPDIR")).join("go-oracle");
-        let built = Command::new("go")
+        let built = Command::downloading("go")
             .args(["build", "-o"])
             .arg(&program)
             .arg(".")

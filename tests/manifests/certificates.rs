@@ -6,6 +6,7 @@ use std::fs;
 use covenant::api::names;
 use serde_json::json;
 
+use crate::environment::Command;
 use crate::support::{documents, files_below, repository, strings, text};
 
 const SERVICE_NAME: &str = "covenant-webhook.covenant-system.svc";
@@ -76,7 +77,7 @@ fn self_managed_overlay_configures_both_processes_and_creates_their_secrets() {
         (env!("CARGO_BIN_EXE_covenant-webhook"), webhook),
         (env!("CARGO_BIN_EXE_covenant-controller"), controller),
     ] {
-        let mut command = std::process::Command::new(binary);
+        let mut command = Command::new(binary);
         command.args(strings(patch, &format!("{container}/args"))).arg("--help");
         assert!(command.output().unwrap().status.success(), "{binary} does not know its flags");
     }
@@ -92,7 +93,6 @@ fn self_managed_overlay_configures_both_processes_and_creates_their_secrets() {
 /// is not installed, only checks that the script exits with code 2.
 #[test]
 fn script_issues_and_renews_the_service_certificate_with_the_same_ca() {
-    use std::process::Command;
     let script = repository().join("webhook-certs/make-certificate.sh");
     let folder = std::env::temp_dir().join(format!("covenant-certificates-{}", std::process::id()));
     let run = || Command::new(&script).arg(&folder).output().unwrap();

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::process::Command;
 
 use covenant::controlplane::prerequisites::{self, Need};
 use covenant::controlplane::{Processes, binaries};
 use serde_json::{Value, json};
 
+use crate::environment::Command;
 use crate::support::{list, repository, strings, text};
 
 /// Kubernetes objects, keyed by `KIND/NAME`.

@@ -3,6 +3,7 @@
 
 use std::fs;
 
+use crate::environment::Command;
 use crate::support::{installed, repository, strings};
 
 #[test]
@@ -47,7 +48,7 @@ fn the_processes_know_the_flags_that_the_deployments_pass() {
             "covenant-controller" => env!("CARGO_BIN_EXE_covenant-controller"),
             other => panic!("no binary for {other}"),
         };
-        let output = std::process::Command::new(binary)
+        let output = Command::new(binary)
             .args(strings(&deployment.value, &format!("{spec}/args")))
             .arg("--help")
             .output()

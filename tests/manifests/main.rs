@@ -10,6 +10,8 @@ mod certificates;
 #[cfg(feature = "demo")]
 mod chart;
 mod chart_flags;
+#[path = "../support/environment.rs"]
+mod environment;
 mod flux;
 mod image;
 mod kustomize;

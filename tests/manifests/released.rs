@@ -1,12 +1,13 @@
 //! Checks that every interface of an earlier Covenant version still exists. `released.txt` lists them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::process::{Command, Output};
+use std::process::Output;
 
 use covenant::api::{Kind, crd};
 use serde_json::Value;
 
 use crate::chart::kustomize;
+use crate::environment::Command;
 use crate::support::{manifests, text};
 
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");

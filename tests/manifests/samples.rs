@@ -11,6 +11,7 @@ use covenant::api::Kind;
 use covenant::rules::finding::Severity;
 use covenant::rules::{Installation, shape};
 
+use crate::environment::Command;
 use crate::support::{Document, documents_of, files_below, manifests, text};
 
 const OURS: [&str; 4] = ["SecretContract", "PostgreSQLInstance", "PostgreSQLDatabase", "PostgreSQLTenant"];
@@ -122,7 +123,7 @@ fn ready_status_matches_each_samples_header() {
         if !content.contains("kind: SecretContract") || !content.contains("kind: Secret\n") {
             continue;
         }
-        let output = std::process::Command::new(env!("CARGO_BIN_EXE_covenant"))
+        let output = Command::new(env!("CARGO_BIN_EXE_covenant"))
             .args(["check", "--output", "json"])
             .arg(&path)
             .output()

@@ -1,12 +1,14 @@
 //! Runs each test in its own single-node cluster, and runs shell commands against that cluster.
 
 use std::io::Write as _;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use std::{env, panic, thread};
 
 use covenant::controlplane::postgresql::{self, Options, PostgreSql};
+
+use crate::environment::Command;
 
 /// The IP address at which Pods reach servers that the test process starts.
 pub fn address() -> String {
@@ -39,7 +41,7 @@ pub fn on_node_with(variables: &[(&str, &str)], test: fn()) {
     }
     // Download PostgreSQL now, because the cluster has no internet access.
     postgresql::obtain(postgresql::newest()).unwrap();
-    let status = Command::new("tests/node/cluster")
+    let status = Command::downloading("tests/node/cluster")
         .env("COVENANT_TEST_BINARIES", binaries())
         .envs(variables.iter().copied())
         .arg(env::current_exe().unwrap())

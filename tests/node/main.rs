@@ -10,6 +10,8 @@
 )]
 
 mod calls;
+#[path = "../support/environment.rs"]
+mod environment;
 mod harness;
 mod helm;
 mod injection;

@@ -2,7 +2,6 @@
 //! `openssl`.
 
 use std::path::Path;
-use std::process::Command;
 
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::controller::database::postgres::{Login, PgErrorKind, Session};
@@ -12,6 +11,7 @@ use covenant::pki::{Authority, LeafRequest};
 use covenant::process::clock;
 use jiff::SignedDuration;
 
+use crate::environment::Command;
 use crate::start;
 
 /// A shell script that creates certificates as the PostgreSQL manual describes. Some of them are X.509 version 1

@@ -6,6 +6,8 @@ mod blocked_drops;
 mod certificates;
 mod deprecated;
 mod dropping;
+#[path = "../support/environment.rs"]
+mod environment;
 mod extensions;
 mod logins;
 #[path = "../support/needs.rs"]

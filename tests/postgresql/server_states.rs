@@ -1,4 +1,3 @@
-use std::process::Command;
 use std::time::Duration;
 
 use covenant::api::conditions::InstanceReason;
@@ -6,6 +5,7 @@ use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::controller::database::postgres::{Login, PgErrorKind, Session};
 use covenant::controller::database::provision::{Endpoint, marker, server_faults};
 
+use crate::environment::Command;
 use crate::server::{Server, kind, servers};
 use crate::support::Frozen;
 use crate::waiting::PATIENCE;

@@ -1,12 +1,13 @@
 //! Tests the helper that starts PostgreSQL servers for the other tests.
 
 use std::net::TcpStream;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
 use covenant::controlplane::Output;
 use covenant::controlplane::postgresql::{Options, PostgreSql};
 
+use crate::environment::Command;
 use crate::support::Frozen;
 use crate::waiting::eventually;
 use crate::{majors, start, start_without_tls};
@@ -124,7 +125,7 @@ fn a_server_ends_when_the_process_that_started_it_is_killed() {
     }
     let file = std::env::temp_dir().join(format!("covenant-test-postgresql-{}", std::process::id()));
     let name = "starter::a_server_ends_when_the_process_that_started_it_is_killed";
-    let mut holder = Command::new(std::env::current_exe().unwrap());
+    let mut holder = Command::downloading(std::env::current_exe().unwrap());
     holder.args(["--exact", name]).env(HOLDER, &file).stdout(Stdio::null()).stderr(Stdio::null());
     let mut holder = holder.spawn().unwrap();
     eventually("the holder has a server", || {

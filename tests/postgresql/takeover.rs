@@ -1,11 +1,10 @@
 //! Runs `manifests/takeover.sql` without a cluster. Each test has its own servers, because it compares whole catalogs.
 
-use std::process::Command;
-
 use covenant::controlplane::postgresql::PostgreSql;
 use postgres_protocol::escape::escape_identifier as quoted;
 use serde_json::{Value, json};
 
+use crate::environment::Command;
 use crate::server::Server;
 use crate::{majors, start};
 

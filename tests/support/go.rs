@@ -2,14 +2,15 @@
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+
+use crate::environment::Command;
 
 /// Builds the Go module `tests/assets/<name>`, and returns the path of the executable.
 pub fn build(name: &str) -> PathBuf {
     // Write to stderr directly, because the test runner captures `eprintln!`.
     let _ = writeln!(std::io::stderr(), "building tests/assets/{name}; only the first time takes minutes");
     let program = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-    let built = Command::new("go")
+    let built = Command::downloading("go")
         // Disable optimizations (`-N -l`): they would cost more build time than they save at run time.
         .args(["build", "-mod=readonly", "-trimpath", "-gcflags=all=-N -l", "-ldflags=-s -w", "-o"])
         .arg(&program)

@@ -1,12 +1,12 @@
 //! A cluster with a running webhook, whose certificate is in files.
 
 use std::path::Path;
-use std::process::Command;
 
 use covenant::controlplane::{Output, Signal};
 use covenant::pki::{Authority, LeafRequest};
 use serde_json::{Value, json};
 
+use crate::environment::Command;
 use crate::support::health::{ask, free_port};
 use crate::support::{Cluster, ClusterGuard, eventually_or};
 

@@ -30,12 +30,13 @@ pub mod statements;
 mod waiting;
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use covenant::controlplane::{Binaries, ControlPlane, Output};
 use kube::config::{KubeConfigOptions, Kubeconfig};
+
+use crate::environment::Command;
 
 pub use cluster::{Cluster, ClusterGuard, cluster};
 pub use waiting::{PATIENCE, eventually, eventually_or, eventually_within};
@@ -55,8 +56,15 @@ pub fn binaries() -> Binaries {
 /// Creates a client with administrator permissions, tied to the current Tokio runtime.
 pub async fn admin_client(plane: &ControlPlane) -> kube::Client {
     let kubeconfig = Kubeconfig::read_from(plane.kubeconfig()).expect("a kubeconfig");
+    client(kubeconfig).await
+}
+
+/// Creates a client that connects directly. `kube` would send even requests to this machine to `HTTPS_PROXY`.
+pub async fn client(kubeconfig: Kubeconfig) -> kube::Client {
     let config = kube::Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await;
-    config.expect("a configuration").try_into().expect("a client")
+    let mut config = config.expect("a configuration");
+    config.proxy_url = None;
+    config.try_into().expect("a client")
 }
 
 /// Creates a namespace in the test's cluster and returns its name, which starts with `prefix`.

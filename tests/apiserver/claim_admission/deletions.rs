@@ -1,12 +1,11 @@
 //! Tests that the webhook rejects deleting a Database or Instance that is in use. The object then does not even start
 //! terminating. All other deletions are allowed. While the webhook is down, every deletion is allowed.
 
-use std::process::Command;
-
 use covenant::controlplane::Signal;
 use serde_json::{Value, json};
 
 use super::{cluster, database, dynamic, existing, instance, refused};
+use crate::environment::Command;
 use crate::installation::Installation;
 use crate::support::{Cluster, Finished as _, eventually};
 

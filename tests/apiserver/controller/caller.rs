@@ -2,22 +2,18 @@
 //! same messages as the controller.
 
 use std::path::Path;
-use std::process::Command;
 
 use serde_json::{Value, json};
 
 use super::{Controller, apply, cluster, get, kubectl, namespace, until};
+use crate::environment::Command;
 use crate::support::audit::audit;
 use crate::support::program::{self, Run};
 use crate::support::{COVENANT, Finished as _, eventually};
 
 pub(super) fn covenant(kubeconfig: &Path, arguments: &[&str], input: &str) -> Run {
     let mut command = Command::new(COVENANT);
-    command
-        .args(arguments)
-        .env("KUBECONFIG", kubeconfig)
-        .env_remove("KUBERNETES_SERVICE_HOST")
-        .env_remove("GITHUB_ACTIONS");
+    command.args(arguments).env("KUBECONFIG", kubeconfig);
     program::run(&mut command, input)
 }
 

@@ -27,7 +27,6 @@ mod sync_guard;
 mod workloads;
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
@@ -36,6 +35,7 @@ use covenant::process::clock;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
+use crate::environment::Command;
 use crate::support::health::{ask, free_port, metric};
 use crate::support::{Finished as _, cluster, eventually, namespace};
 

@@ -2,13 +2,14 @@
 //! starts a separate control plane.
 
 use std::io::Read as _;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use covenant::controlplane::ControlPlane;
 use futures::StreamExt as _;
 use serde_json::{Value, json};
 
 use super::caller::covenant;
+use crate::environment::Command;
 use crate::support::audit::audit;
 use crate::support::{COVENANT, admin_client, cluster, eventually, eventually_or, kubectl_on};
 

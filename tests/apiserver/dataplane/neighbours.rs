@@ -6,6 +6,7 @@ use serde_json::json;
 use super::rules::import;
 use super::world::{World, majors, new_database, on_each};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, ready};
+use crate::environment::Command;
 
 #[test]
 #[ignore = "slow"]
@@ -75,7 +76,7 @@ fn a_blocked_drop_names_the_prepared_transaction_or_the_slot() {
         "cdc",
         "SELECT pg_create_logical_replication_slot('reader', 'pgoutput'); CREATE PUBLICATION everything",
     );
-    let mut reader = std::process::Command::new(world.server.programs().join("pg_recvlogical"));
+    let mut reader = Command::new(world.server.programs().join("pg_recvlogical"));
     reader.args([
         "-h127.0.0.1",
         &format!("-p{}", world.server.port),

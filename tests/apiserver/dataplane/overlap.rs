@@ -1,8 +1,6 @@
 //! Tests rotation with overlap (`spec.rotation`). The Secret alternates between the database's owner and a second role, the
 //! *twin*. The previous login is disabled only when no Pod or session uses it.
 
-use std::process::Command;
-
 use covenant::process::clock;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::json;
@@ -10,6 +8,7 @@ use serde_json::json;
 use super::team::{rotating_database, rotation};
 use super::world::{World, majors, new_database, on_each};
 use crate::binding::lab::{DATABASE, TENANT, uid};
+use crate::environment::Command;
 use crate::fault::{Fault, Write};
 use crate::support::{COVENANT, eventually, program::run};
 

@@ -1,7 +1,7 @@
 //! Runs the code blocks of the manual's pages on sharing and copying, and checks that the result survives password rotations
 //! and the deletion of either Tenant. Privileges that were given by hand must survive them too.
 
-use std::process::{Command, Output};
+use std::process::Output;
 
 use base64::Engine as _;
 use serde_json::{Value, json};
@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::team::rotating_database;
 use super::world::{World, on_each, server};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message};
+use crate::environment::Command;
 use crate::support::statements::statements;
 use crate::support::{COVENANT, program};
 

@@ -1,7 +1,6 @@
 //! Tests that a `rotate` or `revoke` request is either carried out or visibly fails, even if its annotation is removed or
 //! its Tenant is deleted.
 
-use std::process::Command;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -9,6 +8,7 @@ use serde_json::{Value, json};
 use super::team::rotating_database;
 use super::world::{World, majors, new_database};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
+use crate::environment::Command;
 use crate::fault::{Fault, Write};
 use crate::support::program::{Run, run};
 use crate::support::{COVENANT, eventually};

@@ -4,7 +4,6 @@
 //! These tests need the Debian or Ubuntu packages of pg_cron and PgBouncer.
 
 use std::path::Path;
-use std::process::Command;
 
 use covenant::controlplane::postgresql::MAJORS;
 use covenant::controlplane::{Output, Processes, free_port};
@@ -13,6 +12,7 @@ use serde_json::{Value, json};
 use super::team::rotating_database;
 use super::world::{World, majors};
 use crate::binding::lab::TENANT;
+use crate::environment::Command;
 use crate::support::{eventually, eventually_or};
 
 const PGBOUNCER: &str = "/usr/sbin/pgbouncer";
@@ -124,7 +124,7 @@ impl<'a> Pooler<'a> {
             server.data().join("users.txt").display()
         );
         server.write("pgbouncer.ini", &settings).unwrap();
-        let mut command = server.program(PGBOUNCER);
+        let mut command = Command::cleaned(server.program(PGBOUNCER));
         command.arg(server.data().join("pgbouncer.ini"));
         processes.start("pgbouncer", command).unwrap();
         Self { world, port, processes }

@@ -1,7 +1,7 @@
 //! Tests password rotation in edge cases, such as a stopped server, an imported database, or a concurrent write of the
 //! Secret.
 
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::rules::import;
 use super::world::{World, majors, new_database};
 use crate::binding::lab::{DATABASE, TENANT, message, ready};
+use crate::environment::Command;
 use crate::fault::{Fault, Gate, Write};
 use crate::support::{COVENANT, eventually, program::run};
 

@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::path::PathBuf;
-use std::process::{Child, Command};
+use std::process::Child;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use super::wire::Wire;
 use super::world::{World, instance_spec, majors, new_database, on_each, plain_server, server};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT};
+use crate::environment::Command;
 use crate::fault::{Cut, Fault, Write};
 use crate::support::health::{ask, free_port};
 use crate::support::postgresql::Frozen;

@@ -1,12 +1,11 @@
 //! Tests the settings of Instances and Tenants: defaults, locale, privileges on the schema `public`, and the Secret's keys
 //! and metadata.
 
-use std::process::Command;
-
 use serde_json::{Value, json};
 
 use super::world::{World, majors, new_database, on_each};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message};
+use crate::environment::Command;
 use crate::support::eventually;
 
 fn provision(more: Value) -> Value {
@@ -133,7 +132,7 @@ fn pgx_logs_in_with_the_uri_alone() {
     spec["delivery"] = json!({"caPath": ca_path});
     let secret = world.tenant("flows", &spec);
     std::fs::write(&ca_path, secret["ca.crt"].as_str().unwrap()).unwrap();
-    let pgx = Command::new("go")
+    let pgx = Command::downloading("go")
         .args(["run", "-mod=readonly", "."])
         .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/assets/pgx"))
         .env("GOWORK", "off")

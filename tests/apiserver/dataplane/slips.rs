@@ -1,7 +1,5 @@
 //! Ordinary slips of an application team. Each must get a message that leads to the fix, and none may be a dead end.
 
-use std::process::Command;
-
 use covenant::api::names::REVOKE_ANNOTATION;
 use serde_json::json;
 
@@ -9,6 +7,7 @@ use super::accidents::world;
 use super::team::rotating_database;
 use super::world::new_database;
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message};
+use crate::environment::Command;
 use crate::support::{eventually, program};
 
 #[test]

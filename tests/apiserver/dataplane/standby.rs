@@ -3,11 +3,11 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::process::Command;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use covenant::controlplane::postgresql::PostgreSql;
 
+use crate::environment::Command;
 use crate::support::Finished as _;
 use crate::support::postgresql::Frozen;
 

@@ -1,12 +1,13 @@
 //! Test helpers that act as an application team: they create Pods, open database sessions and request new passwords.
 
 use std::io::Write as _;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 
 use serde_json::{Value, json};
 
 use super::world::{World, new_database};
 use crate::binding::lab::{DATABASE, TENANT, message, ready};
+use crate::environment::Command;
 use crate::support::{Finished as _, eventually};
 
 /// A Tenant spec for a new database with rotation enabled. `minOverlap` is zero, so an old login is disabled as soon as it

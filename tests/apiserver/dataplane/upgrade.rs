@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::world::{World, new_database, server};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT};
+use crate::environment::Command;
 use crate::support::eventually;
 
 /// Upgrades the data of `old` into `new`, and starts `new`.
@@ -17,7 +18,7 @@ fn pg_upgrade(old: &PostgreSql, new: &PostgreSql) {
             .write("pg_hba.conf", "local all all trust\nhostssl all all 127.0.0.1/32 scram-sha-256\n")
             .unwrap();
     }
-    let mut command = new.program("pg_upgrade");
+    let mut command = Command::cleaned(new.program("pg_upgrade"));
     command.current_dir(new.data()).args(["--username=postgres", "--no-sync"]);
     command.arg("--old-bindir").arg(old.programs()).arg("--old-datadir").arg(old.data());
     let output = command.arg("--new-datadir").arg(new.data()).output().unwrap();

@@ -1,8 +1,6 @@
 //! The environment for the GitOps tests: a control plane and a PostgreSQL server, on which a test installs Covenant's
 //! manifests. There is no node, so the webhook and the controller run as local processes under their service accounts.
 
-use std::process::Command;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::controlplane::postgresql::PostgreSql;
@@ -11,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::{DATABASE_API, SYSTEM};
 use crate::dataplane::world::{instance_spec, majors, server};
+use crate::environment::Command;
 use crate::support::health::free_port;
 use crate::support::installation::{shipped, wait_for_webhook};
 use crate::support::{ClusterGuard, Finished as _, eventually, eventually_or, kubectl_on};
@@ -137,7 +136,7 @@ impl GitOpsCluster {
     }
 
     /// Runs a command such as `helm` with the cluster administrator's kubeconfig.
-    pub fn run(&self, mut client: Command, input: &str) -> Output {
+    pub fn run(&self, mut client: std::process::Command, input: &str) -> Output {
         client.env("KUBECONFIG", self.plane.kubeconfig());
         client.env("KUBECACHEDIR", self.plane.folder().join("kubectl-cache"));
         self.plane.processes().output(client, input).unwrap()

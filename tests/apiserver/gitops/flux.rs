@@ -2,13 +2,13 @@
 //! Flux's own library.
 
 use std::path::PathBuf;
-use std::process::Command;
 use std::sync::LazyLock;
 
 use covenant::controlplane::Output;
 use serde_json::{Value, json};
 
 use super::{GitOpsCluster, REVOKE, SYSTEM, contract, deployment, installed_by_flux, namespace, tenant};
+use crate::environment::Command;
 use crate::support::{Finished as _, eventually, go};
 
 /// Applies `objects` as the Flux Kustomization `name`, and waits up to `wait` for them to become healthy.

@@ -1,10 +1,9 @@
 //! Follows "Limit which Secrets the controller reads" in `docs/install.md`, with Helm and with kustomize.
 
-use std::process::Command;
-
 use covenant::controlplane::Output;
 
 use super::{GitOpsCluster, SYSTEM, contract, namespace, tenant};
+use crate::environment::Command;
 use crate::support::installation::shipped;
 use crate::support::{Finished as _, eventually};
 

@@ -2,7 +2,6 @@
 //! used. Otherwise a fake operator runs in the test process.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
@@ -16,6 +15,7 @@ use serde_json::{Value, json};
 use super::vault::Vault;
 use crate::binding::lab::Lab;
 use crate::controller::external_secrets::definition;
+use crate::environment::Command;
 use crate::installation::shipped;
 use crate::support::{Cluster, admin_client, eventually};
 

@@ -3,12 +3,12 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
-use std::process::Command;
 
 use covenant::controlplane::{ControlPlane, Processes, from_conda_forge};
 use covenant::pki::{Authority, LeafRequest};
 use serde_json::{Value, json};
 
+use crate::environment::Command;
 use crate::installation::shipped;
 use crate::support::health::free_port;
 use crate::support::{Finished as _, eventually, eventually_or};

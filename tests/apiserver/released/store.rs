@@ -1,6 +1,5 @@
 //! Loads a dump of raw keys and values into a control plane's etcd, bypassing the API server.
 
-use std::process::Command;
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -8,6 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 use covenant::controlplane::{ControlPlane, ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, Signal};
 use serde_json::{Value, json};
 
+use crate::environment::Command;
 use crate::support::health::{ask, free_port};
 use crate::support::{PATIENCE, binaries, eventually};
 

@@ -1,7 +1,6 @@
 //! Checks the webhook as a process: graceful shutdown, TLS versions, metrics, log format and invalid flags.
 
 use std::collections::BTreeSet;
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
@@ -9,6 +8,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::load::good;
 use crate::caller::Endpoint;
+use crate::environment::Command;
 use crate::load::rate;
 use crate::rig::{NAME, Rig};
 use crate::row::{Class, Outcome, Row};
@@ -251,7 +251,7 @@ fn flags(rig: &Rig) -> Outcome {
                 command.arg(format!("{other}={value}"));
             }
         }
-        let output = command.arg(flag).env_remove("KUBECONFIG").env("HOME", "/nonexistent").output().unwrap();
+        let output = command.arg(flag).env("HOME", "/nonexistent").output().unwrap();
         let text = String::from_utf8_lossy(&output.stderr).into_owned();
         // The error may name the file's path instead of the flag.
         let path = flag.split_once('=').map_or("", |(_, path)| path);

@@ -1,12 +1,12 @@
 //! Measures the webhook's latency, memory and startup time, and its behaviour under overload.
 
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
 use crate::baseline::Baseline;
 use crate::caller::Endpoint;
+use crate::environment::Command;
 use crate::figures::{median, mib, millis};
 use crate::load::{Report, burst, peak, rate};
 use crate::reviews::{Template, four_kib, review};

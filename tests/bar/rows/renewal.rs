@@ -3,13 +3,14 @@
 
 use std::io::Read as _;
 use std::path::Path;
-use std::process::{Child, Command, ExitCode, Stdio};
+use std::process::{Child, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use covenant::authority::Lifetimes;
 use covenant::controlplane::Signal;
 use jiff::SignedDuration;
 
+use crate::environment::Command;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::support::certificates::steady::Steady;

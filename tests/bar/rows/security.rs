@@ -1,7 +1,6 @@
 //! Security checks: Secret values never leak, reviews cause no file or network access, and Covenant's Pods pass Pod
 //! Security admission.
 
-use std::process::Command;
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -13,6 +12,7 @@ use serde_json::{Value, json};
 use super::load::good;
 use crate::caller::Endpoint;
 use crate::cluster::{Cluster, object, on_cluster};
+use crate::environment::Command;
 use crate::faulty;
 use crate::load::rate;
 use crate::reviews::{Template, review};

@@ -1,8 +1,8 @@
 //! Supply chain checks that need neither the network nor another build.
 
 use std::path::Path;
-use std::process::Command;
 
+use crate::environment::Command;
 use crate::figures::mib;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};

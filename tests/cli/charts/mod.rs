@@ -12,11 +12,11 @@ mod tools;
 mod undeployed;
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use serde_json::Value;
 
 use crate::check::harness::Folder;
+use crate::environment::Command;
 use crate::program::{self, Run};
 use crate::roots::GIT_ENVIRONMENT;
 pub(crate) use crate::tools::HELMS;
@@ -105,14 +105,13 @@ impl Repository {
     }
 
     /// Prepares a run of `covenant` that finds `helm` in `programs`.
-    fn command(&self, programs: &Path, arguments: &[&str]) -> Command {
+    fn command(&self, programs: &Path, arguments: &[&str]) -> std::process::Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
         command
             .args(arguments)
             .current_dir(self.path(""))
             .env("PATH", path_with(programs))
             .env("TMPDIR", self.0.0.join("tmp"))
-            .env_remove("GITHUB_ACTIONS")
             .envs(GIT_ENVIRONMENT);
         command
     }

@@ -4,6 +4,7 @@
 use serde_json::{Value, json};
 
 use super::harness::{Folder, GOOD, SECRET, SEVEN, check_input, contract};
+use crate::environment::Command;
 use crate::{json_schema, program};
 
 /// Writes manifests that trigger every type of finding: invalid fields, invalid Secret keys, a workload that does not use
@@ -95,7 +96,7 @@ fn fingerprints_stay_when_lines_move_and_differ_between_findings() {
 #[test]
 fn sarif_has_a_line_hash_only_outside_github_actions() {
     for (workspace, has_one) in [("", true), ("/checkout", false)] {
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_covenant"));
+        let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
         command.args(["check", "-o", "sarif", "-"]).env("GITHUB_WORKSPACE", workspace);
         let log = sarif(&program::run(&mut command, SEVEN).out);
         let prints = &log["runs"][0]["results"][0]["partialFingerprints"];
@@ -211,7 +212,7 @@ fn annotations_are_the_default_in_github_actions() {
     folder.file("app/seven.yaml", SEVEN);
     let app = folder.0.join("app");
     let workflow = |value: &str, arguments: &[&str]| {
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_covenant"));
+        let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
         command.arg("check").args(arguments).current_dir(&app).env("GITHUB_ACTIONS", value);
         let output = command.env("GITHUB_WORKSPACE", &folder.0).output().unwrap();
         String::from_utf8(output.stdout).unwrap()

@@ -1,10 +1,10 @@
 //! Helpers that run the `covenant` binary, and sample manifests that several tests share.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use serde_json::Value;
 
+use crate::environment::Command;
 use crate::program::{self, Run};
 
 pub(crate) fn run(arguments: &[&str], folder: &Path, input: &str) -> Run {
@@ -13,9 +13,7 @@ pub(crate) fn run(arguments: &[&str], folder: &Path, input: &str) -> Run {
         .args(arguments)
         .current_dir(folder)
         .env_remove("COVENANT_EXTERNAL_SECRET_API_VERSION")
-        .env_remove("COVENANT_CREDENTIAL_PATH")
-        .env_remove("GITHUB_ACTIONS")
-        .env_remove("GITHUB_WORKSPACE");
+        .env_remove("COVENANT_CREDENTIAL_PATH");
     program::run(&mut command, input)
 }
 

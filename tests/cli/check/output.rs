@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::harness::{Folder, GOOD, SECRET, SEVEN, check_input, contract, fields};
+use crate::environment::Command;
 
 #[test]
 fn all_seven_errors_are_reported_at_once() {
@@ -225,10 +226,9 @@ fn report_and_exit_code_survive_a_broken_stderr() {
     for (arguments, expected_part) in
         [(&["check", "nowhere.yaml", "seven.yaml"][..], "1 refused"), (&["chekc"], "")]
     {
-        let run = std::process::Command::new(env!("CARGO_BIN_EXE_covenant"))
+        let run = Command::new(env!("CARGO_BIN_EXE_covenant"))
             .args(arguments)
             .current_dir(&folder.0)
-            .env_remove("GITHUB_ACTIONS")
             .stderr(std::fs::File::options().write(true).open("/dev/full").unwrap())
             .output()
             .unwrap();

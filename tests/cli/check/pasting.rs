@@ -2,9 +2,9 @@
 //! input must never form a GitHub workflow command at the start of a line.
 
 use std::path::Path;
-use std::process::Command;
 
 use super::harness::{Folder, GOOD, check_input, contract, run};
+use crate::environment::Command;
 
 #[test]
 fn a_pasted_command_gets_the_folder_as_one_argument() {

@@ -4,6 +4,7 @@
 use serde_json::json;
 
 use super::harness::{Folder, GOOD, SECRET, check_input, contract};
+use crate::environment::Command;
 use crate::program;
 
 /// Collapses all whitespace to single spaces, so that assertions do not depend on line wrapping.
@@ -129,8 +130,8 @@ fn a_label_is_found_on_its_own_line() {
 
 #[test]
 fn empty_variable_counts_as_unset() {
-    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_covenant"));
-    command.args(["check", "-q", "-"]).env_remove("GITHUB_ACTIONS");
+    let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
+    command.args(["check", "-q", "-"]);
     command.env("COVENANT_EXTERNAL_SECRET_API_VERSION", "").env("COVENANT_CREDENTIAL_PATH", "");
     let run = program::run(&mut command, GOOD);
     assert_eq!((run.code, run.err.as_str()), (0, ""));

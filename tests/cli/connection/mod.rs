@@ -2,7 +2,6 @@
 
 mod server;
 
-use std::process::Command;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -11,6 +10,7 @@ use covenant::cluster::request::TIME_LIMIT;
 use serde_json::json;
 
 use crate::check::harness::Folder;
+use crate::environment::Command;
 use crate::program::{self, Run};
 use server::{BEHIND_PROXY, Reply, Server};
 

@@ -6,19 +6,21 @@ mod manual;
 
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 
-fn demo(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
+use crate::environment::Command;
+
+fn demo(arguments: &[&str]) -> std::process::Command {
+    let mut command = Command::downloading(env!("CARGO_BIN_EXE_covenant"));
     command.arg("demo").args(arguments).stdin(Stdio::null());
     command
 }
 
 /// Runs a demo command that is expected to fail at startup. Returns its exit code and standard error.
-fn refused(mut command: Command) -> (Option<i32>, String) {
+fn refused(mut command: std::process::Command) -> (Option<i32>, String) {
     let output = command.output().unwrap();
     (output.status.code(), String::from_utf8(output.stderr).unwrap())
 }
@@ -80,8 +82,7 @@ impl RunningDemo {
     /// Runs `script` as a user would in a second terminal, and returns all that it prints.
     fn run_and_stop(mut self, script: &str) -> String {
         let script = format!("exec 2>&1\n{}{script}", self.setup);
-        let output =
-            Command::new("bash").args(["-c", &script]).env_remove("GITHUB_ACTIONS").output().unwrap();
+        let output = Command::new("bash").args(["-c", &script]).output().unwrap();
         self.send(Signal::INT);
         self.child.wait().unwrap();
         String::from_utf8(output.stdout).unwrap()

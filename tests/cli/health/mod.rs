@@ -7,13 +7,15 @@ mod go;
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::LazyLock;
 
 use covenant::api::Kind;
 use covenant::api::conditions::Health::{self, Degraded, Healthy, Progressing};
 use covenant::cli::input::yaml;
 use serde_json::{Value, json};
+
+use crate::environment::Command;
 
 fn recipe(name: &str) -> Value {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/recipes").join(name);

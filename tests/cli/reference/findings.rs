@@ -4,13 +4,12 @@
 //! An example starts with a `$ ` command line, followed by files that each begin with a line `# NAME`. Lines marked `-` are
 //! only in the broken version, and lines marked `+` only in the fixed version.
 
-use std::process::Command;
-
 use covenant::rules::scan::ScanReason;
 
 use super::{Page, read};
 use crate::charts::{HELMS, path_with};
 use crate::check::harness::Folder;
+use crate::environment::Command;
 use crate::program::run;
 use crate::roots::GIT_ENVIRONMENT;
 

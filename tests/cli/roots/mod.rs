@@ -19,11 +19,10 @@ mod scan;
 mod tools;
 mod unknown;
 
-use std::process::Command;
-
 use serde_json::Value;
 
 use crate::check::harness::{Folder, run};
+use crate::environment::Command;
 use crate::program::Run;
 
 /// Environment variables that keep the developer's Git configuration out of the tests.

@@ -3,9 +3,9 @@
 #![cfg(target_os = "linux")]
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use crate::check::harness::run;
+use crate::environment::Command;
 
 const COLUMNS: usize = 80;
 

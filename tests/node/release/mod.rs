@@ -3,10 +3,11 @@
 mod publishing;
 mod rehearsal;
 
-use std::process::Command;
 use std::{env, fs};
 
 use covenant::controlplane::{Output, Processes, free_port};
+
+use crate::environment::Command;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
@@ -136,7 +137,7 @@ impl Release {
 }
 
 fn fetch(packages: &[&str]) -> String {
-    let output = Command::new("tests/fetch").args(packages).output().unwrap();
+    let output = Command::downloading("tests/fetch").args(packages).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap().trim().to_owned()
 }

@@ -4,11 +4,12 @@ pub mod cases;
 mod object_cases;
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use serde_json::{Value, json};
 
 use cases::{Case, QUIET};
+
+use crate::environment::Command;
 
 pub fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/monitoring")

@@ -7,7 +7,6 @@ pub mod tls;
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -22,6 +21,7 @@ use rustls::pki_types::CertificateDer;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
+use crate::environment::Command;
 use crate::support::audit::audit;
 use crate::support::fault::Rig;
 use crate::support::health::{ask, free_port, metric};

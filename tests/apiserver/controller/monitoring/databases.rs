@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::{Prometheus, Server, start_controller};
 use crate::controller::{Controller, condition};
+use crate::environment::Command;
 use crate::installation::Installation;
 use crate::support::audit::{AuditEvent, audit};
 use crate::support::{Finished as _, eventually};
@@ -194,7 +195,7 @@ impl Server<'_> {
 
     /// Opens a session that lasts as long as the test.
     fn hold_session(&self, user: &str, password: &str, database: &str) {
-        let mut psql = std::process::Command::new(self.postgresql.programs().join("psql"));
+        let mut psql = Command::new(self.postgresql.programs().join("psql"));
         psql.args(["--host=127.0.0.1", "--command=SELECT pg_sleep(3600)", database]);
         psql.env("PGPORT", self.postgresql.port.to_string()).env("PGUSER", user).env("PGPASSWORD", password);
         self.covenant.plane.processes().start(&format!("session-{user}"), psql).unwrap();

@@ -1,13 +1,13 @@
 //! A real Prometheus with the shipped rules, whose times are shortened.
 
 use std::fmt::Write as _;
-use std::process::Command;
 
 use regex::Regex;
 use serde_json::{Value, json};
 
 use super::read;
 use crate::controller::Controller;
+use crate::environment::Command;
 use crate::installation::Installation;
 use crate::support::health::{ask, free_port};
 use crate::support::{eventually, eventually_or};

@@ -1,13 +1,13 @@
 //! Tests the guard with the real External Secrets Operator and a real Vault.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 use super::{Controller, LABEL, Team, cluster, kubectl, until, unwrapped};
+use crate::environment::Command;
 use crate::openbao::operator::{Operator, real};
 use crate::openbao::vault::{IN_MEMORY, Vault};
 use crate::support::eventually_or;
@@ -17,7 +17,7 @@ fn operator_folder() -> PathBuf {
     real().unwrap_or_else(|| {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("external-secrets");
         let build = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/assets/external-secrets/build");
-        assert!(Command::new(build).arg(&folder).status().unwrap().success());
+        assert!(Command::downloading(build).arg(&folder).status().unwrap().success());
         folder
     })
 }

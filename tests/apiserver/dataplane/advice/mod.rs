@@ -4,11 +4,10 @@ mod coverage;
 mod extract;
 mod repairs;
 
-use std::process::Command;
-
 pub use self::extract::{shell, sql};
 use super::world::World;
 use crate::binding::lab::Lab;
+use crate::environment::Command;
 use crate::support::program;
 
 impl Lab {
@@ -44,7 +43,7 @@ impl Lab {
         );
     }
 
-    fn sh(&self, command: &str) -> Command {
+    fn sh(&self, command: &str) -> std::process::Command {
         const PROGRAMS: &str =
             r#"kubectl() { command "$KUBECTL" "$@"; }; covenant() { "$COVENANT" "$@" --yes; }"#;
         let (plane, mut sh) = (self.plane(), Command::new("sh"));

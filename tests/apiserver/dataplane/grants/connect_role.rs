@@ -1,7 +1,5 @@
 //! The Instance's `connectRole`, set up as the manual says.
 
-use std::process::Command;
-
 use covenant::controlplane::Processes;
 use serde_json::json;
 
@@ -9,6 +7,7 @@ use super::{READ, grant, may, owner, owner_and_reader, recheck, until_ended, unt
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, ready};
 use crate::dataplane::recipes::blocks;
 use crate::dataplane::world::{World, majors, new_database, on_each};
+use crate::environment::Command;
 use crate::support::{eventually, health};
 
 fn may_connect(world: &World, role: &str, database: &str) -> bool {

@@ -10,6 +10,7 @@ use crate::binding::lab::{DATABASE, TENANT, message, uid};
 use crate::dataplane::backup::{back_up, restore};
 use crate::dataplane::restores::{delete_with_secret, lose_cluster};
 use crate::dataplane::world::{World, majors, on_each, server};
+use crate::environment::Command;
 use crate::support::{Finished as _, eventually, postgresql, program};
 
 /// Deletes a Tenant and re-opens its Database, whose name it returns.
@@ -197,7 +198,7 @@ fn a_readers_dump_is_restored_on_another_server_without_its_privileges() {
         let ((owner, reader), other) = (owner_and_reader(world), server(major));
         world.sql_as(&owner, WRITE);
         let restore = |options: &[&str]| {
-            let mut pg_dump = std::process::Command::new(world.server.programs().join("pg_dump"));
+            let mut pg_dump = Command::new(world.server.programs().join("pg_dump"));
             pg_dump.args([
                 "-h127.0.0.1",
                 &format!("-p{}", world.server.port),

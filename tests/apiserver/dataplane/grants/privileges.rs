@@ -4,6 +4,7 @@ use super::{
     READ, READER, WRITE, grant, guest, may, owner, recheck, until_admitted, until_entry, until_state,
 };
 use crate::dataplane::world::{World, on_each};
+use crate::environment::Command;
 use crate::support::{eventually, program};
 
 const ODD: &str = "\"a\"\"; DROP TABLE items; --\".\"Größe.$$'\n%I\"";
@@ -72,7 +73,7 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
         for options in ["", "--no-privileges"] {
             let script =
                 format!("dump=$(pg_dump --clean {options}) && psql -X -1 -v ON_ERROR_STOP=1 <<<\"$dump\"");
-            let mut bash = std::process::Command::new("/bin/bash");
+            let mut bash = Command::new("/bin/bash");
             bash.args(["-c", &script]).env("PATH", world.server.programs());
             bash.envs([
                 ("PGHOST", "127.0.0.1"),

@@ -3,8 +3,6 @@
 //! A check reads the Events and the Secrets first, then the Tenants and Databases, and the server last. The order matters
 //! because the controller keeps running: if a status reports a change, PostgreSQL must already show that change.
 
-use std::process::Command;
-
 use serde_json::Value;
 
 use super::clients::{Catalog, Login};
@@ -14,6 +12,7 @@ use super::steps::{Damage, Name, Outage};
 use super::waiting::{has_reason, is_ready};
 use crate::binding::lab::{DATABASE, TENANT};
 use crate::dataplane::team::rotation;
+use crate::environment::Command;
 use crate::support::{COVENANT, program};
 
 /// The Tenants, Databases and PostgreSQL catalog that were read by one call to `Run::check`.

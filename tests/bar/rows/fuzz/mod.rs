@@ -8,7 +8,7 @@ mod tree;
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::FileExt as _;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{ExitCode, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -30,6 +30,7 @@ use tower::ServiceExt as _;
 use super::envelopes::Expected;
 use super::hostile::{own_uid, verdict};
 use crate::caller::Answer;
+use crate::environment::Command;
 use crate::faulty;
 use crate::figures::millis;
 use crate::reviews::{four_kib, four_kib_faulty, review};

@@ -2,7 +2,6 @@
 //! which has a finalizer. The uninstalls delete the namespace, the webhook configuration and the CRDs in every possible
 //! order.
 
-use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -11,6 +10,7 @@ use covenant::controlplane::{Output, Signal};
 use serde_json::{Value, json};
 
 use crate::cluster::{collection, faulty_contract, good_contract, object};
+use crate::environment::Command;
 use crate::rig::Rig;
 use crate::row::Outcome;
 use crate::rows::security::SYSTEM;
