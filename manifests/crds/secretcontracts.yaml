@@ -458,6 +458,33 @@ spec:
                   The controller's record of the Secret's content, which it uses to detect
                   changes. Present only if the contract names workloads.
                 properties:
+                  addedKeys:
+                    description: >-
+                      The keys of `envFromKeys` that were added to the Secret later. Pods that
+                      started before a key's time never had it.
+                    items:
+                      description: A change of one key of the Secret.
+                      properties:
+                        fingerprint:
+                          description: >-
+                            Like the `fingerprint` of the whole content, for this key alone. Only a faulty
+                            key has one.
+                          maxLength: 128
+                          type: string
+                        key:
+                          description: The key in the Secret's data.
+                          maxLength: 253
+                          type: string
+                        time:
+                          description: >-
+                            When the key changed. Absent if the controller has seen no change that concerns
+                            the Pods.
+                          format: date-time
+                          type: string
+                      type: object
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: atomic
                   changedTime:
                     description: When the content last changed. Absent until the controller sees a change.
                     format: date-time
@@ -474,7 +501,7 @@ spec:
                     x-kubernetes-list-type: atomic
                   envFromKeys:
                     description: >-
-                      The keys that Pods have taken through `envFrom`, and whose removal blocks a
+                      The keys that Pods may have taken through `envFrom`, and whose removal blocks a
                       restart. Absent if there are more than 256.
                     items:
                       maxLength: 253
@@ -483,11 +510,36 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   faultTime:
-                    description: >-
-                      The time of the last change that added to `faultyKeys`. Only Pods from before
-                      that time are protected by a block.
+                    description: The latest time at which a key of `faultyKeys` changed.
                     format: date-time
                     type: string
+                  faults:
+                    description: >-
+                      When each key of `faultyKeys` last changed. Only Pods from before that time are
+                      protected by a block.
+                    items:
+                      description: A change of one key of the Secret.
+                      properties:
+                        fingerprint:
+                          description: >-
+                            Like the `fingerprint` of the whole content, for this key alone. Only a faulty
+                            key has one.
+                          maxLength: 128
+                          type: string
+                        key:
+                          description: The key in the Secret's data.
+                          maxLength: 253
+                          type: string
+                        time:
+                          description: >-
+                            When the key changed. Absent if the controller has seen no change that concerns
+                            the Pods.
+                          format: date-time
+                          type: string
+                      type: object
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: atomic
                   faultyKeys:
                     description: >-
                       The keys that break a rule, or that were emptied or removed while Pods still
@@ -701,6 +753,12 @@ spec:
                 items:
                   description: Reports whether the Pods of one workload run with the Secret's current content.
                   properties:
+                    argoRollout:
+                      description: >-
+                        The name of the Argo Rollout that runs the Pods of this Deployment. Covenant
+                        does not restart them.
+                      maxLength: 253
+                      type: string
                     block:
                       description: Why this contract keeps all contracts from restarting the workload.
                       properties:
@@ -741,6 +799,18 @@ spec:
                       format: int64
                       minimum: 0
                       type: integer
+                    owner:
+                      description: The owner through which the workload must be restarted.
+                      properties:
+                        kind:
+                          description: Kind of the owner.
+                          maxLength: 63
+                          type: string
+                        name:
+                          description: Name of the owner.
+                          maxLength: 253
+                          type: string
+                      type: object
                     reason:
                       description: One of the reasons of the condition PodsCurrent.
                       maxLength: 64
@@ -771,12 +841,22 @@ spec:
                           description: "The state of the restart: Running, Done, Stuck or Reverted."
                           maxLength: 64
                           type: string
+                        supersededStartTime:
+                          description: The `startTime` of the unfinished restart that this one supersedes.
+                          format: date-time
+                          type: string
                         updatedPods:
                           description: How many Pods the rollout has created.
                           format: int64
                           minimum: 0
                           type: integer
                       type: object
+                    unblockedTime:
+                      description: >-
+                        When the last block of the waiting restart ended. The wait for someone else's
+                        rollout counts from this time.
+                      format: date-time
+                      type: string
                     waitingSince:
                       description: >-
                         The time of the first change whose restart has not begun. The waits of that

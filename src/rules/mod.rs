@@ -16,6 +16,7 @@ pub mod limits;
 pub mod metadata;
 mod plausibility;
 mod postgresql;
+pub(crate) mod restart_advice;
 pub mod scan;
 pub mod schema;
 pub mod secret_contract;

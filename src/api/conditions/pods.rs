@@ -19,8 +19,8 @@ closed_words! {
     /// The reasons for the `PodsCurrent` condition. Each workload has its own reason in `status.workloads`. If those reasons
     /// differ, the condition reports the reason that is declared first here.
     pub enum PodsReason {
-        /// False: the rollout that Covenant started is not making progress. The contract's other workloads are not restarted
-        /// until this rollout finishes or the Secret changes again.
+        /// False: the rollout that Covenant started is not making progress. The workloads listed after this one are not
+        /// restarted until it finishes. If the Secret changes again, Covenant tries this workload again.
         RolloutStuck => "find out why Pods are not available; if the new content is the cause, correct the Secret",
         /// False: Covenant's restart of the workload was undone before all Pods were replaced: the restart annotation was
         /// removed from the pod template. Covenant does not retry until the Secret changes again.

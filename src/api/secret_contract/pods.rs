@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::limits;
+use crate::go::quote::quote_bounded;
 
 /// The controller's record of the Secret's content, which it uses to detect changes.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -24,16 +25,24 @@ pub struct Content {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub empty_keys: Option<Vec<String>>,
-    /// The keys that Pods have taken through `envFrom`, and whose removal blocks a restart. Absent if there are more than
-    /// 256.
+    /// The keys that Pods may have taken through `envFrom`, and whose removal blocks a restart. Absent if there are more
+    /// than 256.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub env_from_keys: Vec<String>,
+    /// The keys of `envFromKeys` that were added to the Secret later. Pods that started before a key's time never had it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = limits::KEYS), extend("x-kubernetes-list-type" = "atomic"))]
+    pub added_keys: Vec<KeyChange>,
     /// The keys that break a rule, or that were emptied or removed while Pods still have them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub faulty_keys: Vec<String>,
-    /// The time of the last change that added to `faultyKeys`. Only Pods from before that time are protected by a block.
+    /// When each key of `faultyKeys` last changed. Only Pods from before that time are protected by a block.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = limits::KEYS), extend("x-kubernetes-list-type" = "atomic"))]
+    pub faults: Vec<KeyChange>,
+    /// The latest time at which a key of `faultyKeys` changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>", extend("format" = "date-time"))]
     pub fault_time: Option<Timestamp>,
@@ -86,6 +95,53 @@ pub struct Content {
     pub revoked_time: Option<Timestamp>,
 }
 
+/// A change of one key of the Secret.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct KeyChange {
+    /// The key in the Secret's data.
+    #[schemars(length(max = 253))]
+    pub key: String,
+    /// When the key changed. Absent if the controller has seen no change that concerns the Pods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>", extend("format" = "date-time"))]
+    pub time: Option<Timestamp>,
+    /// Like the `fingerprint` of the whole content, for this key alone. Only a faulty key has one.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(length(max = 128))]
+    pub fingerprint: String,
+}
+
+/// The object that owns a workload, such as the custom resource of an operator.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Owner {
+    /// Kind of the owner.
+    #[schemars(length(max = 63))]
+    pub kind: String,
+    /// Name of the owner.
+    #[schemars(length(max = 253))]
+    pub name: String,
+}
+
+impl Owner {
+    /// The API server accepts any text in an owner reference, so this cuts it to what fits into a status.
+    pub(crate) fn new(kind: &str, name: &str) -> Self {
+        Self { kind: kind.chars().take(63).collect(), name: name.chars().take(253).collect() }
+    }
+}
+
+impl fmt::Display for Owner {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = quote_bounded(&self.name);
+        if self.kind.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+            write!(formatter, "{} {name}", self.kind)
+        } else {
+            write!(formatter, "{} {name}", quote_bounded(&self.kind))
+        }
+    }
+}
+
 /// Reports whether the Pods of one workload run with the Secret's current content.
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -116,6 +172,17 @@ pub struct WorkloadStatus {
     /// Why this contract keeps all contracts from restarting the workload.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub block: Option<Block>,
+    /// When the last block of the waiting restart ended. The wait for someone else's rollout counts from this time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>", extend("format" = "date-time"))]
+    pub unblocked_time: Option<Timestamp>,
+    /// The owner through which the workload must be restarted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub owner: Option<Owner>,
+    /// The name of the Argo Rollout that runs the Pods of this Deployment. Covenant does not restart them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 253))]
+    pub argo_rollout: Option<String>,
 }
 
 /// A fault of one contract's Secret that a restart would bring to a workload, whichever contract starts that restart.
@@ -163,6 +230,10 @@ pub struct Restart {
     /// When the number of updated Pods last grew.
     #[schemars(with = "String", extend("format" = "date-time"))]
     pub progress_time: Timestamp,
+    /// The `startTime` of the unfinished restart that this one supersedes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>", extend("format" = "date-time"))]
+    pub superseded_start_time: Option<Timestamp>,
 }
 
 /// The progress of a restart.

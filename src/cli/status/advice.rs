@@ -7,6 +7,7 @@ use crate::api::conditions::{ConditionStatus, PodsCondition, PodsReason, READY};
 use crate::api::secret_contract::WorkloadStatus;
 use crate::api::{names, raw};
 use crate::format::shell::quote;
+use crate::rules::restart_advice;
 
 /// The reasons whose remedy is a restart.
 pub(super) const NEED_RESTART: [PodsReason; 3] =
@@ -70,35 +71,53 @@ pub(super) fn waiting_deletion(object: &Value) -> Option<Problem> {
 }
 
 /// Returns one problem for each reason why a contract's workloads may have outdated Pods, with a suggested kubectl command.
+/// A workload that is restarted through an owner or an Argo Rollout is a problem of its own, because its remedy differs.
 pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Problem> {
-    use PodsReason as R;
-    let problem = |reason: &R| {
-        let workloads: Vec<_> =
-            workloads.iter().filter(|workload| workload.reason == reason.as_str()).collect();
-        let verb = match reason {
-            // Do not report NotEvaluated: the contract's other conditions already show the cause.
-            R::AllPodsCurrent | R::NotEvaluated => return None,
-            _ if workloads.is_empty() => return None,
-            _ if NEED_RESTART.contains(reason) => Some("rollout restart"),
-            R::RestartRunning => Some("rollout status"),
-            R::RolloutStuck => Some("describe"),
-            _ => None,
-        };
-        let names: Vec<_> = workloads
-            .iter()
-            .map(|one| quote(&format!("{}/{}", one.kind.to_ascii_lowercase(), one.name)).into_owned())
-            .collect();
-        let command =
-            verb.map(|verb| format!("kubectl --namespace {} {verb} {}", quote(namespace), names.join(" ")));
-        Some(Problem {
+    let mut problems = Vec::new();
+    for &reason in PodsReason::ALL {
+        // Do not report NotEvaluated: the contract's other conditions already show the cause.
+        if matches!(reason, PodsReason::AllPodsCurrent | PodsReason::NotEvaluated) {
+            continue;
+        }
+        let problem = |workloads: &[&WorkloadStatus], step: &'static str, command| Problem {
             condition: PodsCondition::PodsCurrent.to_string(),
             status: reason.status(),
             reason: reason.to_string(),
             counts_for_ready: false,
             faults: workloads.iter().map(ToString::to_string).collect(),
-            remedy: Some(Remedy { step: reason.next_step(), command, is_in_messages: false })
+            remedy: Some(Remedy { step, command, is_in_messages: false })
                 .filter(|remedy| !remedy.step.is_empty()),
-        })
+        };
+        let (managed, plain): (Vec<_>, Vec<_>) = workloads
+            .iter()
+            .filter(|workload| workload.reason == reason.as_str())
+            .partition(|workload| workload.owner.is_some() || workload.argo_rollout.is_some());
+        if !plain.is_empty() {
+            problems.push(problem(&plain, reason.next_step(), command(namespace, reason, &plain)));
+        }
+        for workload in managed {
+            let command = match &workload.argo_rollout {
+                Some(name) if NEED_RESTART.contains(&reason) => {
+                    Some(restart_advice::argo_command(namespace, name))
+                }
+                _ => None,
+            };
+            problems.push(problem(&[workload], restart_advice::next_step(reason, workload), command));
+        }
+    }
+    problems
+}
+
+fn command(namespace: &str, reason: PodsReason, workloads: &[&WorkloadStatus]) -> Option<String> {
+    let verb = match reason {
+        reason if NEED_RESTART.contains(&reason) => "rollout restart",
+        PodsReason::RestartRunning => "rollout status",
+        PodsReason::RolloutStuck => "describe",
+        _ => return None,
     };
-    R::ALL.iter().filter_map(problem).collect()
+    let names: Vec<_> = workloads
+        .iter()
+        .map(|one| quote(&format!("{}/{}", one.kind.to_ascii_lowercase(), one.name)).into_owned())
+        .collect();
+    Some(format!("kubectl --namespace {} {verb} {}", quote(namespace), names.join(" ")))
 }

@@ -1,43 +1,138 @@
-//! Records which keys of the Secret have become faulty, and when. A fault blocks a restart only while Pods from before that
-//! time remain, because newer Pods have nothing left to lose.
+//! Records which keys of the Secret are faulty, and when each of them last changed. A fault blocks a restart only while Pods
+//! from before that time remain, because newer Pods have nothing left to lose.
 
 use std::collections::BTreeSet;
 
+use jiff::Timestamp;
+
+use super::content::{Mac, Reading};
+use super::count::Count;
 use super::keys::{self, Keys};
-use crate::api::secret_contract::{Content, limits};
+use crate::api::secret_contract::{Content, KeyChange, SecretContractStatus, limits};
 use crate::rules::facts::SecretFacts;
 use crate::rules::secret_contract::state::Report;
 
-/// Updates `faultyKeys` and `faultTime` in `content`.
-pub(super) fn record(content: &mut Content, secret: &SecretFacts, report: &Report) {
-    let mut faulty: BTreeSet<&str> = keys::emptied(secret, content);
-    faulty.extend(removed(secret, content));
-    faulty.extend(report.missing_keys.iter().map(String::as_str));
-    faulty.extend(report.violations.iter().map(|violation| violation.key.as_str()));
-    let has_grown = faulty.iter().any(|key| content.faulty_keys.iter().all(|known| known != key));
-    content.faulty_keys = faulty.into_iter().take(limits::KEYS).map(str::to_owned).collect();
-    if content.faulty_keys.is_empty() {
-        content.fault_time = None;
-    } else if has_grown {
-        content.fault_time = content.changed_time.max(content.ignored_changed_time);
+/// Updates `faults`, `faultyKeys` and `faultTime` in `content`, which `reading` has just derived from `stored`.
+pub(super) fn record(
+    content: &mut Content,
+    reading: &Reading<'_>,
+    stored: &SecretContractStatus,
+    report: &Report,
+    mac: &impl Mac,
+) {
+    let fingerprint = |key: &str, time: Option<Timestamp>| {
+        let code = reading.code(time.unwrap_or_default(), |other| other == key, mac);
+        // The code of a missing key does not depend on its name.
+        mac.of(&[code.as_bytes(), key.as_bytes()])
+    };
+    let stamp = reading.stamp(stored);
+    let fault = |key: &str| {
+        let known = content.faults.iter().find(|fault| fault.key == key);
+        if let Some(known) = known.filter(|known| known.fingerprint == fingerprint(key, known.time)) {
+            return known.clone();
+        }
+        // A Pod that started after the stamp most likely has the fault already.
+        let changed = last_change(content, key).map(|time| stamp.map_or(time, |stamp| stamp.min(time)));
+        let time = if known.is_some() {
+            changed
+        } else if content.faulty_keys.iter().any(|faulty| faulty == key) {
+            // An earlier release has stored the key without a fingerprint, so an invalid value may have changed since.
+            let is_invalid = invalid(report).any(|invalid| invalid == key);
+            if is_invalid { content.fault_time.max(changed) } else { content.fault_time }
+        } else if is_new_to_pods(stored, reading.secret, key) {
+            None
+        } else {
+            changed
+        };
+        KeyChange { key: key.to_owned(), time, fingerprint: fingerprint(key, time) }
+    };
+    let mut faults: Vec<KeyChange> = faulty(content, reading.secret, report).into_iter().map(fault).collect();
+    content.fault_time = faults.iter().filter_map(|fault| fault.time).max();
+    faults.truncate(limits::KEYS);
+    content.faulty_keys = faults.iter().map(|fault| fault.key.clone()).collect();
+    content.faults = faults;
+}
+
+/// The latest time at which `key` may have changed.
+fn last_change(content: &Content, key: &str) -> Option<Timestamp> {
+    let is_ignored = content.ignored_keys.iter().any(|ignored| ignored == key);
+    // When a key stops being ignored, `knownSince` moves behind the last ignored change.
+    let may_have_been_ignored = content.ignored_changed_time < Some(content.known_since);
+    if is_ignored || may_have_been_ignored {
+        content.changed_time.max(content.ignored_changed_time)
+    } else {
+        content.changed_time
     }
 }
 
-/// The keys that Pods have taken through `envFrom`, and that the Secret no longer has.
+/// Whether the `stored` record shows that no Pod has a value for `key`: no container took it, or the Secret never had it.
+fn is_new_to_pods(stored: &SecretContractStatus, secret: &SecretFacts, key: &str) -> bool {
+    let Some(last) = &stored.content else { return true };
+    let never_existed = secret.value(key).is_none()
+        && !last.env_from_keys.is_empty()
+        && last.env_from_keys.iter().all(|taken| taken != key);
+    never_existed || !Keys::recorded(last).contains(key)
+}
+
+fn faulty<'a>(content: &'a Content, secret: &'a SecretFacts, report: &'a Report) -> BTreeSet<&'a str> {
+    let mut faulty = keys::emptied(secret, content);
+    faulty.extend(removed(secret, content));
+    faulty.extend(invalid(report));
+    faulty
+}
+
+/// The keys that break a rule of the contract.
+pub(super) fn invalid(report: &Report) -> impl Iterator<Item = &str> {
+    let violating = report.violations.iter().map(|violation| violation.key.as_str());
+    report.missing_keys.iter().map(String::as_str).chain(violating)
+}
+
+/// The keys that Pods may have taken through `envFrom`, and that the Secret no longer has.
 pub(super) fn removed<'a>(secret: &SecretFacts, content: &'a Content) -> impl Iterator<Item = &'a str> {
     content.env_from_keys.iter().map(String::as_str).filter(|key| secret.value(key).is_none())
 }
 
-/// Records that all Pods run with the emptied keys and without the removed ones, so that these block no later restart.
-pub(super) fn accept_losses(content: &mut Content, secret: &SecretFacts) {
-    content.empty_keys = Keys::recorded(content).harmlessly_empty(secret, None);
-    content.env_from_keys.retain(|key| secret.value(key).is_some());
+/// When a faulty key last changed. A key for which the status has no room gets the time of the latest fault.
+pub(super) fn time(content: &Content, key: &str) -> Option<Timestamp> {
+    content.faults.iter().find(|fault| fault.key == key).map_or(content.fault_time, |fault| fault.time)
 }
 
-/// Records that Pods have taken the Secret's current keys through `envFrom`.
-pub(super) fn add_taken_keys(content: &mut Content, secret: &SecretFacts) {
-    let keys: BTreeSet<&String> = content.env_from_keys.iter().chain(secret.data.keys()).collect();
+/// Whether a counted Pod started while the Secret had the removed `key`.
+pub(super) fn has_removed_key(count: &Count, content: &Content, key: &str) -> bool {
+    let added = content.added_keys.iter().find(|added| added.key == key).and_then(|added| added.time);
+    count.lacks(time(content, key)) && count.newest_before_fault >= added
+}
+
+/// Forgets the losses that no Pod would notice, so that they block no later restart. `counts` covers all workloads.
+pub(super) fn accept_losses(content: &mut Content, secret: &SecretFacts, counts: &[Count]) {
+    if !counts.iter().any(|count| count.lacks(content.fault_time)) {
+        content.empty_keys = Keys::recorded(content).harmlessly_empty(secret, None);
+    }
+    let is_needed = |key: &&String| {
+        secret.value(key).is_some() || counts.iter().any(|count| has_removed_key(count, content, key))
+    };
+    content.env_from_keys = content.env_from_keys.iter().filter(is_needed).cloned().collect();
+}
+
+/// Records that Pods take the Secret's current keys through `envFrom`. New keys were not there before `added`.
+pub(super) fn add_taken_keys(content: &mut Content, secret: &SecretFacts, added: Option<Timestamp>) {
+    let mut keys: BTreeSet<String> = std::mem::take(&mut content.env_from_keys).into_iter().collect();
+    for key in secret.data.keys() {
+        if keys.insert(key.clone()) && added.is_some() {
+            content.added_keys.push(KeyChange { key: key.clone(), time: added, ..KeyChange::default() });
+        }
+    }
     // The status has no room for more names.
-    content.env_from_keys =
-        if keys.len() > limits::KEYS { Vec::new() } else { keys.into_iter().cloned().collect() };
+    if keys.len() <= limits::KEYS {
+        content.env_from_keys = keys.into_iter().collect();
+    }
+}
+
+/// Removes the records of keys that have stopped being faulty or taken since [`record`].
+pub(super) fn prune(content: &mut Content, secret: &SecretFacts, report: &Report) {
+    let faulty: BTreeSet<String> = faulty(content, secret, report).into_iter().map(str::to_owned).collect();
+    content.fault_time = faulty.iter().filter_map(|key| time(content, key)).max();
+    content.faults.retain(|fault| faulty.contains(&fault.key));
+    content.faulty_keys.retain(|key| faulty.contains(key));
+    content.added_keys.retain(|added| content.env_from_keys.contains(&added.key));
 }

@@ -4,7 +4,7 @@
 //! `keys` decides which keys count, [`content`] detects that they changed, and `faults` that they became faulty. [`count`]
 //! counts the Pods that started before the change. `blocks` decides whether a fault forbids restarting a workload.
 //! `observation` combines these into the input of [`plan`], which decides what to report and which workload to restart, once
-//! `waits` allows it. [`progress`] tracks the rollout of a restart.
+//! `waits` and `order` allow it. `messages` has the texts. [`progress`] tracks the rollout of a restart.
 
 #[cfg(feature = "controller")]
 mod blocks;
@@ -15,8 +15,10 @@ pub(crate) mod execute;
 #[cfg(feature = "controller")]
 mod faults;
 mod keys;
+mod messages;
 #[cfg(feature = "controller")]
 pub(crate) mod observation;
+mod order;
 pub mod plan;
 pub mod progress;
 #[cfg(test)]

@@ -7,6 +7,7 @@ use super::content::{Mac, Reading};
 use super::count::Count;
 use super::plan::{Verdict, Workload};
 use super::{faults, keys};
+use crate::api::conditions::PodsReason;
 use crate::api::names::TENANT_SECRET_TYPE;
 use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
 use crate::api::secret_contract::{Content, EffectiveContract, SecretContractStatus, WorkloadStatus};
@@ -27,6 +28,8 @@ pub(crate) struct Observation<'a> {
     pub(crate) secret: Option<&'a SecretFacts>,
     /// The current time, taken after the reads. It is truncated to seconds, like Kubernetes timestamps.
     pub(crate) now: Timestamp,
+    /// Whether this process has evaluated the contract before, and so sees each write to the Secret as it happens.
+    pub(crate) was_watching: bool,
 }
 
 pub(super) fn kind_and_name<'a>(reference: &EffectiveWorkload<'a>) -> (&'a str, &'a str) {
@@ -82,7 +85,7 @@ impl<'a> Observation<'a> {
             // The edit may select more Pods. They are reported, but not restarted for a change that is over.
             content.restarts = false;
         }
-        faults::record(&mut content, secret, self.report);
+        faults::record(&mut content, &reading, self.stored, self.report, mac);
         content
     }
 
@@ -99,7 +102,14 @@ impl<'a> Observation<'a> {
         let stored = if self.is_gone(reference) { None } else { self.stored_workload(reference) };
         let counted = content.zip(count.as_ref().ok());
         let emptied_keys = counted.map(|(content, count)| self.emptied_keys(reference, content, count));
+        let unblocked_time = match stored {
+            // If the block is gone, it has ended by now.
+            Some(stored) if stored.reason == PodsReason::RestartBlocked.as_str() => Some(self.now),
+            Some(stored) => stored.unblocked_time,
+            None => None,
+        };
         Workload {
+            namespace: &self.key.namespace,
             kind,
             name,
             rollout: self.workload(reference.index).map(|workload| &workload.rollout),
@@ -109,6 +119,9 @@ impl<'a> Observation<'a> {
             other_blocks: Vec::new(),
             restart: stored.and_then(|stored| stored.restart),
             waiting_since: stored.and_then(|stored| stored.waiting_since),
+            unblocked_time,
+            is_restarted_by_peer: false,
+            argo_rollout: None,
             restarts_off: None,
             count,
         }
@@ -117,37 +130,43 @@ impl<'a> Observation<'a> {
     /// Records in `content` which keys the Pods have. `workloads` has an entry for each of [`Self::restartable`].
     pub(super) fn record_pods(&self, content: &mut Content, workloads: &[Workload<'_>]) {
         let Some(secret) = self.secret else { return };
-        let mut may_predate_fault = false;
+        let mut counts = Vec::new();
+        let mut are_all_counted = true;
         let mut may_take_all = false;
-        // A key that was added and removed again before any Pod started is no loss.
-        let mut has_reached_pods = content.env_from_keys.is_empty();
         for (reference, workload) in self.restartable().zip(workloads) {
             if self.is_gone(reference) {
                 continue;
             }
             let facts = self.workload(reference.index);
-            let takes_all =
+            may_take_all |=
                 facts.is_none_or(|facts| keys::has_env_from(self.contract, reference, &facts.pod));
-            may_take_all |= takes_all;
-            let (Some(rollout), Ok(count)) = (workload.rollout, &workload.count) else {
-                may_predate_fault = true;
-                continue;
-            };
-            may_predate_fault |= count.lacks(content.fault_time);
-            let has_new_pods = count.outdated == 0
-                || count.outdated < count.pods
-                || rollout.restarted_for >= content.changed_time;
-            has_reached_pods |= takes_all && has_new_pods;
+            match (workload.rollout, &workload.count) {
+                (Some(_), Ok(count)) => counts.push(*count),
+                _ => are_all_counted = false,
+            }
         }
-        if !may_predate_fault {
-            faults::accept_losses(content, secret);
+        let added = self.earliest_addition(content);
+        if are_all_counted {
+            faults::accept_losses(content, secret, &counts);
         }
         // A key leaves a Tenant's Secret only because the Tenant's spec asks for that.
         if !may_take_all || secret.type_ == TENANT_SECRET_TYPE {
             content.env_from_keys.clear();
-        } else if has_reached_pods {
-            faults::add_taken_keys(content, secret);
+        } else {
+            faults::add_taken_keys(content, secret, added);
         }
-        faults::record(content, secret, self.report);
+        faults::prune(content, secret, self.report);
+    }
+
+    /// The earliest time at which a key that `content` does not list can have been added. `None` if that is unknown.
+    fn earliest_addition(&self, content: &Content) -> Option<Timestamp> {
+        let was_recorded = self.stored.workloads.iter().any(|workload| workload.outdated_pods.is_some());
+        if !was_recorded || content.env_from_keys.is_empty() {
+            return None;
+        }
+        let checked = self.stored.last_checked_time.as_ref().and_then(|time| time.parse().ok());
+        // Without a controller, several writes may have happened, and only the last one has left its time.
+        let earliest = if self.was_watching { checked.max(self.facts?.secret_written) } else { checked };
+        earliest.min(Some(self.now))
     }
 }

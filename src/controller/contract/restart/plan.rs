@@ -6,13 +6,15 @@ use std::fmt;
 use jiff::{SignedDuration, Timestamp};
 
 use super::count::Count;
-use super::progress;
+pub use super::messages::condition;
+use super::messages::{self, ALLOW_RESTARTS, NO_PODS, NOTE, REPLACING, emptied, stuck, with_rollout_advice};
+use super::waits::Wait;
+use super::{order, progress};
 use crate::api::Message;
-use crate::api::conditions::{MAX_MESSAGE_BYTES, PodsCondition, PodsReason};
+use crate::api::conditions::{MAX_MESSAGE_BYTES, PodsReason};
 use crate::api::secret_contract::{Block, Content, Restart, RestartState, WorkloadStatus};
-use crate::rules::conditions::Wanted;
-use crate::rules::facts::{Obstacle, Rollout};
-use crate::rules::text;
+use crate::rules::facts::Rollout;
+use crate::rules::{commands, text};
 
 /// The controller-wide settings for restarts.
 #[derive(Clone, Copy, Debug)]
@@ -35,14 +37,19 @@ pub enum RestartsOff {
     ByFlag,
     /// The controller may not patch the workload.
     NoPermission,
+    /// An operator or an Argo Rollout manages the Pods.
+    Managed,
 }
 
 impl fmt::Display for RestartsOff {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("restartOnChange has no effect, because the controller ")?;
+        formatter.write_str("restartOnChange has no effect, because ")?;
         match self {
-            Self::ByFlag => formatter.write_str("runs with --restarts-at-once=0"),
-            Self::NoPermission => write!(formatter, "may not patch the workload; {ALLOW_RESTARTS}"),
+            Self::ByFlag => formatter.write_str("the controller runs with --restarts-at-once=0"),
+            Self::NoPermission => {
+                write!(formatter, "the controller may not patch the workload; {ALLOW_RESTARTS}")
+            }
+            Self::Managed => formatter.write_str("another controller manages the Pods"),
         }
     }
 }
@@ -50,6 +57,8 @@ impl fmt::Display for RestartsOff {
 /// The planner's input for one workload.
 #[derive(Clone, Debug)]
 pub struct Workload<'a> {
+    /// The workload's namespace.
+    pub namespace: &'a str,
     /// The workload's kind, such as `Deployment`.
     pub kind: &'a str,
     /// The workload's name.
@@ -70,6 +79,12 @@ pub struct Workload<'a> {
     pub restart: Option<Restart>,
     /// The time of the first change whose restart had not begun, from the contract's status.
     pub waiting_since: Option<Timestamp>,
+    /// When the last block of the waiting restart ended.
+    pub unblocked_time: Option<Timestamp>,
+    /// Whether another contract has an unfinished restart of the workload.
+    pub is_restarted_by_peer: bool,
+    /// The name of the Argo Rollout whose Pods `count` includes. Empty if the Pods do not tell it.
+    pub argo_rollout: Option<String>,
     /// Set if the contract has `restartOnChange`, but the controller cannot restart this workload.
     pub restarts_off: Option<RestartsOff>,
 }
@@ -85,16 +100,10 @@ pub struct Plan {
     /// When to plan again even if no object changes, because a delay or deadline ends.
     pub next_change: Option<Timestamp>,
     /// The workloads whose message has a note, by index: the message before the note, and the note.
-    notes: BTreeMap<usize, (String, RestartsOff)>,
+    pub(super) notes: BTreeMap<usize, (String, String)>,
+    /// The message of the workload in `due`, once its restart has begun.
+    running_message: String,
 }
-
-pub(super) const KEYS_IN_MESSAGE: usize = 5;
-const NO_PODS: &str = "it has no Pods";
-const REPLACING: &str = "its Pods are being replaced";
-const ALLOW_RESTARTS: &str =
-    "an administrator allows restarts with manifests/restarts or the Helm value restarts.enabled";
-/// The separator between a message and its note.
-const NOTE: &str = ". Note: ";
 
 /// Plans the status and the next restart for a contract's workloads. They restart one at a time, in the order given
 /// unless one is more urgent.
@@ -104,41 +113,13 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
             workload.restart = workload.restart.and_then(|recorded| progress::follow(recorded, rollout, now));
         }
         workload.waiting_since = workload.first_waiting_change(content);
+        workload.unblocked_time = workload.last_block_end();
     }
-    let is_under_way = |restart: Restart| match restart.state {
-        RestartState::Running => true,
-        // The Secret's current content may be why the rollout is stuck, so hold back the other workloads until the Secret
-        // changes again.
-        RestartState::Stuck => Some(restart.for_change) == content.changed_time,
-        RestartState::Done | RestartState::Reverted => false,
-    };
-    let busy = workloads.iter().position(|workload| workload.restart.is_some_and(is_under_way));
-    let mut planner = Planner { content, settings, now, busy, plan: Plan::default() };
-    let mut ranked: Vec<_> = workloads.into_iter().enumerate().collect();
-    ranked.sort_by_key(|(_, workload)| workload.rank(content));
+    let mut planner =
+        Planner { workloads: &workloads, content, settings, now, next: None, plan: Plan::default() };
     let mut statuses = BTreeMap::new();
-    for (index, workload) in ranked {
-        let (reason, mut message) = planner.evaluate(index, &workload);
-        if let (Some(off), PodsReason::AllPodsCurrent | PodsReason::NoRecord | PodsReason::PodsOutdated) =
-            (workload.restarts_off, reason)
-        {
-            planner.plan.notes.insert(index, (message.clone(), off));
-            message = format!("{message}{NOTE}{off}");
-        }
-        let status = WorkloadStatus {
-            kind: workload.kind.to_owned(),
-            name: workload.name.to_owned(),
-            outdated_pods: workload
-                .rollout
-                .and(workload.count.as_ref().ok())
-                .map(|count| count.outdated.max(count.uninjected)),
-            reason: reason.as_str().to_owned(),
-            message: text::cut(message, MAX_MESSAGE_BYTES),
-            restart: workload.restart,
-            waiting_since: workload.waiting_since,
-            block: workload.block,
-        };
-        statuses.insert(index, status);
+    for (index, workload) in order::ranked(&workloads, content) {
+        statuses.insert(index, planner.status(index, workload));
     }
     planner.plan.workloads = statuses.into_values().collect();
     planner.requeue_at(progress::slot_until(&planner.plan.workloads, now));
@@ -146,17 +127,48 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
 }
 
 struct Planner<'a> {
+    workloads: &'a [Workload<'a>],
     content: &'a Content,
     settings: Settings,
     now: Timestamp,
-    /// The index of the workload whose restart is under way.
-    busy: Option<usize>,
+    /// The index of the workload that restarts next, once a later workload's running restart has ended.
+    next: Option<usize>,
     plan: Plan,
 }
 
 impl Planner<'_> {
     fn requeue_at(&mut self, time: Option<Timestamp>) {
         self.plan.next_change = self.plan.next_change.into_iter().chain(time).min();
+    }
+
+    fn status(&mut self, index: usize, workload: &Workload<'_>) -> WorkloadStatus {
+        use PodsReason as R;
+        let (reason, mut message) = self.evaluate(index, workload);
+        if matches!(reason, R::NoRecord | R::PodsOutdated) {
+            message = messages::with_manager(workload, message);
+        }
+        if matches!(reason, R::AllPodsCurrent | R::NoRecord | R::PodsOutdated)
+            && let Some(note) = messages::note(workload)
+        {
+            self.plan.notes.insert(index, (message.clone(), note.clone()));
+            message = format!("{message}{NOTE}{note}");
+        }
+        WorkloadStatus {
+            kind: workload.kind.to_owned(),
+            name: workload.name.to_owned(),
+            outdated_pods: workload
+                .rollout
+                .and(workload.count.as_ref().ok())
+                .map(|count| count.outdated.max(count.uninjected)),
+            reason: reason.as_str().to_owned(),
+            message: commands::cut(message, MAX_MESSAGE_BYTES),
+            restart: workload.restart,
+            waiting_since: workload.waiting_since,
+            block: workload.block.clone(),
+            unblocked_time: if reason == R::RestartBlocked { None } else { workload.unblocked_time },
+            owner: workload.rollout.and_then(Rollout::operator).cloned(),
+            argo_rollout: workload.argo_rollout.clone(),
+        }
     }
 
     fn evaluate(&mut self, index: usize, workload: &Workload<'_>) -> Verdict {
@@ -193,7 +205,9 @@ impl Planner<'_> {
                     format!("{unknown} of {pods} Pods started before the Secret was written at {since}"),
                 )
             }
-            _ if rollout.wants_no_pods => (PodsReason::AllPodsCurrent, NO_PODS.to_owned()),
+            _ if rollout.wants_no_pods && workload.argo_rollout.is_none() => {
+                (PodsReason::AllPodsCurrent, NO_PODS.to_owned())
+            }
             _ => (PodsReason::AllPodsCurrent, "no Pod runs with replaced content".to_owned()),
         }
     }
@@ -212,31 +226,40 @@ impl Planner<'_> {
             && self.settings.at_once > 0
             && of_change.is_none()
             && rollout.restarted_for < Some(changed);
+        if let Some(restart) = of_change.filter(|restart| restart.state == RestartState::Stuck) {
+            return (R::RolloutStuck, with_rollout_advice(workload, &stuck(restart)));
+        }
+        if count.outdated == count.terminating {
+            return (R::RestartRunning, "they are shutting down".to_owned());
+        }
+        if !workload.is_secret_usable {
+            return (R::RestartBlocked, "new Pods would get a faulty Secret: correct that first".to_owned());
+        }
         // A block cannot stop a rollout that is already replacing the Pods.
-        let blocked = if restarts || !rollout.is_running { workload.blocked_by(self.content) } else { None };
-        let (reason, message) = match (of_change, rollout.obstacle) {
-            (Some(restart), _) if restart.state == RestartState::Stuck => {
-                return (R::RolloutStuck, with_rollout_advice(workload.kind, &stuck(restart)));
-            }
-            _ if count.outdated == count.terminating => (R::RestartRunning, "they are shutting down"),
-            _ if !workload.is_secret_usable => {
-                (R::RestartBlocked, "new Pods would get a faulty Secret: correct that first")
-            }
-            _ if blocked.is_some() => return (R::RestartBlocked, blocked.unwrap_or_default()),
-            _ if !workload.emptied_keys.is_empty() => {
-                return (R::RestartBlocked, emptied(&workload.emptied_keys));
-            }
-            (_, Some(obstacle)) => (R::RestartBlocked, advice(obstacle)),
-            _ if restarts => return self.schedule(index, workload, rollout, changed),
-            _ if rollout.is_running => {
-                return (R::RestartRunning, with_rollout_advice(workload.kind, REPLACING));
-            }
-            (Some(restart), _) if restart.state == RestartState::Reverted => {
-                (R::RestartReverted, "the restart was undone")
-            }
-            _ => (R::PodsOutdated, ""),
-        };
-        (reason, message.to_owned())
+        if (restarts || !rollout.is_running)
+            && let Some(message) = workload.blocked_by(self.content)
+        {
+            return (R::RestartBlocked, message);
+        }
+        if !workload.emptied_keys.is_empty() {
+            return (R::RestartBlocked, emptied(&workload.emptied_keys));
+        }
+        if let Some(message) = messages::obstacle(workload, rollout) {
+            return (R::RestartBlocked, message);
+        }
+        if restarts {
+            return match workload.restarts_off {
+                Some(off) => (R::RestartBlocked, off.to_string()),
+                None => (R::RestartPending, self.schedule(index, workload, rollout, changed)),
+            };
+        }
+        if rollout.is_running {
+            return (R::RestartRunning, with_rollout_advice(workload, REPLACING));
+        }
+        if of_change.is_some_and(|restart| restart.state == RestartState::Reverted) {
+            return (R::RestartReverted, "the restart was undone".to_owned());
+        }
+        (R::PodsOutdated, String::new())
     }
 
     fn schedule(
@@ -245,73 +268,52 @@ impl Planner<'_> {
         workload: &Workload<'_>,
         rollout: &Rollout,
         changed: Timestamp,
-    ) -> Verdict {
-        if let Some(off) = workload.restarts_off {
-            return (PodsReason::RestartBlocked, off.to_string());
-        }
+    ) -> String {
         // Skip all waits if the old credential was revoked: the Pods already fail to log in, so waiting prolongs the outage.
-        let wait = if workload.replaces_revoked(self.content) {
-            None
-        } else {
-            workload.wait(rollout, changed, self.settings)
-        };
-        let message = match wait.filter(|(until, _)| self.now < *until) {
-            Some((until, why)) => {
-                self.requeue_at(Some(until));
-                format!("the restart waits until {until} {why}")
-            }
-            None if self.busy.is_some_and(|busy| busy != index) || self.plan.due.is_some() => {
-                "the restart waits for an earlier one of this contract".to_owned()
-            }
-            None => {
-                let restart = Restart {
-                    state: RestartState::Running,
-                    for_change: changed,
-                    generation: rollout.generation,
-                    start_time: self.now,
-                    updated_pods: 0,
-                    progress_time: self.now,
-                };
-                self.plan.due = Some((index, restart));
-                format!(
-                    "the restart waits for its turn: {} run at a time in the cluster",
-                    self.settings.at_once
-                )
-            }
-        };
-        (PodsReason::RestartPending, message)
-    }
-}
-
-pub(super) fn emptied(keys: &[&str]) -> String {
-    format!(
-        "new Pods would get an empty value for {}: correct the Secret, or allow that with nonEmpty: false in requiredKeys",
-        text::listed(keys.iter().copied(), KEYS_IN_MESSAGE)
-    )
-}
-
-fn stuck(restart: Restart) -> String {
-    format!("the rollout has made no progress since {}", restart.progress_time)
-}
-
-/// Adds advice to `message` for a StatefulSet. Its rollout waits indefinitely for an old Pod that is not ready, so the user
-/// has to delete that Pod.
-fn with_rollout_advice(kind: &str, message: &str) -> String {
-    if kind == "StatefulSet" {
-        format!("{message}; delete the old Pods that stay unready, because a StatefulSet waits for them")
-    } else {
-        message.to_owned()
-    }
-}
-
-const fn advice(blocker: Obstacle) -> &'static str {
-    match blocker {
-        Obstacle::Owned => "another controller owns the workload: restart it through its owner",
-        Obstacle::Paused => "the workload is paused: resume it",
-        Obstacle::OnDelete => "the update strategy is OnDelete: delete the Pods one by one",
-        Obstacle::Partition => {
-            "the update strategy has a partition: set it to 0, or delete the Pods one by one"
+        let is_revoked = workload.replaces_revoked(self.content);
+        let mut waits = if is_revoked { Vec::new() } else { workload.waits(rollout, changed, self.settings) };
+        waits.retain(|(until, _)| self.now < *until);
+        let holder = order::holder(self.workloads, index, self.content);
+        if let Some(earlier) = holder.filter(|holder| *holder < index) {
+            return messages::held_by_earlier(self.workloads.get(earlier));
         }
+        if let Some((until, wait)) = waits.iter().max() {
+            self.requeue_at(Some(*until));
+            let message = format!("the restart waits until {until} {wait}");
+            let others_end =
+                waits.iter().filter(|(_, wait)| *wait != Wait::Interval).map(|(end, _)| *end).max();
+            // The command appears once the interval is the only wait.
+            self.requeue_at(others_end);
+            if others_end.is_none()
+                && holder.is_none()
+                && order::are_earlier_ones_finished(self.workloads, index)
+            {
+                return messages::with_restart_command(workload, &message);
+            }
+            return message;
+        }
+        if let Some(later) = holder {
+            // Keep the turn, or retries of the later workload could follow each other without end.
+            self.next.get_or_insert(index);
+            return messages::held_by_later(self.workloads.get(later));
+        }
+        let due = self.plan.due.map(|(due, _)| due);
+        if let Some(first) = if is_revoked { due } else { due.or(self.next) } {
+            return messages::goes_after(self.workloads.get(first));
+        }
+        let superseded = workload.restart.filter(|restart| restart.state.is_unfinished());
+        let restart = Restart {
+            state: RestartState::Running,
+            for_change: changed,
+            generation: rollout.generation,
+            start_time: self.now,
+            updated_pods: 0,
+            progress_time: self.now,
+            superseded_start_time: superseded.map(|restart| restart.start_time),
+        };
+        self.plan.due = Some((index, restart));
+        self.plan.running_message = with_rollout_advice(workload, REPLACING);
+        format!("the restart waits for its turn: {} run at a time in the cluster", self.settings.at_once)
     }
 }
 
@@ -322,7 +324,7 @@ impl Plan {
         let Some(workload) = self.workloads.get_mut(index) else { return };
         workload.restart = Some(restart);
         PodsReason::RestartRunning.as_str().clone_into(&mut workload.reason);
-        workload.message = with_rollout_advice(&workload.kind, REPLACING);
+        workload.message.clone_from(&self.running_message);
     }
 
     /// Reports that the restart in `self.due` waits for the other contracts of its workload.
@@ -342,38 +344,8 @@ impl Plan {
         };
         let advice = if is_forbidden { format!("; {ALLOW_RESTARTS}") } else { String::new() };
         PodsReason::RestartBlocked.as_str().clone_into(&mut workload.reason);
+        workload.unblocked_time = None;
         workload.message =
             text::cut(format!("the restart was not accepted: {answer}{advice}"), MAX_MESSAGE_BYTES);
     }
-}
-
-/// The `PodsCurrent` condition, which reports the workload that most needs attention. `None` without
-/// workloads.
-pub fn condition(plan: &Plan) -> Option<Wanted<'static>> {
-    let reasons = plan.workloads.iter().enumerate().filter_map(|(index, workload)| {
-        Some((PodsReason::from_word(&workload.reason)?, workload, plan.notes.get(&index)))
-    });
-    let (reason, workload, note) = reasons.min_by_key(|(reason, _, note)| (*reason, note.is_none()))?;
-    let summary = match (reason, note) {
-        (PodsReason::AllPodsCurrent, _) => {
-            let empty = plan.workloads.iter().filter(|workload| workload.message.starts_with(NO_PODS));
-            let empty = empty.map(|workload| format!("{} \"{}\" has no Pods", workload.kind, workload.name));
-            let current = "No Pod of the declared workloads runs with replaced content".to_owned();
-            [current].into_iter().chain(empty).collect::<Vec<_>>().join("; ")
-        }
-        (_, Some((message, _))) => {
-            WorkloadStatus { message: message.clone(), ..workload.clone() }.to_string()
-        }
-        (_, None) => workload.to_string(),
-    };
-    let message = Message { summary: summary.into(), remedy: reason.next_step().into() };
-    Some(Wanted {
-        type_: PodsCondition::PodsCurrent.as_str(),
-        status: reason.status(),
-        reason: reason.as_str(),
-        message: match note {
-            Some((_, note)) => format!("{message}{NOTE}for {} \"{}\", {note}.", workload.kind, workload.name),
-            None => message.sentence(),
-        },
-    })
 }

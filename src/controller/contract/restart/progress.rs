@@ -17,8 +17,8 @@ pub(super) fn deadline(rollout: &Rollout, time: Timestamp) -> Timestamp {
     after(time, rollout.progress_deadline.map_or(PROGRESS_DEADLINE, SignedDuration::from_secs).min(SLOT_KEPT))
 }
 
-/// Updates the state of a restart in the contract's status from the workload's rollout. Returns `None` if the workload was
-/// never patched, so that the restart is planned again.
+/// Updates the state of a restart in the contract's status from the workload's rollout. If the workload was never patched,
+/// returns the restart that this one superseded or `None`, so that the restart is planned again.
 pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) -> Option<Restart> {
     if !restart.state.is_unfinished() {
         return Some(restart);
@@ -26,8 +26,20 @@ pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) ->
     if rollout.restarted_for < Some(restart.for_change) {
         // The workload lacks the annotation for this restart. If its generation grew by two or more, assume that the patch
         // was applied and then reverted. Otherwise the patch was never applied.
-        let was_patched = rollout.generation.saturating_sub(restart.generation) >= 2;
-        return was_patched.then_some(Restart { state: RestartState::Reverted, ..restart });
+        if rollout.generation.saturating_sub(restart.generation) >= 2 {
+            return Some(Restart { state: RestartState::Reverted, ..restart });
+        }
+        // The superseded restart is still unfinished, and must go on holding back the later workloads.
+        let start_time = restart.superseded_start_time?;
+        restart = Restart {
+            for_change: rollout.restarted_for?,
+            generation: restart.generation.saturating_sub(1),
+            start_time,
+            updated_pods: rollout.updated,
+            progress_time: start_time,
+            superseded_start_time: None,
+            ..restart
+        };
     }
     if rollout.updated > restart.updated_pods {
         (restart.updated_pods, restart.progress_time) = (rollout.updated, now);

@@ -1,11 +1,40 @@
 //! Decides what holds back the restart of one workload: a block, or a wait that ends by itself.
 
+use std::fmt;
+
 use jiff::Timestamp;
 
 use super::plan::{Settings, Workload};
 use super::{after, progress};
 use crate::api::secret_contract::{Block, Content, RestartState};
 use crate::rules::facts::Rollout;
+
+/// What a restart waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Wait<'a> {
+    /// `--restart-interval` since the last restart.
+    Interval,
+    /// The end of a rollout.
+    Rollout,
+    /// `--restart-delay` since the last change.
+    Delay,
+    /// `--restart-delay` since a repair. The planned contract's own repair has no name.
+    Repair(Option<&'a str>),
+}
+
+impl fmt::Display for Wait<'_> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Interval => formatter.write_str("because the last one was recent"),
+            Self::Rollout => formatter.write_str("for a rollout to end"),
+            Self::Delay => formatter.write_str("for further changes"),
+            Self::Repair(None) => formatter.write_str("for further changes after the repair"),
+            Self::Repair(Some(contract)) => {
+                write!(formatter, "for further changes after the repair of SecretContract \"{contract}\"")
+            }
+        }
+    }
+}
 
 impl Workload<'_> {
     /// Whether Pods lack the change at `time`, and no restart has begun since. `None` if the Pods were not counted.
@@ -30,20 +59,7 @@ impl Workload<'_> {
         content.last_revocation().is_some_and(|time| self.awaits(time) == Some(true))
     }
 
-    /// Orders the workloads of a contract; equal ones keep the order of `workloadRefs`. An unfinished restart may need the
-    /// new content to finish. Otherwise the longest wait ends first, or frequent changes would only ever reach the first
-    /// workload.
-    pub(super) fn rank(&self, content: &Content) -> (u8, Option<Timestamp>) {
-        if self.replaces_revoked(content) {
-            (0, None)
-        } else if self.has_unfinished_restart() {
-            (1, None)
-        } else {
-            (2, self.waiting_since)
-        }
-    }
-
-    fn has_unfinished_restart(&self) -> bool {
+    pub(super) fn has_unfinished_restart(&self) -> bool {
         self.restart.is_some_and(|restart| restart.state.is_unfinished())
     }
 
@@ -71,38 +87,40 @@ impl Workload<'_> {
         (!messages.is_empty()).then(|| messages.join("; "))
     }
 
-    /// The end of the longest wait before the restart for the change at `changed`, and what that wait is for.
-    pub(super) fn wait(
+    /// When the last block of the waiting restart has ended, or will end.
+    pub(super) fn last_block_end(&self) -> Option<Timestamp> {
+        self.waiting_since?;
+        self.blocks().filter_map(|(_, block)| block.end_time).max().max(self.unblocked_time)
+    }
+
+    /// The waits before the restart for the change at `changed`, each with its end. Some may be over.
+    pub(super) fn waits(
         &self,
         rollout: &Rollout,
         changed: Timestamp,
         settings: Settings,
-    ) -> Option<(Timestamp, String)> {
-        const ROLLOUT: &str = "for a rollout to end";
+    ) -> Vec<(Timestamp, Wait<'_>)> {
         let since = self.waiting_since.unwrap_or(changed);
         let latest = after(since, settings.delay.max(settings.interval));
-        let mut waits = vec![(after(changed, settings.delay).min(latest), "for further changes".to_owned())];
+        let mut waits = vec![(after(changed, settings.delay).min(latest), Wait::Delay)];
         if let Some(last) = self.restart {
-            waits.push((
-                after(last.start_time, settings.interval),
-                "because the last one was recent".to_owned(),
-            ));
+            waits.push((after(last.start_time, settings.interval), Wait::Interval));
             // An unfinished restart is normally superseded, because the previous content may be why it is stuck. But if it
             // still replaces Pods, let it finish. Otherwise frequent changes would keep it from reaching the last Pod.
             if last.state == RestartState::Running && last.updated_pods > 1 && last.progress_time > since {
-                waits.push((progress::deadline(rollout, last.progress_time), ROLLOUT.to_owned()));
+                waits.push((progress::deadline(rollout, last.progress_time), Wait::Rollout));
             }
         }
         // Wait for a rollout that someone else started, because it may replace the Pods anyway. Wait only until its
-        // progress deadline, because the Secret's old content may be blocking it.
+        // progress deadline, because the Secret's old content may be blocking it. The time of a block does not count,
+        // because a repair often comes with a release.
         if rollout.is_running && !self.has_unfinished_restart() {
-            waits.push((progress::deadline(rollout, since), ROLLOUT.to_owned()));
+            let from = self.unblocked_time.map_or(since, |unblocked| unblocked.max(since));
+            waits.push((progress::deadline(rollout, from), Wait::Rollout));
         }
         for (contract, block) in self.blocks() {
-            let Some(end) = block.end_time else { continue };
-            let repaired = contract.map(|name| format!(" of SecretContract \"{name}\"")).unwrap_or_default();
-            waits.push((end, format!("for further changes after the repair{repaired}")));
+            waits.extend(block.end_time.map(|end| (end, Wait::Repair(contract))));
         }
-        waits.into_iter().max()
+        waits
     }
 }

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use crate::format::shell;
 use crate::rules::finding::Severity;
+use crate::rules::restart_advice::{self, NO_SURGE};
 use crate::rules::scan::collect::Facts;
-use crate::rules::scan::collect::cluster::CHANGE_PASSWORD_FIRST;
+use crate::rules::scan::collect::cluster::{CHANGE_PASSWORD_FIRST, Manager};
 use crate::rules::scan::{Finding, ObjectRef, ScanReason, SecretName, redact};
 use crate::rules::text::{counted, listed};
 
@@ -27,7 +27,7 @@ pub(in crate::rules::scan) fn check(facts: &Facts, others: &[Finding]) -> Vec<Fi
         for (workload, (pods, written)) in stale {
             let remedy = match obstacle(facts, others, workload, secret) {
                 Some(obstacle) => format!("do not restart yet: {obstacle}"),
-                None => remedy(workload, has_password),
+                None => remedy(workload, facts.cluster.running.managers.get(&workload.id), has_password),
             };
             let summary = summary(secret, workload, pods.len(), written);
             let finding = Finding::note(ScanReason::StalePods, workload, summary, &remedy);
@@ -93,15 +93,21 @@ fn summary(secret: &SecretName, workload: &ObjectRef, pods: usize, written: Time
     )
 }
 
-fn remedy(workload: &ObjectRef, has_database_password: bool) -> String {
+fn remedy(workload: &ObjectRef, manager: Option<&Manager>, has_database_password: bool) -> String {
     let step =
         if has_database_password { CHANGE_PASSWORD_FIRST } else { "if that write changed a value, restart" };
-    match workload.kind.as_str() {
-        kind @ ("Deployment" | "StatefulSet" | "DaemonSet") if workload.group() == "apps" => format!(
-            "{step}: kubectl --namespace {} rollout restart {}",
-            shell::quote(&workload.namespace),
-            shell::quote(&format!("{}/{}", kind.to_ascii_lowercase(), workload.name)),
-        ),
-        _ => format!("{step} the Pods"),
+    let through_argo = |name: &str| {
+        let command = restart_advice::argo_command(&workload.namespace, name);
+        format!("{step} the Rollout. Argo's command {NO_SURGE}: {command}")
+    };
+    match (manager, workload.group(), workload.kind.as_str()) {
+        (Some(Manager::ArgoRollout(name)), ..) => through_argo(name),
+        (Some(Manager::Other(owner)), ..) => format!("{step} it through its owner, {owner}"),
+        (None, "argoproj.io", "Rollout") => through_argo(&workload.name),
+        (None, "apps", kind @ ("Deployment" | "StatefulSet" | "DaemonSet")) => {
+            format!("{step}: {}", restart_advice::command(&workload.namespace, kind, &workload.name))
+        }
+        (None, "" | "apps" | "batch", _) => format!("{step} the Pods"),
+        (None, ..) => format!("{step} the Pods through the operator of {workload}"),
     }
 }

@@ -133,7 +133,7 @@ fn a_restart_that_an_earlier_release_has_left_waiting_still_happens() {
     first.kill();
     let mut workload = app.until("False", "RestartBlocked")["status"]["workloads"][0].take();
     workload.as_object_mut().unwrap().retain(|field, _| field != "waitingSince" && field != "block");
-    let content = json!({"envFromKeys": null, "faultyKeys": null, "faultTime": null});
+    let content = json!({"envFromKeys": null, "addedKeys": null, "faultyKeys": null, "faults": null, "faultTime": null});
     let earlier = json!({"status": {"content": content, "workloads": [workload]}});
     app.cluster.patch("sctr", &app.namespace, "web/status", &earlier);
 

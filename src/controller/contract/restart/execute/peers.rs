@@ -1,4 +1,4 @@
-//! Shares the blocks of contracts with their *peers*: the other contracts that list the same workload.
+//! Shares the blocks and unfinished restarts of contracts with their *peers*: the other contracts that list the same workload.
 //!
 //! A peer's last result can be stale, or missing after startup. So a contract whose restart is due first has its peers
 //! evaluated again. A peer answers whatever its own state is, which is why contracts cannot wait for each other forever.
@@ -10,7 +10,7 @@ use std::time::Instant;
 use parking_lot::Mutex;
 
 use super::Waker;
-use crate::api::secret_contract::{Block, WorkloadStatus};
+use crate::api::secret_contract::{Block, RestartState, WorkloadStatus};
 use crate::controller::ObjectName;
 use crate::controller::contract::references::{References, Referent};
 
@@ -27,6 +27,8 @@ struct State {
     /// The contracts that are new or edited. Until they are read, they may list any workload of their namespace.
     unread: BTreeSet<ObjectName>,
     blocks: BTreeMap<ObjectName, Vec<(Referent, Block)>>,
+    /// The workloads whose restart is running or stuck.
+    restarts: BTreeMap<ObjectName, Vec<Referent>>,
     /// The contracts whose restart is due, and waits for their peers.
     requests: BTreeMap<ObjectName, Request>,
 }
@@ -74,8 +76,36 @@ impl Peers {
         peers.into_iter().filter_map(block).collect()
     }
 
-    /// Stores the blocks from a reconcile that began at `begun`, and enqueues the peers that wait for them.
+    /// Whether a peer of `contract` has an unfinished restart of the workload.
+    pub(super) fn are_restarting(&self, contract: &ObjectName, workload: &Referent) -> bool {
+        let peers = self.of(contract, workload);
+        let state = self.state.lock();
+        peers.iter().filter_map(|peer| state.restarts.get(peer)).any(|restarts| restarts.contains(workload))
+    }
+
+    /// Stores the unfinished restarts of a contract.
+    pub(crate) fn publish_restarts(&self, contract: &ObjectName, workloads: &[WorkloadStatus]) {
+        let with_state = |selected: fn(RestartState) -> bool| -> Vec<Referent> {
+            let found = workloads.iter().filter(|it| it.restart.is_some_and(|it| selected(it.state)));
+            found.map(|workload| Referent::new(&workload.kind, &workload.name)).collect()
+        };
+        let unfinished = with_state(RestartState::is_unfinished);
+        let mut state = self.state.lock();
+        for workload in state.restarts.remove(contract).unwrap_or_default() {
+            // The peers learn of a finished rollout from the workload itself.
+            let is_done = with_state(|state| state == RestartState::Done).contains(&workload);
+            if !is_done && !unfinished.contains(&workload) {
+                self.of(contract, &workload).into_iter().for_each(|peer| self.wake(peer));
+            }
+        }
+        if !unfinished.is_empty() {
+            state.restarts.insert(contract.clone(), unfinished);
+        }
+    }
+
+    /// Stores the blocks and restarts from a reconcile that began at `begun`, and enqueues the peers that wait for them.
     pub(crate) fn publish(&self, contract: &ObjectName, workloads: &[WorkloadStatus], begun: Instant) {
+        self.publish_restarts(contract, workloads);
         let mut blocks: Vec<(Referent, Block)> = workloads
             .iter()
             .filter_map(|workload| {

@@ -1,8 +1,10 @@
 //! Tests of the restart decisions. Times are seconds since the epoch.
 
 mod arrival;
+mod managed;
 #[cfg(feature = "controller")]
 mod model;
+mod order;
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
@@ -231,6 +233,7 @@ fn restarted() -> Rollout {
 fn outdated(rollout: &Rollout, restart: Option<Restart>) -> Workload<'_> {
     let count = Ok(Count { pods: 2, outdated: 1, oldest: Some(at(1)), ..Count::default() });
     Workload {
+        namespace: "shop",
         kind: "Deployment",
         name: "web",
         rollout: Some(rollout),
@@ -241,6 +244,9 @@ fn outdated(rollout: &Rollout, restart: Option<Restart>) -> Workload<'_> {
         other_blocks: Vec::new(),
         restart,
         waiting_since: None,
+        unblocked_time: None,
+        is_restarted_by_peer: false,
+        argo_rollout: None,
         restarts_off: None,
     }
 }

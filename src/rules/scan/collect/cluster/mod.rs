@@ -17,6 +17,7 @@ pub(crate) use self::hosts::ANY_HOST;
 use self::hosts::ServedHosts;
 pub(crate) use self::pulls::FailedPull;
 use self::pulls::FailedPulls;
+pub(crate) use self::running::Manager;
 use self::running::RunningPods;
 pub(crate) use self::value_changes::{CHECK_FOR_RANDOM_VALUES, ValueChange, changed_keys};
 use super::Facts;

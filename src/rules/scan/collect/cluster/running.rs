@@ -6,6 +6,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use serde_json::Value;
 
+use crate::api::secret_contract::Owner;
 use crate::rules::scan::collect::user::controller;
 use crate::rules::scan::{ObjectRef, SecretName, User, Way, items_at, keys_at, word_at};
 
@@ -15,6 +16,28 @@ pub(crate) struct RunningPods {
     /// Maps a workload's UID to its topmost known owner, such as the Deployment of a ReplicaSet.
     workloads: HashMap<String, Arc<ObjectRef>>,
     pub readers: BTreeMap<SecretName, Vec<Reader>>,
+    /// The controllers of the topmost known owners, by the `ObjectRef::id` of those.
+    pub managers: HashMap<usize, Manager>,
+}
+
+/// The controller through which a workload must be restarted.
+#[derive(Debug)]
+pub(crate) enum Manager {
+    ArgoRollout(String),
+    Other(Owner),
+}
+
+impl Manager {
+    fn of(object: &Value) -> Option<Self> {
+        let mut owners = items_at(object, "/metadata/ownerReferences");
+        let owner = owners.find(|owner| owner.get("controller") == Some(&Value::Bool(true)))?;
+        let kind = word_at(owner, "/kind")?;
+        let name = word_at(owner, "/name")?;
+        if kind == "Rollout" && word_at(owner, "/apiVersion")?.starts_with("argoproj.io/") {
+            return Some(Self::ArgoRollout(name.to_owned()));
+        }
+        Some(Self::Other(Owner::new(kind, name)))
+    }
 }
 
 /// A running container's `env` or `envFrom` reference to a Secret.
@@ -38,6 +61,9 @@ impl RunningPods {
             return;
         }
         let owner = controller(object).and_then(|owner| self.workloads.get(owner)).cloned();
+        if owner.is_none() {
+            self.managers.extend(Manager::of(object).map(|manager| (user.object.id, manager)));
+        }
         let workload = owner.unwrap_or_else(|| Arc::new(user.object.clone()));
         if user.object.kind != "Pod" {
             self.workloads.insert(uid.to_owned(), workload);

@@ -1,6 +1,7 @@
 //! Runs the planners against random changes, faults, repairs and edits. The checks compare what the Pods have read with what
 //! the Secrets hold, and use nothing of the controller's record. A failure prints its seed and steps.
 
+mod faults;
 mod world;
 
 use std::collections::{BTreeMap, BTreeSet};

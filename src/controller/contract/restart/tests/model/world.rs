@@ -40,6 +40,10 @@ pub(super) struct Contract {
     pub(super) workloads: Vec<usize>,
     pub(super) restarts: bool,
     pub(super) ignores_hash: bool,
+    /// The entries of `requiredKeys` besides `password`.
+    pub(super) further_keys: Vec<Value>,
+    /// When the controller was last replaced.
+    pub(super) leader_since: i64,
     pub(super) status: SecretContractStatus,
 }
 
@@ -105,9 +109,11 @@ impl Contract {
         let reference =
             |index| json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": format!("w{index}")});
         let ignored: &[&str] = if self.ignores_hash { &["hash"] } else { &[] };
+        let mut keys = vec![json!({"name": "password", "minLength": 2})];
+        keys.extend_from_slice(&self.further_keys);
         json!({"metadata": {"uid": "u", "generation": self.generation}, "spec": {
             "secretRef": {"name": format!("s{index}")},
-            "requiredKeys": [{"name": "password", "minLength": 2}],
+            "requiredKeys": keys,
             "workloadRefs": self.workloads.iter().map(reference).collect::<Value>(),
             "rotation": {"restartOnChange": self.restarts, "ignoreKeys": ignored}}})
     }
@@ -179,9 +185,20 @@ impl World {
             ..ContractFacts::of_secret(secret.facts(index))
         };
         let report = &Report::judge(contract, facts, &state::Settings::default(), now);
+        let was_watching = self.now > secret.contract.leader_since;
         let secret = if let Lookup::Found(secret) = &facts.secret { Some(secret) } else { None };
         let key = &ObjectName::default();
-        let observed = Observation { key, object, contract, stored, report, facts: Some(facts), secret, now };
+        let observed = Observation {
+            key,
+            object,
+            contract,
+            stored,
+            report,
+            facts: Some(facts),
+            secret,
+            now,
+            was_watching,
+        };
         let mut recorded = secret.map(|secret| observed.record(facts, secret, &FakeMac(0)));
         let mut inputs = Vec::new();
         for (reference, workload) in contract.workloads.iter().zip(listed) {

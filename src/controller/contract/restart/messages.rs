@@ -1,0 +1,153 @@
+//! The messages about a contract's workloads, and the condition `PodsCurrent` that sums them up.
+
+use super::plan::{Plan, RestartsOff, Workload};
+use crate::api::Message;
+use crate::api::conditions::{PodsCondition, PodsReason};
+use crate::api::secret_contract::{Restart, WorkloadStatus};
+use crate::go::quote::quote_bounded;
+use crate::rules::conditions::Wanted;
+use crate::rules::facts::{Obstacle, Rollout};
+use crate::rules::restart_advice::{self, NO_SURGE};
+use crate::rules::text;
+
+pub(super) const KEYS_IN_MESSAGE: usize = 5;
+pub(super) const NO_PODS: &str = "it has no Pods";
+pub(super) const REPLACING: &str = "its Pods are being replaced";
+pub(super) const ALLOW_RESTARTS: &str =
+    "an administrator allows restarts with manifests/restarts or the Helm value restarts.enabled";
+/// The separator between a message and its note.
+pub(super) const NOTE: &str = ". Note: ";
+
+impl Workload<'_> {
+    /// Says who manages the Pods, if they must be restarted through an Argo Rollout or an owner.
+    pub(super) fn manager(&self) -> Option<String> {
+        match self.argo_rollout.as_deref() {
+            Some("") => Some("the Pods belong to an Argo Rollout".to_owned()),
+            Some(name) => Some(format!("the Pods belong to the Argo Rollout {}", quote_bounded(name))),
+            None => Some(format!("{} owns the workload", self.rollout?.operator()?)),
+        }
+    }
+}
+
+/// Says why `restartOnChange` has no effect.
+pub(super) fn note(workload: &Workload<'_>) -> Option<String> {
+    match (workload.restarts_off?, workload.manager()) {
+        (RestartsOff::Managed, Some(manager)) => {
+            Some(format!("restartOnChange has no effect, because {manager}"))
+        }
+        (off, _) => Some(off.to_string()),
+    }
+}
+
+/// Adds what a person must know before restarting Pods that another controller manages.
+pub(super) fn with_manager(workload: &Workload<'_>, message: String) -> String {
+    match (workload.manager(), &workload.argo_rollout) {
+        (Some(manager), Some(_)) => format!("{message}; {manager}, whose restart {NO_SURGE}"),
+        // The note names the owner already.
+        (Some(manager), None) if workload.restarts_off.is_none() => format!("{message}; {manager}"),
+        _ => message,
+    }
+}
+
+/// Says why a patch of the workload would not replace its Pods, and what does.
+pub(super) fn obstacle(workload: &Workload<'_>, rollout: &Rollout) -> Option<String> {
+    if let Some(manager) = workload.manager() {
+        return Some(match &workload.argo_rollout {
+            Some(name) => format!(
+                "{manager}, which Covenant does not restart. Argo's command {NO_SURGE}: {}",
+                restart_advice::argo_command(workload.namespace, name)
+            ),
+            None => format!("{manager}: restart it through its owner"),
+        });
+    }
+    let advice = match rollout.obstacle? {
+        Obstacle::Owned => "another controller owns the workload: restart it through its owner",
+        Obstacle::Paused => "the workload is paused: resume it",
+        Obstacle::OnDelete => {
+            "the update strategy is OnDelete: unless an operator manages the Pods, delete them one by one"
+        }
+        Obstacle::Partition => {
+            "the update strategy has a partition: unless an operator manages the Pods, set it to 0, or delete them one \
+             by one"
+        }
+    };
+    Some(advice.to_owned())
+}
+
+fn named(workload: Option<&Workload<'_>>) -> String {
+    workload.map(|workload| format!("{} \"{}\"", workload.kind, workload.name)).unwrap_or_default()
+}
+
+pub(super) fn held_by_earlier(holder: Option<&Workload<'_>>) -> String {
+    format!(
+        "the restart waits for that of {} to finish. If it cannot, correct the Secret or that workload, or list that \
+         workload last in workloadRefs",
+        named(holder)
+    )
+}
+
+pub(super) fn held_by_later(holder: Option<&Workload<'_>>) -> String {
+    format!("the restart waits for that of {} to finish or to miss its progress deadline", named(holder))
+}
+
+pub(super) fn goes_after(first: Option<&Workload<'_>>) -> String {
+    format!("the restart waits for that of {}, which goes first", named(first))
+}
+
+pub(super) fn with_restart_command(workload: &Workload<'_>, message: &str) -> String {
+    let command = restart_advice::command(workload.namespace, workload.kind, workload.name);
+    format!("{message}. To restart it now: {command}")
+}
+
+pub(super) fn emptied(keys: &[&str]) -> String {
+    format!(
+        "new Pods would get an empty value for {}: correct the Secret, or allow that with nonEmpty: false in requiredKeys",
+        text::listed(keys.iter().copied(), KEYS_IN_MESSAGE)
+    )
+}
+
+pub(super) fn stuck(restart: Restart) -> String {
+    format!("the rollout has made no progress since {}", restart.progress_time)
+}
+
+/// Adds advice to `message` for a StatefulSet. Its rollout waits indefinitely for an old Pod that is not ready, so the user
+/// has to delete that Pod. That is not safe if an operator owns the StatefulSet.
+pub(super) fn with_rollout_advice(workload: &Workload<'_>, message: &str) -> String {
+    if workload.kind == "StatefulSet" && workload.rollout.is_some_and(|rollout| rollout.owner.is_none()) {
+        format!("{message}; delete the old Pods that stay unready, because a StatefulSet waits for them")
+    } else {
+        message.to_owned()
+    }
+}
+
+/// The `PodsCurrent` condition, which reports the workload that most needs attention. `None` without
+/// workloads.
+pub fn condition(plan: &Plan) -> Option<Wanted<'static>> {
+    let reasons = plan.workloads.iter().enumerate().filter_map(|(index, workload)| {
+        Some((PodsReason::from_word(&workload.reason)?, workload, plan.notes.get(&index)))
+    });
+    let (reason, workload, note) = reasons.min_by_key(|(reason, _, note)| (*reason, note.is_none()))?;
+    let summary = match (reason, note) {
+        (PodsReason::AllPodsCurrent, _) => {
+            let empty = plan.workloads.iter().filter(|workload| workload.message.starts_with(NO_PODS));
+            let empty = empty.map(|workload| format!("{} \"{}\" has no Pods", workload.kind, workload.name));
+            let current = "No Pod of the declared workloads runs with replaced content".to_owned();
+            [current].into_iter().chain(empty).collect::<Vec<_>>().join("; ")
+        }
+        (_, Some((message, _))) => {
+            WorkloadStatus { message: message.clone(), ..workload.clone() }.to_string()
+        }
+        (_, None) => workload.to_string(),
+    };
+    let message =
+        Message { summary: summary.into(), remedy: restart_advice::next_step(reason, workload).into() };
+    Some(Wanted {
+        type_: PodsCondition::PodsCurrent.as_str(),
+        status: reason.status(),
+        reason: reason.as_str(),
+        message: match note {
+            Some((_, note)) => format!("{message}{NOTE}for {} \"{}\", {note}.", workload.kind, workload.name),
+            None => message.sentence(),
+        },
+    })
+}

@@ -1,0 +1,37 @@
+//! Says how a person restarts a workload. The controller, `covenant status` and `covenant scan` give the same advice.
+
+use crate::api::conditions::PodsReason;
+use crate::api::secret_contract::WorkloadStatus;
+use crate::format::dns_subdomain;
+use crate::format::shell::quote;
+
+/// What a person must know before restarting an Argo Rollout.
+pub(crate) const NO_SURGE: &str = "evicts the Pods without a surge, which stops a Rollout of one replica";
+
+/// The command that restarts a Deployment, StatefulSet or DaemonSet.
+pub(crate) fn command(namespace: &str, kind: &str, name: &str) -> String {
+    let workload = format!("{}/{name}", kind.to_ascii_lowercase());
+    format!("kubectl --namespace {} rollout restart {}", quote(namespace), quote(&workload))
+}
+
+/// The command that restarts an Argo Rollout. `kubectl` accepts no flag before the name of a plugin.
+pub(crate) fn argo_command(namespace: &str, rollout: &str) -> String {
+    // The name comes from an owner reference, which can hold any text, even a flag.
+    let name = if dns_subdomain(rollout).is_empty() { rollout } else { "ROLLOUT" };
+    format!("kubectl argo rollouts restart {name} --namespace {}", quote(namespace))
+}
+
+/// The next step for a workload that has this reason.
+pub(crate) fn next_step(reason: PodsReason, workload: &WorkloadStatus) -> &'static str {
+    match (reason, &workload.argo_rollout, &workload.owner) {
+        (PodsReason::NoRecord, Some(_), _) => {
+            "the next rollout resolves this; to be sure now, restart the Rollout"
+        }
+        (PodsReason::NoRecord, None, Some(_)) => {
+            "the next rollout resolves this; to be sure now, restart the workload through its owner"
+        }
+        (PodsReason::PodsOutdated, Some(_), _) => "restart the Rollout",
+        (PodsReason::PodsOutdated, None, Some(_)) => "restart the workload through its owner",
+        _ => reason.next_step(),
+    }
+}
