@@ -1,6 +1,6 @@
-//! Enforces four rules for the source code. Each layer imports only the layers that `MAY_USE` and `DATABASE_LAYERS` allow.
+//! Enforces five rules for the source code. Each layer imports only the layers that `MAY_USE` and `DATABASE_LAYERS` allow.
 //! `cli` has no import cycles. The modules in `PURE` use no I/O, clock, logging or randomness.
-//! No file exceeds the line limit.
+//! No file exceeds the line limit. Only the tests of released paths call what is kept for old callers.
 //!
 //! The tests read the source as text, so they also see code behind disabled features.
 
@@ -11,6 +11,9 @@
     clippy::indexing_slicing,
     clippy::string_slice
 )]
+
+#[path = "layering/old_callers.rs"]
+mod old_callers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -107,7 +110,11 @@ impl Source {
 }
 
 fn sources() -> Vec<Source> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    sources_in("src")
+}
+
+fn sources_in(folder: &str) -> Vec<Source> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
     let mut found = Vec::new();
     let mut folders = vec![root.clone()];
     while let Some(folder) = folders.pop() {

@@ -47,6 +47,7 @@ impl<'a> Fixture<'a> {
     async fn report(&self, step: Result<(), PgError>) -> (DatabaseReason, String) {
         let Names { database, role, uid, .. } = &self.names;
         let found = self.administrator.inspect(database, role, uid).await.unwrap();
+        #[expect(deprecated, reason = "the only way to `Remains::of` from outside the crate")]
         let remains = Remains::of_provisioned(uid, database, role, &found);
         let blockers = self.administrator.drop_blockers(&remains).await.unwrap();
         remains.report(&blockers, &step.unwrap_err().message)

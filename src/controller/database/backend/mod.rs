@@ -66,15 +66,18 @@ pub trait Backend: Send + Sync + 'static {
     async fn inspect(&self, instance: &Instance) -> Report<Inspection>;
 
     /// Creates the database and its role if they are missing, and verifies the login. An imported database is only verified.
+    #[deprecated(note = "the controller calls `fulfil`")]
     async fn provision(&self, job: &Job) -> Report<Observation>;
 
     /// Drops the database, provided that its Database is being deleted with the reclaim policy Delete.
+    #[deprecated(note = "the controller calls `fulfil`")]
     async fn drop_database(&self, job: &Job) -> Report<Observation>;
 
     /// Fulfils the Database's duties, as far as `scope` allows. The controller calls only this. By default, it calls
     /// [`Self::provision`] or [`Self::drop_database`].
     #[doc(hidden)]
     async fn fulfil(&self, job: &Job, _guests: GuestList, scope: Scope) -> Report<Check> {
+        #[expect(deprecated, reason = "an earlier implementation has only these methods")]
         let Report { result, changes } = match scope {
             Scope::Provision => self.provision(job).await,
             Scope::Drop(_) => self.drop_database(job).await,

@@ -18,19 +18,8 @@ use crate::controller::database::objects::{Instance, Tenant};
 const VERSION_BYTES: usize = 128;
 const IDENTIFIER_CHARS: usize = 64;
 
-/// The next step for an Instance.
-pub fn plan(
-    instance: &Instance,
-    graph: &Graph,
-    observation: &InstanceObservation,
-    crds: Crds,
-    now: Timestamp,
-) -> Step {
-    plan_inspected(instance, graph, observation, crds, false, now)
-}
-
-/// Like [`plan`]. `is_routine` says that this reconcile repeats the inspection of a known server.
-pub(crate) fn plan_inspected(
+/// The next step for an Instance. `is_routine` says that this reconcile repeats the inspection of a known server.
+pub(crate) fn plan(
     instance: &Instance,
     graph: &Graph,
     observation: &InstanceObservation,

@@ -15,7 +15,9 @@
 //!               +--------- re-open ----------+--------- Released
 //! ```
 //!
-//! Each kind has a *planner*: a pure function that reads the cached objects from the [`Graph`] and returns one [`Step`].
+//! Each kind has one *planner*, the function `plan` in its module. It is pure: it reads the cached objects from the [`Graph`]
+//! and the backend's results, and returns one [`Step`].
+//!
 //! Before a write, the reconciler rereads the objects that [`LiveReads`] lists from the API server, and plans again. All
 //! progress is stored in the objects, so the planner can continue after a crash, a lost reply or a user's edit.
 //!
@@ -40,12 +42,12 @@
 
 mod claims;
 mod context;
-mod database;
+pub(crate) mod database;
 mod findings;
 mod graph;
 mod guests;
 mod index;
-mod instance;
+pub(crate) mod instance;
 mod live;
 mod notes;
 mod observation;
@@ -55,22 +57,17 @@ mod report;
 mod requests;
 mod restore;
 mod step;
-mod tenant;
+pub(crate) mod tenant;
 #[cfg(test)]
 mod tests;
 mod texts;
 
 pub use claims::Lease;
 pub use context::Context;
-pub(crate) use database::plan_duties;
-#[cfg(feature = "controller")]
 pub(crate) use findings::{Findings, LoginResult};
 pub use graph::{Graph, Object};
 #[cfg(feature = "controller")]
 pub(crate) use guests::Sharing;
-pub use instance::plan as plan_instance;
-#[cfg(feature = "controller")]
-pub(crate) use instance::plan_inspected;
 pub use live::{LiveReads, Read};
 pub use observation::{
     Crds, Delivery, InstanceObservation, Observation, SecretName, SharedDatabase, Verification, WantedSecret,
@@ -78,8 +75,5 @@ pub use observation::{
 };
 pub use outcome::{Outcome, Tried};
 pub use step::{Act, Event, EventReason, Operation, Status, Step, StepName, Write};
-pub use tenant::plan as plan_tenant;
-#[cfg(feature = "controller")]
-pub(crate) use tenant::plan_with_findings;
 
 pub use super::compat::binding::*;

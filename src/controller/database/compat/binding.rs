@@ -2,13 +2,35 @@
 
 use jiff::Timestamp;
 
-use crate::controller::database::binding::{Context, Graph, Observation, Step, plan_duties};
+use crate::controller::database::binding::{
+    self, Context, Crds, Findings, Graph, InstanceObservation, LoginResult, Observation, Step,
+};
 use crate::controller::database::duties::{Duties, Server};
 pub use crate::controller::database::objects::{
     Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant, tenant_key,
 };
 
+/// The next step for a Tenant, if nothing is known but the last results in `context`.
+#[deprecated(note = "the controller also plans with what earlier checks have found")]
+pub fn plan_tenant(tenant: &Tenant, graph: &Graph, context: &Context, now: Timestamp) -> Step {
+    let findings = Findings { login: LoginResult::of(&context.observation), ..Findings::default() };
+    binding::tenant::plan(tenant, graph, context, &findings, now)
+}
+
+/// The next step for an Instance, in a reconcile that is not a routine inspection.
+#[deprecated(note = "the controller also plans with whether the inspection is routine")]
+pub fn plan_instance(
+    instance: &Instance,
+    graph: &Graph,
+    observation: &InstanceObservation,
+    crds: Crds,
+    now: Timestamp,
+) -> Step {
+    binding::instance::plan(instance, graph, observation, crds, false, now)
+}
+
 /// The next step for a Database, without the duties that its last check has left.
+#[deprecated(note = "the controller also plans with the duties that are left")]
 pub fn plan_database(database: &Database, graph: &Graph, context: &Context, now: Timestamp) -> Step {
     let none = Duties::default();
     let server = match &context.observation {
@@ -19,5 +41,5 @@ pub fn plan_database(database: &Database, graph: &Graph, context: &Context, now:
         }
         _ => Server::Checked(&none),
     };
-    plan_duties(database, graph, context, server, now).0
+    binding::database::plan(database, graph, context, server, now).0
 }

@@ -12,11 +12,13 @@ pub(super) fn ownership(claimant: Claimant<'_>, catalog: &Catalog) -> Ownership 
 }
 
 /// Decides the next step of a drop. It ignores roles whose comment does not hold `uid`, and their databases.
+#[deprecated(note = "the controller weighs all evidence of ownership together")]
 pub fn next_drop_action(uid: &str, role_name: &str, found: &Catalog) -> DropAction {
     next_drop(&ownership(Claimant { uid, owner: role_name, ..Claimant::default() }, found))
 }
 
 /// Returns the message that blocks a drop if the role with the recorded OID has lost Covenant's comment.
+#[deprecated(note = "the controller weighs all evidence of ownership together")]
 pub fn lost_marker(
     uid: &str,
     name: &str,
@@ -29,6 +31,7 @@ pub fn lost_marker(
 
 impl Remains {
     /// Determines what remains to be dropped of a database that Covenant created.
+    #[deprecated(note = "the controller weighs all evidence of ownership together")]
     pub fn of_provisioned(uid: &str, name: &str, owner: &str, found: &Catalog) -> Self {
         Self::of(&ownership(Claimant { uid, database: name, owner, ..Claimant::default() }, found))
     }
@@ -38,6 +41,7 @@ impl Remains {
 ///
 /// If the server has been replaced, this returns true, because OIDs differ between servers. That is safe: an administrator
 /// must approve a new server before Covenant uses it.
+#[deprecated(note = "the controller weighs all evidence of ownership together")]
 pub fn is_still_imported(recorded: &ServerIdentity, found: &Catalog) -> bool {
     let is_other_server = !recorded.system_identifier.is_empty()
         && !found.server.is_empty()
@@ -48,6 +52,7 @@ pub fn is_still_imported(recorded: &ServerIdentity, found: &Catalog) -> bool {
 impl DropCause {
     /// Whether Covenant may drop the database in `found`. `Deletion` always allows it. `Creation` allows it only for the
     /// database that was just created, which is recognized by its OID.
+    #[deprecated(note = "the controller weighs all evidence of ownership together")]
     pub fn covers(self, found: &Catalog) -> bool {
         let Self::Creation { database_oid } = self else { return true };
         [&found.database, &found.renamed_database]
@@ -59,6 +64,7 @@ impl DropCause {
 
 impl Catalog {
     /// Returns the twin (second login role) if it belongs to this database. It must have the same comment as the owner role.
+    #[deprecated(note = "the controller weighs all evidence of ownership together")]
     pub fn own_twin(&self) -> Option<&CatalogRole> {
         let marker = self.role.as_ref()?.comment.as_ref()?;
         self.twin.as_ref().filter(|twin| twin.comment.as_ref() == Some(marker))
@@ -68,6 +74,7 @@ impl Catalog {
     ///
     /// Checking only the role in the stored credential is not enough. After a restore from backup, the other role may be the
     /// enabled one.
+    #[deprecated(note = "the controller weighs all evidence of ownership together")]
     pub fn is_open(&self, uses_twin: bool) -> bool {
         let is_owner_open = self.role.as_ref().is_some_and(|role| role.can_login);
         // If the second login role was in use and has been dropped, return true although no role has LOGIN. The owner role
@@ -76,6 +83,7 @@ impl Catalog {
     }
 
     /// Whether the database or one of its logins has a connection limit.
+    #[deprecated(note = "the controller weighs all evidence of ownership together")]
     pub fn has_connection_limit(&self) -> bool {
         self.database.as_ref().is_some_and(|database| database.has_connection_limit)
             || self.role.iter().chain(self.own_twin()).any(|role| role.connection_limit.is_some())

@@ -38,6 +38,7 @@ pub struct ResetPlanner<'a> {
 impl ResetPlanner<'_> {
     /// Returns whether an immediate password reset is needed or in progress. It takes priority over a rotation that
     /// alternates between two login roles.
+    #[deprecated(note = "the controller lists a Database's duties instead")]
     pub fn reset(&self) -> Reset {
         match self.rotation.pending() {
             // A new `revoke` request takes priority, even over a password reset in progress. That reset may be blocked by a
@@ -52,6 +53,7 @@ impl ResetPlanner<'_> {
     }
 
     /// Returns the rotation state to store with the new password when a password reset begins.
+    #[deprecated(note = "the controller lists a Database's duties instead")]
     pub fn begin(&self) -> Rotation {
         let rotation = &self.rotation;
         let is_opening = matches!(rotation.pending(), Some(Method::Reset { opens_owner: true, .. }));

@@ -225,6 +225,7 @@ impl Remains {
 mod tests {
     use super::*;
     use crate::api::conditions::MAX_MESSAGE_BYTES;
+    use crate::controller::database::ownership::{Claimant, Evidence, decide};
     use crate::controller::database::server::{Catalog, CatalogRole, marker};
 
     fn role(can_login: bool) -> CatalogRole {
@@ -237,7 +238,8 @@ mod tests {
     }
 
     fn remains(found: &Catalog) -> Remains {
-        Remains::of_provisioned("7", "shop", "shop", found)
+        let claimant = Claimant { uid: "7", database: "shop", owner: "shop", ..Claimant::default() };
+        Remains::of(&decide(&Evidence { claimant, catalog: found, predecessors: &[] }))
     }
 
     #[test]

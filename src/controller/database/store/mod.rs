@@ -22,8 +22,7 @@ pub(super) use self::routine::LOGIN_PAUSE;
 use self::server::ServerState;
 pub(super) use self::snapshot::Snapshot;
 use super::binding::{
-    Context, Delivery, Findings, Graph, InstanceObservation, Object, SecretName, Step, StepName, plan_duties,
-    plan_inspected, plan_with_findings,
+    self, Context, Delivery, Findings, Graph, InstanceObservation, Object, SecretName, Step, StepName,
 };
 use super::duties::Scope;
 use super::objects::{ObjectKey, Resource};
@@ -143,13 +142,13 @@ impl Store {
                     database.map(|database| self.last_observation(database)).unwrap_or_default();
                 context.grants = database.and_then(|database| self.last_grants(database));
                 let retry = needs_retry(context, &findings).then_some(now + RETRY);
-                (plan_with_findings(tenant, graph, context, &findings, time), retry)
+                (binding::tenant::plan(tenant, graph, context, &findings, time), retry)
             }
             Object::Database(database) => {
                 context.observation = self.observation(database, now);
                 let state = self.databases.get(&database.metadata.uid);
                 let (step, allowed) =
-                    plan_duties(database, graph, context, self.server_of(database, now), time);
+                    binding::database::plan(database, graph, context, self.server_of(database, now), time);
                 scope = allowed;
                 (step, state.and_then(|state| state.next_check))
             }
@@ -159,7 +158,7 @@ impl Store {
                 let is_routine =
                     server.is_some() && (inspection == InstanceObservation::Due || attempts.has_inspected);
                 (
-                    plan_inspected(instance, graph, &inspection, context.crds, is_routine, time),
+                    binding::instance::plan(instance, graph, &inspection, context.crds, is_routine, time),
                     server.and_then(|server| server.next_check),
                 )
             }

@@ -72,20 +72,24 @@ impl Backend for FakeBackend {
         }
     }
 
-    async fn provision(&self, job: &Job) -> Report<Observation> {
-        self.servers.wait_for_answer().await;
-        unchanged(self.servers.database(&job.database))
+    async fn provision(&self, _: &Job) -> Report<Observation> {
+        unreachable!("the controller calls only `fulfil`")
     }
 
     async fn drop_database(&self, _: &Job) -> Report<Observation> {
-        let message = "a fake server drops nothing".to_owned();
-        unchanged(Observation::Failed { reason: DatabaseReason::ConflictOnDelete, message })
+        unreachable!("the controller calls only `fulfil`")
     }
 
     async fn fulfil(&self, job: &Job, _: GuestList, scope: Scope) -> Report<Check> {
         let observation = match scope {
-            Scope::Provision => self.provision(job).await.result,
-            Scope::Drop(_) => self.drop_database(job).await.result,
+            Scope::Provision => {
+                self.servers.wait_for_answer().await;
+                self.servers.database(&job.database)
+            }
+            Scope::Drop(_) => {
+                let message = "a fake server drops nothing".to_owned();
+                Observation::Failed { reason: DatabaseReason::ConflictOnDelete, message }
+            }
             Scope::Access => Observation::NotYet,
         };
         unchanged(Check::blocked(job, scope, observation, "a fake server has no logins"))

@@ -20,7 +20,7 @@ use crate::controller::database::duties::{
 use crate::controller::database::objects::{Database, REVOKED};
 
 /// The next step for a Database, and what the backend may do if that step calls it.
-pub(crate) fn plan_duties(
+pub(crate) fn plan(
     database: &Database,
     graph: &Graph,
     context: &Context,

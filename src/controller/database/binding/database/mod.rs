@@ -43,7 +43,7 @@ use crate::controller::database::duties::{Duties, Server};
 use crate::controller::database::objects::{Database, INHERITED, Instance, Tenant};
 use crate::rules::conditions::time;
 
-pub(crate) use duties::plan_duties;
+pub(crate) use duties::plan;
 pub(super) use hand_back::is_hand_back_accepted;
 pub(super) use left::binding_left;
 

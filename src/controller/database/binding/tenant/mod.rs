@@ -24,7 +24,7 @@ use jiff::Timestamp;
 
 use super::claims::{Claim, ClaimState, Claims, Holder};
 use super::context::Context;
-use super::findings::{Findings, LoginResult};
+use super::findings::Findings;
 use super::graph::Graph;
 use super::observation::Observation;
 use super::outcome::{Outcome, Tried};
@@ -39,14 +39,8 @@ use crate::api::postgresql_database::effective::Source;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::controller::database::objects::{Database, Metadata, Target, Tenant};
 
-/// The next step for a Tenant, if nothing is known but the last results in `context`.
-pub fn plan(tenant: &Tenant, graph: &Graph, context: &Context, now: Timestamp) -> Step {
-    let findings = Findings { login: LoginResult::of(&context.observation), ..Findings::default() };
-    plan_with_findings(tenant, graph, context, &findings, now)
-}
-
 /// The next step for a Tenant. A write that has failed in this reconcile is not planned again.
-pub(crate) fn plan_with_findings(
+pub(crate) fn plan(
     tenant: &Tenant,
     graph: &Graph,
     context: &Context,

@@ -6,7 +6,7 @@ use super::simulation::{Simulation, SimulationConfig};
 use super::world::{Referred, TenantWorld, database_step, held, rival, world};
 use crate::api::conditions::ConditionStatus;
 use crate::controller::database::binding::{
-    Context, Crds, Graph, Object, Observation, Operation, Status, Step, Withdrawal, plan_tenant,
+    self, Context, Crds, Findings, Graph, Object, Observation, Operation, Status, Step, Withdrawal,
 };
 use crate::controller::database::objects::{Database, Resource, Target, Tenant};
 
@@ -44,7 +44,8 @@ fn release_records_delete_only_if_the_crds_are_installed() {
         (Crds::Deleted, "Retain"),
         (Crds::Installed, "Delete"),
     ] {
-        assert_eq!(captured(&plan_tenant(&tenant, &graph, &context(crds), now())), expected);
+        let step = binding::tenant::plan(&tenant, &graph, &context(crds), &Findings::default(), now());
+        assert_eq!(captured(&step), expected);
     }
 }
 

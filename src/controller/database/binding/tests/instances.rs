@@ -1,10 +1,11 @@
 //! Tests of the Instance planner.
 
 use super::build::*;
+use super::world::plan_instance;
 use crate::api::conditions::{ConditionStatus, InstanceReason};
 use crate::api::names;
 use crate::controller::database::binding::{
-    Crds, Graph, InstanceObservation, Object, Operation, Status, Step, plan_instance,
+    self, Crds, Graph, InstanceObservation, Object, Operation, Status, Step,
 };
 use crate::controller::database::objects::{Instance, Tenant};
 
@@ -138,4 +139,23 @@ fn version_and_identifier_are_sanitized_to_fit_the_crd() {
     assert!(version.len() <= 128 && !version.contains(char::is_control), "{version}");
     let identifier = status.system_identifier.as_deref().unwrap();
     assert!(identifier.len() == 64 && identifier.starts_with("70rmrf11"), "{identifier}");
+}
+
+#[test]
+fn only_a_routine_inspection_of_a_waiting_instance_does_not_read_the_crds() {
+    let mut instance = protected();
+    instance.metadata.is_deleting = true;
+    let mut graph = Graph::default();
+    graph.put(Object::Database(legacy().into()));
+    let plan = |instance: &Instance, graph: &Graph, is_routine| {
+        let due = InstanceObservation::Due;
+        shown(&binding::instance::plan(instance, graph, &due, Crds::NotRead, is_routine, now()))
+    };
+    assert_eq!(plan(&instance, &graph, true), "Act(ReadCrds)", "the deletion has just begun");
+
+    instance.status.phase = Some("Deleting".to_owned());
+    instance.status.conditions = vec![condition("DeletionBlocked", ConditionStatus::False)];
+    assert_eq!(plan(&instance, &graph, true), "Act(Inspect)");
+    assert_eq!(plan(&instance, &graph, false), "Act(ReadCrds)");
+    assert_eq!(plan(&instance, &Graph::default(), true), "Act(ReadCrds)", "its last Database is gone");
 }

@@ -6,14 +6,14 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use super::build::*;
-use super::world::{DatabaseWorld, TenantWorld, held, plan_database, plan_tenant, world};
+use super::world::{DatabaseWorld, TenantWorld, held, plan_database, plan_instance, plan_tenant, world};
 use crate::api::conditions::{ConditionStatus, DatabaseReason, InstanceReason, TenantReason};
 use crate::api::names;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_tenant::DeliveredSecret;
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::database::binding::{
-    Crds, Delivery, Graph, InstanceObservation, Observation, Operation, Step, Verification, plan_instance,
+    Crds, Delivery, Graph, InstanceObservation, Observation, Operation, Step, Verification,
 };
 use crate::controller::database::objects::{Database, Tenant};
 

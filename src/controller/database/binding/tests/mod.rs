@@ -4,6 +4,7 @@
 mod accidents;
 mod build;
 mod claims;
+mod compat;
 mod database_writes;
 mod databases;
 mod forged;
@@ -12,6 +13,7 @@ mod invariants;
 mod messages;
 mod model;
 mod property;
+mod ready;
 mod simulation;
 mod tenant_writes;
 mod tenants;

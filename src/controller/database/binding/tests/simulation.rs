@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::build::now;
 use super::model::Server;
-use super::world::database_step;
+use super::world::{after_check, database_step, plan_instance};
 use crate::controller::ObjectName;
 use crate::controller::database::binding::{
-    Context, Crds, Graph, InstanceObservation, LiveReads, Object, Observation, Operation, Outcome, Read,
-    Step, StepName, Tried, Verification, Withdrawal, Write, plan_instance, plan_tenant,
+    self, Context, Crds, Findings, Graph, InstanceObservation, LiveReads, Object, Observation, Operation,
+    Outcome, Read, Step, StepName, Tried, Verification, Withdrawal, Write,
 };
 use crate::controller::database::objects::{Database, ObjectKey, Resource};
 
@@ -177,7 +177,10 @@ impl Simulation {
         };
         match graph.get(key) {
             Some(Object::Tenant(tenant)) => {
-                plan_tenant(tenant, graph, &context(graph.database_of(tenant)), now())
+                // The simulated backend delivers no Secret and ends no login.
+                let context = context(graph.database_of(tenant));
+                let findings = after_check(Findings::default(), &context.observation);
+                binding::tenant::plan(tenant, graph, &context, &findings, now())
             }
             Some(Object::Database(database)) => {
                 database_step(database, graph, &context(Some(database)), now())

@@ -6,7 +6,8 @@ use jiff::Timestamp;
 use super::build::{DatabaseExt as _, TenantExt as _, instance, legacy, metadata, tenant};
 use crate::controller::database::binding::claims::{ClaimKind, ClaimState, Holder, lease_name};
 use crate::controller::database::binding::{
-    self, Context, Crds, Delivery, Graph, Lease, Object, Observation, Step, Tried, Withdrawal,
+    self, Context, Crds, Delivery, Findings, Graph, InstanceObservation, Lease, LoginResult, Object,
+    Observation, Step, Tried, Withdrawal,
 };
 use crate::controller::database::duties::{Duties, Server};
 use crate::controller::database::objects::{Database, Instance, Resource, Tenant};
@@ -31,6 +32,8 @@ pub(super) struct TenantWorld {
     pub(super) is_terminating: bool,
     pub(super) observation: Observation,
     pub(super) delivery: Delivery,
+    /// What was known before the check that led to `observation`.
+    pub(super) findings: Findings,
     pub(super) withdrawal: Withdrawal,
     pub(super) tried: Option<Tried>,
 }
@@ -75,6 +78,7 @@ pub(super) fn world(tenant: Tenant, databases: Vec<Referred>) -> TenantWorld {
         is_terminating: false,
         observation: Observation::NotObserved,
         delivery: Delivery::NotYet,
+        findings: Findings::default(),
         withdrawal: Withdrawal::Done,
         tried: None,
     }
@@ -89,6 +93,7 @@ pub(super) fn plan_tenant(world: &TenantWorld, now: Timestamp) -> Step {
         is_terminating,
         observation,
         delivery,
+        findings,
         withdrawal,
         tried,
     } = world.clone();
@@ -104,7 +109,23 @@ pub(super) fn plan_tenant(world: &TenantWorld, now: Timestamp) -> Step {
         tried,
         ..Context::default()
     };
-    binding::plan_tenant(&tenant, &graph, &context, now)
+    binding::tenant::plan(&tenant, &graph, &context, &after_check(findings, &context.observation), now)
+}
+
+/// The findings after a check. As in the store, a check without an answer about the login leaves the earlier answer.
+pub(super) fn after_check(before: Findings, observation: &Observation) -> Findings {
+    Findings { login: LoginResult::of(observation).or(before.login), ..before }
+}
+
+/// Calls the planner as the store does when the Instance has changed.
+pub(super) fn plan_instance(
+    instance: &Instance,
+    graph: &Graph,
+    observation: &InstanceObservation,
+    crds: Crds,
+    now: Timestamp,
+) -> Step {
+    binding::instance::plan(instance, graph, observation, crds, false, now)
 }
 
 pub(super) fn plan_database(world: &DatabaseWorld, now: Timestamp) -> Step {
@@ -135,7 +156,7 @@ pub(super) fn database_step(database: &Database, graph: &Graph, context: &Contex
         Observation::Unreachable { message } => Server::Unusable(message),
         _ => Server::Checked(&duties),
     };
-    binding::plan_duties(database, graph, context, server, now).0
+    binding::database::plan(database, graph, context, server, now).0
 }
 
 fn graph_of(instance: Option<Instance>, own: Option<Tenant>, databases: Vec<Referred>) -> Graph {

@@ -4,13 +4,14 @@
 
 use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::duties::{
-    Blocker, Creation, DropAction, DropCause, next_creation, next_drop,
+    Blocker, Creation, DropAction, drop_conflict, next_creation, next_drop,
 };
-use crate::controller::database::ownership::{Claimant, Evidence, Predecessor, decide};
-use crate::controller::database::provision::{is_still_imported, lost_marker};
+use crate::controller::database::ownership::{
+    Claimant, Evidence, Ownership, Predecessor, UndecidedReason, Verdict, decide,
+};
 use crate::controller::database::server::{Catalog, CatalogDatabase, CatalogRole, import_faults};
 
-const UID: &str = "7";
+pub(super) const UID: &str = "7";
 
 fn shop() -> Claimant<'static> {
     Claimant { uid: UID, database: "shop", owner: "shop", ..Claimant::default() }
@@ -21,11 +22,15 @@ fn next(claimant: Claimant<'_>, catalog: &Catalog) -> Result<Option<Creation>, B
     next_creation(&claimant, &decide(&Evidence { claimant, catalog, predecessors: &gone }))
 }
 
-fn drop_step(catalog: &Catalog) -> DropAction {
-    next_drop(&decide(&Evidence { claimant: shop(), catalog, predecessors: &[] }))
+fn ownership(claimant: Claimant<'_>, catalog: &Catalog) -> Ownership {
+    decide(&Evidence { claimant, catalog, predecessors: &[] })
 }
 
-fn role(comment: &str) -> Option<CatalogRole> {
+fn drop_step(catalog: &Catalog) -> DropAction {
+    next_drop(&ownership(shop(), catalog))
+}
+
+pub(super) fn role(comment: &str) -> Option<CatalogRole> {
     Some(CatalogRole {
         oid: 11,
         comment: Some(comment.to_owned()),
@@ -34,7 +39,7 @@ fn role(comment: &str) -> Option<CatalogRole> {
     })
 }
 
-fn database(owner_comment: &str) -> Option<CatalogDatabase> {
+pub(super) fn database(owner_comment: &str) -> Option<CatalogDatabase> {
     Some(CatalogDatabase {
         oid: 22,
         owner: "shop".to_owned(),
@@ -44,7 +49,7 @@ fn database(owner_comment: &str) -> Option<CatalogDatabase> {
     })
 }
 
-fn whole() -> Catalog {
+pub(super) fn whole() -> Catalog {
     Catalog {
         server: "s1".to_owned(),
         role: role("covenant:7"),
@@ -53,7 +58,7 @@ fn whole() -> Catalog {
     }
 }
 
-fn evidence() -> ServerIdentity {
+pub(super) fn evidence() -> ServerIdentity {
     ServerIdentity { system_identifier: "s1".to_owned(), database_oid: 22, role_oid: 11 }
 }
 
@@ -141,17 +146,6 @@ fn restored_database_is_adopted_and_closed_to_others() {
 }
 
 #[test]
-fn a_login_that_an_administrator_has_closed_is_not_open() {
-    let closed = role("covenant:7").map(|role| CatalogRole { can_login: false, ..role });
-    let on_twin = Catalog { role: closed.clone(), twin: role("covenant:7"), ..whole() };
-    assert_eq!([true, false].map(|uses_twin| on_twin.is_open(uses_twin)), [true; 2]);
-    let both_closed = Catalog { twin: closed, ..on_twin.clone() };
-    assert_eq!([true, false].map(|uses_twin| both_closed.is_open(uses_twin)), [false; 2]);
-    let twin_gone = Catalog { twin: role("another's"), ..on_twin };
-    assert_eq!([true, false].map(|uses_twin| twin_gone.is_open(uses_twin)), [true, false]);
-}
-
-#[test]
 fn takeover_needs_a_matching_former_uid() {
     let restored = Claimant { uid: "8", former_uid: Some("7"), ..shop() };
     assert_eq!(next(restored, &whole()), Ok(Some(Creation::TakeOver)));
@@ -215,20 +209,43 @@ fn logins_are_closed_first_and_the_twin_is_dropped_after_the_database() {
 }
 
 #[test]
+fn only_our_own_roles_count_as_an_open_login() {
+    let is_open = |twin| {
+        let found = Catalog { role: closed("covenant:7"), twin, ..whole() };
+        ownership(shop(), &found).has_open_login()
+    };
+    assert!(is_open(role("covenant:7")));
+    assert!(!is_open(closed("covenant:7")) && !is_open(role("another's")));
+}
+
+#[test]
 fn a_creation_permits_dropping_only_the_database_that_it_created() {
     let renamed = Catalog { renamed_database: database("covenant:7"), ..Catalog::default() };
-    for found in [whole(), renamed] {
-        let covers = |database_oid| DropCause::Creation { database_oid }.covers(&found);
-        assert!(covers(22) && !covers(23), "{found:?}");
+    for (oid, expected) in [(22, Verdict::Ours), (23, Verdict::Undecided(UndecidedReason::Recreated))] {
+        let claimant = Claimant { created_oid: Some(oid), ..shop() };
+        assert_eq!(ownership(claimant, &whole()).database.verdict, expected);
+        assert_eq!(ownership(claimant, &renamed).renamed_database.verdict, expected);
     }
 }
 
 #[test]
 fn only_the_recorded_role_without_any_marker_blocks_a_drop() {
-    let blocks = |role| lost_marker(UID, "shop", Some(&evidence()), &Catalog { role, ..whole() }).is_some();
+    let evidence = evidence();
+    let claimant = Claimant { recorded: Some(&evidence), ..shop() };
+    let blocks =
+        |role| drop_conflict(&claimant, &ownership(claimant, &Catalog { role, ..whole() })).is_some();
     assert!(blocks(role("the shop's role")));
     assert!(!blocks(role("covenant:7")) && !blocks(role("covenant:9")) && !blocks(None));
     assert!(!blocks(role("").map(|successor| CatalogRole { oid: 12, ..successor })));
+}
+
+#[test]
+fn an_import_is_recognized_by_its_oid() {
+    for (oid, expected) in [(22, Verdict::Ours), (23, Verdict::Undecided(UndecidedReason::Recreated))] {
+        let recorded = ServerIdentity { database_oid: oid, ..evidence() };
+        let claimant = Claimant { is_import: true, recorded: Some(&recorded), ..shop() };
+        assert_eq!(ownership(claimant, &whole()).database.verdict, expected);
+    }
 }
 
 #[test]
@@ -251,8 +268,6 @@ fn import_reports_all_errors_at_once() {
     };
     assert_eq!(import_faults("shop", "shop", "shop", &found).len(), 7);
     assert_eq!(import_faults("shop", "shop", "admin", &Catalog::default()).len(), 2);
-    assert!(is_still_imported(&evidence(), &whole()));
-    assert!(!is_still_imported(&ServerIdentity { database_oid: 23, ..evidence() }, &whole()));
 }
 
 #[test]
