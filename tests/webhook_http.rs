@@ -139,6 +139,21 @@ async fn existing_error_passes_with_a_warning() {
     assert_eq!(response.response()["allowed"], json!(false));
 }
 
+/// A finalizer can keep an object for long, and the controller still acts on its spec meanwhile.
+#[tokio::test]
+async fn an_object_that_is_being_deleted_may_keep_its_errors_but_not_get_new_ones() {
+    let app = app(Limits::default());
+    let deleted = |spec| {
+        let mut object = contract(spec);
+        object["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
+        object
+    };
+    for (old, is_allowed) in [(invalid(), true), (good(), false)] {
+        let update = review("UPDATE", deleted(invalid()), deleted(old));
+        assert_eq!(post(&app, "/validate", update.to_string()).await.response()["allowed"], is_allowed);
+    }
+}
+
 #[tokio::test]
 async fn many_errors_are_truncated_and_counted() {
     let keys: Vec<Value> =

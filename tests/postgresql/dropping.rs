@@ -143,6 +143,8 @@ async fn an_imported_database_is_dropped_by_its_own_role() {
         }
         let other = ServerIdentity { database_oid: database.oid + 1, ..identity.clone() };
         assert_eq!(kind(own.drop_own_database("Legacy", &other).await), PgErrorKind::Exists);
+        let elsewhere = ServerIdentity { system_identifier: "1".to_owned(), ..identity.clone() };
+        assert_eq!(kind(own.drop_own_database("Legacy", &elsewhere).await), PgErrorKind::Exists);
 
         let application = server.login("legacy", "legacy-secret", "Legacy").await.unwrap();
         for _ in 0..2 {

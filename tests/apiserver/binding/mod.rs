@@ -10,6 +10,7 @@ mod crashes;
 mod database_deletion;
 mod delivery_cleanup;
 mod emptied_status;
+mod first_list;
 mod forged_status;
 mod hanging_write;
 mod happy_path;

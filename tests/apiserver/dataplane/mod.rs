@@ -17,6 +17,7 @@ mod drops;
 pub mod evidence;
 mod foreign_tables;
 mod grants;
+mod guards;
 mod late_writes;
 mod model;
 mod names;

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU16, AtomicU64, Ordering};
 use std::sync::mpsc::Receiver;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -45,6 +45,8 @@ const CHANGES: [&str; 5] = ["CREATE ", "ALTER ", "DROP ", "COMMIT", "pg_terminat
 /// A proxy in front of a PostgreSQL server. Its threads run until the test process exits.
 pub struct Wire {
     pub port: u16,
+    /// The port of the server that gets the next connection.
+    server: Arc<AtomicU16>,
     plan: Plan,
     /// The delay that the proxy adds to each client message, in milliseconds.
     delay: Arc<AtomicU64>,
@@ -58,16 +60,24 @@ impl Wire {
         let (plan, delay) = (Plan::default(), Arc::new(AtomicU64::new(0)));
         let stall = Arc::<Stall>::default();
         let (faults, held, stalled) = (plan.clone(), delay.clone(), stall.clone());
+        let server = Arc::new(AtomicU16::new(server));
+        let target = server.clone();
         std::thread::spawn(move || {
             for client in listener.incoming().flatten() {
-                let Ok(server) = TcpStream::connect(("127.0.0.1", server)) else { continue };
+                let address = ("127.0.0.1", target.load(Ordering::Relaxed));
+                let Ok(server) = TcpStream::connect(address) else { continue };
                 // Messages are relayed one by one, and Nagle's algorithm would delay each by up to 40 ms.
                 let _ = client.set_nodelay(true).and(server.set_nodelay(true));
                 let (faults, held, stalled) = (faults.clone(), held.clone(), stalled.clone());
                 std::thread::spawn(move || serve(&client, &server, &faults, &held, &stalled));
             }
         });
-        Self { port, plan, delay, stall }
+        Self { port, server, plan, delay, stall }
+    }
+
+    /// Sends new connections to another server, as a load balancer would.
+    pub fn redirect(&self, server: u16) {
+        self.server.store(server, Ordering::Relaxed);
     }
 
     /// Injects `fault` at the next statement that contains `text`.

@@ -5,6 +5,7 @@ mod delivered;
 mod faults;
 mod imported;
 mod policy;
+mod predecessors;
 mod silence;
 mod store;
 

@@ -8,6 +8,7 @@ mod locks;
 mod obstacles;
 mod privileges;
 mod takeover;
+mod withdrawn;
 mod withheld;
 
 use std::sync::atomic::{AtomicU32, Ordering};
