@@ -120,6 +120,7 @@ rules! {
     DatabaseInstanceImmutable = "database/instance-immutable", [Cel, Webhook], "A Database never moves to another Instance.";
     DatabaseFrozen = "database/frozen", [Cel, Webhook], "database, loginRole, source, locale, encoding and credentialRef are immutable once the database was observed or bound.";
     DatabasePolicyFrozen = "database/policy-frozen", [Cel, Policy, Webhook], "reclaimPolicy is immutable while the database is being released or deleted.";
+    DatabasePolicyDelete = "database/policy-delete", [Webhook], "Changing the reclaimPolicy of a bound Database to Delete gets a warning that names the Tenant and the database; in covenant check it is a note.";
     DatabaseBinding = "database/binding", [Cel, Policy, Webhook, Controller], "A Database is bound to a Tenant that asks for it, and re-opened only when that Tenant is gone.";
     DatabaseDuplicate = "database/duplicate", [Webhook, Controller], "No other Database or Tenant uses the same database or role name on the same Instance.";
     DatabaseDuplicateCredential = "database/duplicate-credential", [Webhook], "No two Databases have the same credentialRef.";

@@ -148,6 +148,21 @@ fn a_default_status_in_a_file_does_not_hide_the_recorded_one() {
 }
 
 #[test]
+fn a_change_to_the_policy_delete_gets_a_note() {
+    let tenant = json!({"namespace": "shop", "name": "web", "uid": "u"});
+    let old = with(&database("legacy", "orders", "owner"), "/spec/tenantRef", tenant);
+    let (code, results) = check(&[with(&old, "/spec/reclaimPolicy", json!("Delete"))], Some(&[old]));
+    assert_eq!((code, results[0].1.as_str()), (0, "Valid"), "{results:?}");
+    assert_eq!(
+        results[0].2,
+        [
+            "note spec.reclaimPolicy: Invalid value: \"Delete\": deleting the tenant \"shop/web\" will drop the database \"orders\" \
+          with all its data; if you did not mean that, set Retain again"
+        ]
+    );
+}
+
+#[test]
 fn releasing_database_cannot_change_its_policy_or_role() {
     let known = database("legacy", "orders", "owner");
     let old = with(&known, "/status", json!({"instanceUID": "i", "release": {"policy": "Retain"}}));

@@ -10,7 +10,7 @@ use crate::cli::input::object::Object;
 use crate::cli::input::yaml::{lacks_space, lookalike};
 use crate::rules;
 use crate::rules::field::FieldStep;
-use crate::rules::finding::of_type;
+use crate::rules::finding::{Severity, of_type};
 use crate::rules::id::RuleId;
 
 /// Converts a validation finding about `object` into a report finding with a file position.
@@ -27,10 +27,13 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
         RuleId::FieldUnknown => finding.detail.summary.to_string(),
         _ => finding.problem(),
     };
+    // The manifest has no fault to correct, so this must not fail a pipeline that refuses warnings.
+    let severity =
+        if finding.rule == RuleId::DatabasePolicyDelete { Severity::Note } else { finding.severity };
     Finding {
         other_end: None,
         changed_at: None,
-        severity: finding.severity,
+        severity,
         reason: finding.fault.cause(),
         field: Some(field),
         key: None,

@@ -228,7 +228,10 @@ impl Evaluator {
     /// name that is already taken.
     fn postgresql_object(&self, entry: &mut Entry, kind: Kind, object: &Object, previous: Option<&Value>) {
         let namespace = self.inventory.namespace_of(object);
-        let new = as_stored(kind, &object.value, previous, namespace);
+        let mut new = as_stored(kind, &object.value, previous, namespace);
+        if self.inventory.previous(kind, object).is_none() {
+            keep_binding(&mut new, previous);
+        }
         let old = previous.map(|previous| as_stored(kind, previous, None, namespace));
         let findings = rules::beside(kind, &new, old.as_ref(), &self.claims);
         if findings.has_errors() {
@@ -279,6 +282,16 @@ fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
     Some(
         Finding::new(Severity::Note, CheckReason::StillEncrypted.as_str(), &message, remedy).in_place(&place),
     )
+}
+
+/// Copies `spec.tenantRef` from the cluster's version of a Database. The controller sets that field, so applying a manifest
+/// that lacks it does not remove it.
+fn keep_binding(database: &mut Value, stored: Option<&Value>) {
+    if let Some(tenant) = stored.and_then(|stored| stored.pointer("/spec/tenantRef"))
+        && let Some(Value::Object(spec)) = database.get_mut("spec")
+    {
+        spec.entry("tenantRef").or_insert_with(|| tenant.clone());
+    }
 }
 
 /// Returns `manifest` as the API server would store it, with its namespace set. If the manifest has no UID or no status,

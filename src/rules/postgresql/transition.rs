@@ -5,11 +5,12 @@
 
 use serde_json::Value;
 
-use super::stored;
+use super::{invalid, stored};
 use crate::api::names::TENANT_DATABASE_PREFIX;
-use crate::api::postgresql_database::effective::{EffectiveDatabase, EffectiveTenantRef};
+use crate::api::postgresql_database::effective::{EffectiveDatabase, EffectiveTenantRef, ReclaimPolicy};
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
 use crate::api::{Kind, Message, raw, texts};
+use crate::go::quote::quote;
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
@@ -94,7 +95,7 @@ pub fn database(object: &Value, old: &Value, world: &dyn World) -> Findings {
         }
     }
     if after.reclaim_policy != before.reclaim_policy {
-        findings.extend(policy(old, world));
+        findings.extend(policy(old, world).or_else(|| drop_warning(&before, &after)));
     }
     findings.extend(match (before.tenant, after.tenant) {
         (None, Some(tenant)) if tenant.is_full() => bind(object, old, &tenant, world),
@@ -124,6 +125,24 @@ fn policy(old: &Value, world: &dyn World) -> Option<Finding> {
         return None;
     };
     Some(forbidden(RuleId::DatabasePolicyFrozen, "spec.reclaimPolicy", text))
+}
+
+/// Says whose data the policy `Delete` puts at risk. The name of a Tenant's Database is a UID, so an administrator who has
+/// looked it up in the wrong namespace would not notice otherwise.
+fn drop_warning(before: &EffectiveDatabase<'_>, after: &EffectiveDatabase<'_>) -> Option<Finding> {
+    if after.reclaim_policy != ReclaimPolicy::Delete {
+        return None;
+    }
+    let tenant = before.tenant.or(after.tenant)?;
+    let summary = format!(
+        "deleting the tenant {} will drop the database {} with all its data",
+        quote(&format!("{}/{}", tenant.namespace?, tenant.name?)),
+        quote(after.database?)
+    );
+    let detail =
+        Message { summary: summary.into(), remedy: "if you did not mean that, set Retain again".into() };
+    let policy = ReclaimPolicy::Delete.as_str();
+    Some(invalid(RuleId::DatabasePolicyDelete, "spec.reclaimPolicy", policy, detail).as_warning())
 }
 
 fn refused_binding(detail: impl Into<Message>) -> Finding {

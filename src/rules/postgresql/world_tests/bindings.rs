@@ -42,6 +42,23 @@ fn setting_tenant_ref_is_validated() {
 }
 
 #[test]
+fn only_a_change_to_delete_on_a_bound_database_gets_a_warning() {
+    let objects = [instance("postgres"), existing("shop", "legacy")];
+    let free = database("legacy", "a", "a");
+    let bound = bound_to(free.clone(), "shop");
+    for (object, from, to, expected) in [
+        (&bound, "Retain", "Delete", &["warning spec.reclaimPolicy: Invalid value"][..]),
+        (&bound, "Delete", "Delete", &[]),
+        (&bound, "Delete", "Retain", &[]),
+        (&free, "Retain", "Delete", &[]),
+    ] {
+        let [old, new] =
+            [from, to].map(|policy| with(object.clone(), json!({"spec": {"reclaimPolicy": policy}})));
+        assert_eq!(found(DATABASE, &new, Some(&old), &objects), expected, "{from} to {to}");
+    }
+}
+
+#[test]
 fn reopening_needs_a_release_and_no_other_change() {
     let released = json!({"status": {"phase": "Released", "release": {"tenantRef": {"uid": "uid-shop"}}}});
     let old = with(bound_to(database("legacy", "a", "a"), "shop"), released);

@@ -22,11 +22,12 @@ use crate::support::claims;
 use crate::webhook::Webhook;
 
 /// The rules that `ratchet.tsv` does not cover. Each entry explains why, or names another test that covers the rule.
-const ELSEWHERE: [(RuleId, &str); 22] = [
+const ELSEWHERE: [(RuleId, &str); 23] = [
     (RuleId::ContractNonPortableKey, ADVICE),
     (RuleId::InstanceInsecureTransport, ADVICE),
     (RuleId::TenantHook, ADVICE),
     (RuleId::DatabaseHook, ADVICE),
+    (RuleId::DatabasePolicyDelete, ADVICE),
     (RuleId::TenantTarget, TRANSITION),
     (RuleId::TenantInstalledExtensions, TRANSITION),
     (RuleId::DatabaseInstanceImmutable, TRANSITION),
