@@ -1,7 +1,7 @@
 -- Hands an existing database and its login role to a PostgreSQLDatabase. docs/postgresql-takeover.md has the steps before and
 -- after. Run it with psql, connected to the database that has the data, and with these variables:
 --
---   pgdb    the PostgreSQLDatabase as JSON, which has the names of the database and the role
+--   pgdb    the PostgreSQLDatabase as JSON, with its status. It has the names of the database, the role and the Tenant
 --   admin   the username in the Instance's admin Secret
 --   group   optional: a role whose objects the login role gets
 --
@@ -39,6 +39,7 @@ DECLARE
   admin_name text := current_setting('takeover.admin_name');
   group_name text := current_setting('takeover.group_name');
   marker text := 'covenant:' || (pgdb #>> '{metadata,uid}');
+  reason text := jsonb_path_query_first(pgdb, '$.status.conditions[*] ? (@.type == "Ready").reason') #>> '{}';
   -- Since PostgreSQL 16, a membership has options, and CREATEROLE reaches only roles on which it has the ADMIN option.
   has_options boolean := current_setting('server_version_num')::int >= 160000;
   start_again text := 'See "Start again" in docs/postgresql-takeover.md.';
@@ -72,6 +73,12 @@ BEGIN
     IF pgdb #>> '{spec,reclaimPolicy}' <> 'Retain' THEN
       faults := faults || text 'Deleting the Tenant would drop the data. Set spec.reclaimPolicy of the PostgreSQLDatabase to Retain.';
     END IF;
+    -- Only a Conflict shows that Covenant has found these names on the Instance's server. The marker shows an earlier run.
+    IF reason IS DISTINCT FROM 'Conflict' AND shobj_description(login.oid, 'pg_authid') IS DISTINCT FROM marker THEN
+      faults := faults || format('The PostgreSQLDatabase reports %s instead of Conflict, so Covenant has not found this database on '
+        'the Instance %L. If that is this server, follow the PostgreSQLDatabase''s message. Otherwise the Tenant needs another '
+        'Instance. %s', coalesce(reason, 'nothing'), pgdb #>> '{spec,instanceRef,name}', start_again);
+    END IF;
     IF login.oid IS NULL THEN
       faults := faults || format('The role %I in spec.loginRole does not exist. Rename the application''s login to that, or give the '
         'Tenant the right name. %s', login_name, start_again);
@@ -104,6 +111,13 @@ BEGIN
   IF names IS NOT NULL THEN
     faults := faults || format('%I reaches beyond its database, as %s. Take away SUPERUSER, REPLICATION, BYPASSRLS, CREATEROLE and '
       'pg_* roles, or the membership that leads to them.', login_name, names);
+  END IF;
+  -- These groups of Amazon RDS have no attribute that shows what they allow.
+  SELECT string_agg(quote_ident(rolname), ', ' ORDER BY rolname) INTO names FROM pg_roles
+   WHERE rolname ~ '^rds_' AND oid <> login.oid AND NOT login.rolsuper AND pg_has_role(login.oid, oid, 'MEMBER');
+  IF names IS NOT NULL THEN
+    faults := faults || format('%I is a member of %s. The admin role would become one too, and a member of rds_iam cannot log in with '
+      'a password. Take away all rds_* roles, or the membership that leads to them.', login_name, names);
   END IF;
 
   -- Check what it will own. REASSIGN OWNED also moves the group's other databases.
@@ -174,6 +188,13 @@ BEGIN
   EXECUTE format('ALTER ROLE %I NOCREATEDB', login_name);
   EXECUTE format('COMMENT ON ROLE %I IS %L', login_name, marker);
 END $$;
+
+SELECT format('The role is marked. %s gets the data of the database %I, on the Instance %s.',
+              coalesce('The Tenant ' || (spec #>> '{tenantRef,namespace}') || '/' || (spec #>> '{tenantRef,name}'),
+                       'The first Tenant that asks for the PostgreSQLDatabase'),
+              current_database(), spec #>> '{instanceRef,name}') AS outcome
+  FROM jsonb_extract_path(current_setting('takeover.pgdb')::jsonb, 'spec') AS spec \gset
 COMMIT;
 
-\echo The role is marked. Next, replace its password.
+\echo :outcome
+\echo 'If that is right, replace the password next. If not, see "Start again" in docs/postgresql-takeover.md.'

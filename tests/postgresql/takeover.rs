@@ -26,8 +26,12 @@ struct Call {
 
 impl Call {
     fn new(database: &str, role: &str) -> Self {
-        let spec = json!({"database": database, "loginRole": role, "source": "Provision", "reclaimPolicy": "Retain"});
-        let pgdb = json!({"kind": "PostgreSQLDatabase", "metadata": {"uid": "1"}, "spec": spec});
+        let spec = json!({"database": database, "loginRole": role, "source": "Provision", "reclaimPolicy": "Retain",
+            "instanceRef": {"name": "main"}, "tenantRef": {"namespace": "sales", "name": "web"}});
+        let conditions =
+            json!([{"type": "Other", "reason": "Conflict"}, {"type": "Ready", "reason": "Conflict"}]);
+        let pgdb = json!({"kind": "PostgreSQLDatabase", "metadata": {"uid": "1"}, "spec": spec,
+            "status": {"conditions": conditions}});
         Self { user: "postgres", database: database.to_owned(), pgdb, admin: "administrator", group: None }
     }
 
@@ -37,11 +41,17 @@ impl Call {
         call
     }
 
+    fn with_reason(&self, reason: &str) -> Self {
+        let mut call = self.clone();
+        call.pgdb["status"]["conditions"][1]["reason"] = json!(reason);
+        call
+    }
+
     fn with_group(&self, group: &str) -> Self {
         Self { group: Some(group.to_owned()), ..self.clone() }
     }
 
-    fn run(&self, server: &PostgreSql) -> Result<(), String> {
+    fn run(&self, server: &PostgreSql) -> Result<String, String> {
         let password = match self.user {
             "postgres" => &server.superuser_password,
             "administrator" => &server.administrator_password,
@@ -54,7 +64,8 @@ impl Call {
         psql.arg(format!("--set=pgdb={:#}", self.pgdb)).arg(format!("--set=admin={}", self.admin));
         psql.args(self.group.iter().map(|group| format!("--set=group={group}")));
         let output = psql.output().unwrap();
-        if output.status.success() { Ok(()) } else { Err(String::from_utf8(output.stderr).unwrap()) }
+        let text = |bytes| String::from_utf8(bytes).unwrap();
+        if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
     }
 
     /// Asserts that the script changes nothing, and lists exactly one fault for each of `parts`.
@@ -151,6 +162,34 @@ fn a_refusal_lists_all_faults_and_changes_nothing() {
     }
 }
 
+/// Plain roles stand in for the groups of Amazon RDS.
+#[test]
+#[ignore = "slow"]
+fn it_needs_a_conflict_refuses_groups_of_rds_and_names_the_tenant() {
+    for server in own_servers() {
+        server.sql("postgres", "CREATE ROLE shop LOGIN; CREATE DATABASE shop OWNER shop");
+        let call = Call::new("shop", "shop");
+        call.with_reason("Bound").assert_refused(&server, &["reports Bound instead of Conflict"]);
+        let mut unseen = call.clone();
+        unseen.pgdb["status"].take();
+        unseen.assert_refused(&server, &["reports nothing instead of Conflict"]);
+
+        server.sql(
+            "postgres",
+            "CREATE ROLE rds_iam ROLE shop; CREATE ROLE apps ROLE shop; CREATE ROLE rds_replication ROLE apps",
+        );
+        call.assert_refused(&server, &["member of rds_iam, rds_replication."]);
+        server.sql("postgres", "REVOKE rds_iam, apps FROM shop");
+
+        let printed = call.run(&server).unwrap();
+        let outcome = "The Tenant sales/web gets the data of the database shop, on the Instance main.";
+        assert!(printed.contains(outcome), "{printed}");
+        let mut unbound = call;
+        unbound.pgdb["spec"]["tenantRef"].take();
+        assert!(unbound.run(&server).unwrap().contains("The first Tenant that asks"));
+    }
+}
+
 #[test]
 #[ignore = "slow"]
 fn any_names_are_taken_over_without_a_superuser_and_a_second_run_changes_nothing() {
@@ -193,7 +232,7 @@ fn any_names_are_taken_over_without_a_superuser_and_a_second_run_changes_nothing
             );
             assert_eq!(facts, "7|\nt|f|covenant:1|t|t|t\n", "as {user}");
             let before = catalogs(&server);
-            call.run(&server).unwrap();
+            call.with_reason("CredentialLost").run(&server).unwrap();
             assert_eq!(catalogs(&server), before);
         }
     }
