@@ -82,9 +82,10 @@ pub enum Command {
     Revoke(request::PasswordFlags),
     /// Offer a Released Database, with its data, to any Tenant.
     ///
-    /// Asks first, then waits until the Database is Available. You need the RBAC verb reopen.
+    /// Asks first, then waits until the Database is Available, or with --for until it is bound. You need the RBAC verb
+    /// reopen, and with --for the permission to list the Tenants of all namespaces.
     ///
-    /// Example: covenant reopen pgdb/orders
+    /// Example: covenant reopen pgdb/orders --for sales/orders
     #[command(after_long_help = REQUEST_EXIT_CODES)]
     Reopen(request::ReopenFlags),
     /// Give a Released Database back to its recreated or restored Tenant.

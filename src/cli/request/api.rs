@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::plan::objects::{Objects, Peer, Target};
 use super::plan::request::Plan;
+use super::plan::waiting::require_alone;
 use crate::api::Kind;
 use crate::cli::exit::Failure;
 use crate::cli::json::text_at;
@@ -82,6 +83,32 @@ pub(super) fn all_databases(server: &Server) -> Result<Vec<Objects>, Failure> {
         Objects { peer: tenant.map_or(Peer::Absent, Peer::Found), ..objects }
     };
     Ok(databases.into_iter().map(with_tenant).collect())
+}
+
+/// Lists the Tenants of all namespaces, to see which of them wait for `database`.
+pub(super) async fn all_tenants(client: &Client, database: &Target) -> Result<Vec<Value>, Failure> {
+    let kind = Kind::PostgreSQLTenant;
+    objects::list(client, &objects::collection(kind, None), &[]).await.map_err(|failure| {
+        Failure::unusable(format!(
+            "{database} was not changed, because it is not known which Tenants wait for it: {}",
+            unreadable(kind, "list", None, failure)
+        ))
+    })
+}
+
+/// Fails unless `recipient` is still the only Tenant that waits for `database`.
+pub(super) async fn check_recipient(
+    client: &Client,
+    database: &Target,
+    recipient: &Target,
+) -> Result<(), Failure> {
+    let tenants = all_tenants(client, database).await?;
+    require_alone(database, recipient, &tenants).map_err(|why| refusal(database, &why))
+}
+
+/// The error for a request that cannot apply to `target`.
+pub(super) fn refusal(target: &Target, why: &str) -> Failure {
+    Failure::stopped(format!("{target} was not changed: {why}"))
 }
 
 /// Applies a merge patch, and returns the stored object. Unless it is a dry run, it fails with a conflict if the object has

@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use super::plan::objects::Target;
 use crate::api::Kind;
 use crate::cli::exit::Failure;
 use crate::cli::flags::{ClusterFlags, namespace};
 use crate::cli::kinds::kind;
+use crate::format::{dns_label, dns_subdomain};
 use crate::process::flags::duration_between;
 
 /// Flags of `covenant rotate` and `covenant revoke`.
@@ -29,6 +31,11 @@ pub struct ReopenFlags {
     /// The Released Database.
     #[arg(value_name = "pgdb/NAME", required = true)]
     pub(super) target: Vec<String>,
+
+    /// The Tenant that is meant to get the Database. Changes nothing unless it is the only Tenant that names the Database in
+    /// spec.databaseRef, and fails if another one gets it. This is a check, not a reservation.
+    #[arg(long = "for", value_name = "NAMESPACE/NAME", value_parser = tenant)]
+    pub(super) recipient: Option<Target>,
 
     #[command(flatten)]
     pub(super) common: CommonFlags,
@@ -67,6 +74,16 @@ pub(super) struct CommonFlags {
     pub(super) cluster: ClusterFlags,
 }
 
+/// Parses `NAMESPACE/NAME`. The namespace has no default, because it decides who gets the data.
+fn tenant(text: &str) -> Result<Target, &'static str> {
+    match text.split_once('/') {
+        Some((namespace, name)) if dns_label(namespace).is_empty() && dns_subdomain(name).is_empty() => {
+            Ok(Target::new(Kind::PostgreSQLTenant, namespace, name))
+        }
+        _ => Err("must be the namespace and the name of a Tenant, in lower case, such as sales/orders"),
+    }
+}
+
 /// Parses `KIND/NAME` or `KIND NAME`. If there is only one possible kind, the name is enough.
 pub(super) fn target<'a>(words: &'a [String], kinds: &[Kind]) -> Result<(Kind, &'a str), Failure> {
     let parts: Vec<&str> = words.iter().flat_map(|word| word.split('/')).collect();
@@ -88,6 +105,15 @@ pub(super) fn target<'a>(words: &'a [String], kinds: &[Kind]) -> Result<(Kind, &
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_recipient_has_a_namespace_and_a_name() {
+        assert_eq!(tenant("sales/a.b"), Ok(Target::new(Kind::PostgreSQLTenant, "sales", "a.b")));
+        for text in ["", "orders", "/orders", "sales/", "pgt/sales/orders", "Sales/orders", "a.b/c", "a/b c"]
+        {
+            assert!(tenant(text).is_err(), "{text}");
+        }
+    }
 
     #[test]
     fn a_target_is_one_object_of_a_possible_kind() {

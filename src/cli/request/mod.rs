@@ -38,13 +38,13 @@ pub(super) fn new_password(request: Request, flags: &PasswordFlags) -> Result<Co
 /// Runs `covenant reopen`.
 pub(super) fn reopen(flags: &ReopenFlags) -> Result<Code, Failure> {
     let target = database(&flags.target)?;
-    run_one(
-        &Server::connect_for_writing(&flags.common.cluster)?,
-        "reopen",
-        &target,
-        &flags.common,
-        Reopen::plan,
-    )
+    let server = Server::connect_for_writing(&flags.common.cluster)?;
+    let tenants = server.wait(api::all_tenants(server.client(), &target));
+    // Without --for, the list only adds to the question, so the command does not need the permission.
+    let tenants = if flags.recipient.is_some() { Some(tenants?) } else { tenants.ok() };
+    run_one(&server, "reopen", &target, &flags.common, |objects| {
+        Reopen::plan(objects, flags.recipient.clone(), tenants.as_deref())
+    })
 }
 
 /// Runs `covenant hand-back`.
@@ -91,7 +91,7 @@ fn run_one<P: Plan>(
     plan: impl FnOnce(&Objects) -> Result<P, String>,
 ) -> Result<Code, Failure> {
     let objects = api::existing(server, verb, target)?;
-    let plan = plan(&objects).map_err(|why| Failure::stopped(format!("{target} was not changed: {why}")))?;
+    let plan = plan(&objects).map_err(|why| api::refusal(target, &why))?;
     run(server, vec![Task::new(plan, objects)], flags)
 }
 

@@ -13,8 +13,7 @@ use crate::environment::Command;
 use crate::support::statements::statements;
 use crate::support::{COVENANT, program};
 
-const PAGES: [&str; 4] = [
-    include_str!("../../../docs/postgresql-takeover.md"),
+const PAGES: [&str; 3] = [
     include_str!("../../../docs/postgresql-servers.md"),
     include_str!("../../../docs/postgresql-sharing.md"),
     include_str!("../../../docs/postgresql-recipes.md"),

@@ -8,3 +8,4 @@ pub(super) mod reopen;
 pub(super) mod request;
 #[cfg(test)]
 mod tests;
+pub(super) mod waiting;

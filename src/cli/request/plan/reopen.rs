@@ -3,28 +3,93 @@
 use serde_json::{Value, json};
 
 use super::objects::{
-    Objects, current_ready, has_annotation, is_import, require_released, require_undeleted, tenant_uid,
-    with_cause,
+    Objects, Target, current_ready, has_annotation, is_import, phase, require_released, require_undeleted,
+    tenant_uid, with_cause,
 };
 use super::request::{Plan, Progress};
+use super::waiting::{require_alone, titles, waiting_for};
 use crate::api::conditions::ConditionStatus;
 use crate::api::names::HAND_BACK_ANNOTATION;
+use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::FormerPassword;
 use crate::cli::json::text_at;
 
 /// A request to offer a Released Database to any Tenant.
 pub(crate) struct Reopen {
     former_tenant_uid: String,
+    /// The Tenant in `--for`. The cluster does not know of it, so another Tenant can still be quicker.
+    recipient: Option<Target>,
+    /// The Tenants that waited for the Database when the request was planned. `None` if they could not be listed.
+    waiting: Option<Vec<Target>>,
     /// Whether the Database was seen without a Tenant. Otherwise a new Tenant may come from a hand-back.
     was_unbound: bool,
 }
 
 impl Reopen {
-    /// Plans the request, or says why it cannot apply.
-    pub(crate) fn plan(Objects { object, .. }: &Objects) -> Result<Self, String> {
+    /// Plans the request, or says why it cannot apply. `tenants` are all Tenants of the cluster, if they could be listed.
+    pub(crate) fn plan(
+        Objects { target, object, .. }: &Objects,
+        recipient: Option<Target>,
+        tenants: Option<&[Value]>,
+    ) -> Result<Self, String> {
         check_undisturbed(object)?;
         require_released(object)?;
-        Ok(Self { former_tenant_uid: tenant_uid(object).to_owned(), was_unbound: false })
+        if let Some(recipient) = &recipient {
+            require_alone(target, recipient, tenants.unwrap_or_default())?;
+        }
+        Ok(Self {
+            former_tenant_uid: tenant_uid(object).to_owned(),
+            recipient,
+            waiting: tenants.map(|tenants| waiting_for(target, tenants)),
+            was_unbound: false,
+        })
+    }
+
+    /// The sentence that says who is about to get the data.
+    fn takers(&self) -> String {
+        match self.waiting.as_deref() {
+            None => {
+                "The Tenants could not be listed, so it is not known which of them wait for it.".to_owned()
+            }
+            Some([]) => "No Tenant waits for it.".to_owned(),
+            Some([only]) => format!("Only {only} waits for it."),
+            Some(several) => format!("These wait for it, and any of them may get it: {}.", titles(several)),
+        }
+    }
+
+    /// Completes with `result` once the controller has verified the re-opened Database.
+    fn once_verified(&self, database: &Value, result: String) -> Progress {
+        let is_recorded = text_at(database, "/status/lastRelease/tenantRef/uid") == self.former_tenant_uid;
+        match current_ready(database) {
+            // The message says whether the former team can still log in.
+            Some(ready) if is_recorded && ready.status == ConditionStatus::True => {
+                Progress::Complete { result, notes: vec![ready.message] }
+            }
+            ready => Progress::Pending(with_cause("the controller to verify the database", ready))
+                .unless_blocked(database),
+        }
+    }
+
+    /// The progress of a request with `--for`, once the Database no longer names its former Tenant.
+    fn progress_for(&self, recipient: &Target, objects: &Objects) -> Progress {
+        let database = &objects.object;
+        let is_taken = !tenant_uid(database).is_empty();
+        if is_taken && objects.peer_target().as_ref() != Some(recipient) {
+            return Progress::Failed(format!(
+                "{} has taken it instead of {recipient}, and gets its password. To take it back without losing the data, see \
+                 docs/postgresql-change.md#if-another-tenant-got-the-database",
+                objects.peer_title()
+            ));
+        }
+        let progress = self.once_verified(database, format!("it is bound to {recipient}."));
+        let is_bound = is_taken && phase(database) == DatabasePhase::Bound.as_str();
+        if is_bound || !matches!(progress, Progress::Complete { .. }) {
+            return progress;
+        }
+        Progress::Pending(format!(
+            "{recipient} to bind it. Until then, any Tenant can take it. If this lasts, see why: {}",
+            recipient.command("status")
+        ))
     }
 }
 
@@ -51,7 +116,12 @@ impl Plan for Reopen {
                 objects.target.command("revoke")
             )
         };
-        format!("this lets any Tenant take it, with the data of {}. {password}", objects.peer_title())
+        let former = objects.peer_title();
+        format!("this lets any Tenant take it, with the data of {former}. {} {password}", self.takers())
+    }
+
+    fn recipient(&self) -> Option<&Target> {
+        self.recipient.as_ref()
     }
 
     fn patch(&self) -> Value {
@@ -63,23 +133,20 @@ impl Plan for Reopen {
         if let Err(why) = check_undisturbed(database) {
             return Progress::Failed(why);
         }
-        let result = match tenant_uid(database) {
-            "" => "it is Available. A Tenant can now name it in spec.databaseRef.".to_owned(),
-            uid if uid == self.former_tenant_uid => return Progress::Missing,
-            _ if self.was_unbound => format!("it was re-opened, and {} has taken it.", objects.peer_title()),
-            _ => {
-                return Progress::Failed(format!("it was given to {} in the meantime", objects.peer_title()));
-            }
+        if tenant_uid(database) == self.former_tenant_uid {
+            return Progress::Missing;
+        }
+        if let Some(recipient) = &self.recipient {
+            return self.progress_for(recipient, objects);
+        }
+        let result = if tenant_uid(database).is_empty() {
+            "it is Available. A Tenant can now name it in spec.databaseRef.".to_owned()
+        } else if self.was_unbound {
+            format!("it was re-opened, and {} has taken it.", objects.peer_title())
+        } else {
+            return Progress::Failed(format!("it was given to {} in the meantime", objects.peer_title()));
         };
         self.was_unbound = true;
-        let is_recorded = text_at(database, "/status/lastRelease/tenantRef/uid") == self.former_tenant_uid;
-        match current_ready(database) {
-            // The message says whether the former team can still log in.
-            Some(ready) if is_recorded && ready.status == ConditionStatus::True => {
-                Progress::Complete { result, notes: vec![ready.message] }
-            }
-            ready => Progress::Pending(with_cause("the controller to verify the database", ready))
-                .unless_blocked(database),
-        }
+        self.once_verified(database, result)
     }
 }

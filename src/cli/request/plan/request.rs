@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::objects::{Objects, current_ready, with_cause};
+use super::objects::{Objects, Target, current_ready, with_cause};
 use crate::api::conditions::{DatabaseReason, Health};
 
 /// A request that can apply to its object.
@@ -17,6 +17,11 @@ pub(crate) trait Plan {
 
     /// What a user who may not change the object can do instead.
     fn alternative(&self, _: &Objects) -> Option<String> {
+        None
+    }
+
+    /// The Tenant that must be the only one that waits for the Database, each time the request is written.
+    fn recipient(&self) -> Option<&Target> {
         None
     }
 

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::hand_back::{self, HandBack, Selection};
-use super::objects::{Objects, Peer};
+use super::objects::{Objects, Peer, Target};
 use super::password::NewPassword;
 use super::reopen::Reopen;
 use super::request::Plan;
@@ -138,7 +138,7 @@ fn only_a_released_database_is_handed_on() {
         ("pgdb.metadata.deletionTimestamp=now", "#undo-a-deletion", "annotation abandon", "unconcerned"),
     ] {
         let objects = objects(Database, &format!("{RELEASED} {edits}"));
-        assert!(verdict(Reopen::plan(&objects)).contains(reopen), "{edits}");
+        assert!(verdict(Reopen::plan(&objects, None, None)).contains(reopen), "{edits}");
         assert!(verdict(HandBack::plan(&objects)).contains(hand_back), "{edits}");
         let selection = match hand_back::select(&objects) {
             Selection::Chosen(_) => "chosen",
@@ -164,7 +164,78 @@ fn a_reopening_is_complete_when_the_database_is_verified() {
         (format!("{free}, {recorded} pgdb.spec.tenantRef.uid=new"), "Complete"),
         (format!("{recorded} pgdb.spec.tenantRef.uid=new"), "Failed"),
     ] {
-        assert_progress(Reopen::plan(&objects(Database, RELEASED)).unwrap(), Database, &versions, expected);
+        let plan = Reopen::plan(&objects(Database, RELEASED), None, None).unwrap();
+        assert_progress(plan, Database, &versions, expected);
+    }
+}
+
+/// The Tenant `orders` of `namespace`, whose `databaseRef` names `database`.
+fn claimant(namespace: &str, database: &str) -> Value {
+    json!({"metadata": {"namespace": namespace, "name": "orders"}, "spec": {"databaseRef": {"name": database}}})
+}
+
+fn reopen_for_sales(tenants: &[Value]) -> Result<Reopen, String> {
+    Reopen::plan(&objects(Database, RELEASED), Some(Target::new(Tenant, "sales", "orders")), Some(tenants))
+}
+
+#[test]
+fn a_reopening_for_a_tenant_applies_only_if_that_tenant_alone_waits() {
+    let waits = |namespace| claimant(namespace, "tenant-t");
+    let leaves = |namespace| {
+        let mut tenant = waits(namespace);
+        tenant["metadata"]["deletionTimestamp"] = json!("now");
+        tenant
+    };
+    let provisions = json!({"metadata": {"namespace": "sales", "name": "orders"}, "spec": {"provision": {}}});
+    for (tenants, parts) in [
+        (vec![waits("sales"), claimant("a", "other"), leaves("b")], &["applies"][..]),
+        (vec![waits("a"), waits("sales"), waits("b")], &["a/orders, PostgreSQLTenant b/orders would"]),
+        (vec![waits("a")], &["there is no PostgreSQLTenant sales/orders", "a/orders would"]),
+        (vec![claimant("sales", "other")], &["names \"other\""]),
+        (vec![provisions], &["no spec.databaseRef"]),
+        (vec![leaves("sales")], &["sales/orders is being deleted"]),
+    ] {
+        let verdict = verdict(reopen_for_sales(&tenants));
+        assert!(parts.iter().all(|part| verdict.contains(part)), "{verdict}");
+    }
+}
+
+#[test]
+fn the_question_of_a_reopening_names_the_tenants_that_wait() {
+    let released = objects(Database, RELEASED);
+    let tenants = [claimant("a", "other"), claimant("b", "tenant-t"), claimant("c", "tenant-t")];
+    for (tenants, expected) in [
+        (None, "could not be listed"),
+        (Some(&tenants[..1]), "No Tenant waits"),
+        (Some(&tenants[..2]), "Only PostgreSQLTenant b/orders waits"),
+        (Some(&tenants[..]), "it: PostgreSQLTenant b/orders, PostgreSQLTenant c/orders."),
+    ] {
+        let effect = Reopen::plan(&released, None, tenants).unwrap().effect(&released);
+        assert!(effect.contains(expected), "{effect}");
+    }
+}
+
+#[test]
+fn a_reopening_for_a_tenant_is_complete_when_that_tenant_is_bound() {
+    let recorded = "pgdb.status.lastRelease.tenantRef.uid=t";
+    let free = format!("{recorded} pgdb.spec.tenantRef=null pgdb.status.phase=Available");
+    let taken = |namespace: &str, name: &str| {
+        format!(r#"{recorded} pgdb.spec.tenantRef={{"namespace":"{namespace}","name":"{name}","uid":"new"}}"#)
+    };
+    let bound = taken("sales", "orders");
+    for (edits, expected) in [
+        (RELEASED.to_owned(), "Missing"),
+        (format!("{free} pgdb.ready=Conflict"), "Blocked"),
+        (free, "Pending"),
+        (format!("{bound} pgdb.status.phase=Available"), "Pending"),
+        (format!("{bound} pgdb.metadata.generation=2"), "Pending"),
+        (bound, "Complete"),
+        (taken("team", "orders"), "Failed"),
+        (taken("sales", "other"), "Failed"),
+    ] {
+        let mut plan = reopen_for_sales(&[claimant("sales", "tenant-t")]).unwrap();
+        let progress = format!("{:?}", plan.observe(&objects(Database, &edits)));
+        assert!(progress.starts_with(expected), "{edits}: {progress}");
     }
 }
 

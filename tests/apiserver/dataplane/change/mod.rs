@@ -1,6 +1,7 @@
 //! Follows each task of `docs/postgresql-change.md` as written, with the roles that it names, while the webhook runs.
 
-mod page;
+pub(super) mod page;
+mod slips;
 mod surprises;
 
 use base64::Engine as _;
@@ -58,7 +59,13 @@ impl<'a> Orders<'a> {
     /// Waits until the Tenant is Ready, and returns the data of its Secret.
     #[track_caller]
     fn login(&self) -> Value {
-        let tenant = self.world.lab.until_reason(TENANT, &self.name(), "Ready");
+        self.login_of(&self.name())
+    }
+
+    /// Like [`Self::login`], for any Tenant of the same namespace.
+    #[track_caller]
+    fn login_of(&self, tenant: &str) -> Value {
+        let tenant = self.world.lab.until_reason(TENANT, tenant, "Ready");
         let name = tenant["status"]["secretName"].as_str().unwrap();
         let secret = self.world.lab.plane().get("secret", &self.people.shop, name);
         let text = |key: &str| {
@@ -104,6 +111,7 @@ impl<'a> Orders<'a> {
 
         assert_eq!(self.assert_rows(), before);
         assert_eq!(self.world.sessions(), "1");
+        assert_eq!(self.world.lab.get(TENANT, &self.name())["status"]["reclaimPolicy"], "Retain");
         assert!(cluster.find("secret", &self.people.shop, "orders-db").is_some());
         let old = || cluster.find("secret", &self.people.shop, "main-orders-postgresql");
         eventually("the old Secret is gone", || old().is_none().then_some(()));
@@ -124,17 +132,18 @@ impl<'a> Orders<'a> {
         database
     }
 
-    /// Re-opens the Database, and returns who got it.
-    fn finish_move(&self) -> String {
-        let [_, _, reopen, check] = steps(MOVE);
-        self.people.follow(&reopen);
-        self.people.follow(&check).lines().last().unwrap().to_owned()
+    /// Follows the rest of a move. By now, the namespace that the page calls `sales` is `people.shop`.
+    fn finish_move(&self) {
+        let [_, _, reopen, wait] = steps(MOVE);
+        let printed = self.people.follow(&reopen.with("sales", "shop"));
+        assert!(printed.contains(&format!("it is bound to PostgreSQLTenant {}.", self.name())), "{printed}");
+        self.people.follow(&wait.with("sales", "shop"));
     }
 
     fn move_away(&mut self, policy: &str) {
         let before = self.login();
         self.begin_move(policy);
-        assert_eq!(self.finish_move(), self.name());
+        self.finish_move();
         self.assert_rows();
         assert!(!self.world.logs_in(&before));
     }

@@ -1,5 +1,5 @@
-//! The cases in which a task does not go straight: a step that was left out, another Tenant that is quicker, a drop that has
-//! started, leftovers of earlier attempts, and an import.
+//! The cases in which a task does not go straight: a step that was left out, a drop that has started, leftovers
+//! of earlier attempts, and an import.
 
 use serde_json::json;
 
@@ -47,32 +47,15 @@ impl Orders<'_> {
         world.lab.run_command(&format!("covenant revoke pgt/orders -n {}", self.people.shop));
         self.assert_rows();
     }
-
-    /// Another Tenant gets the re-opened Database. The team's own is taken away for that, so that there is no race.
-    fn move_past_another_tenant(&mut self) {
-        let (world, database) = (self.world, self.begin_move("Delete"));
-        self.delete();
-        world.lab.claimant("quicker", &database);
-        assert_eq!(self.finish_move(), format!("{}/quicker", world.lab.namespace));
-        world.lab.until_reason(TENANT, "quicker", "Ready");
-        let other = world.secret("quicker");
-
-        world.lab.create(TENANT, &self.name(), &self.spec);
-        world.lab.delete(TENANT, "quicker");
-        assert_eq!(self.finish_move(), self.name());
-        self.assert_rows();
-        assert!(!world.logs_in(&other));
-    }
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_rows_survive_a_task_that_goes_wrong() {
     let world = &world("change-wrong", "Delete");
-    let mut orders = Orders::new(world, new_database());
+    let orders = Orders::new(world, new_database());
     orders.skip_the_policy();
     orders.undo_a_started_drop();
-    orders.move_past_another_tenant();
 
     // After the drop, the first step finds nothing, so nobody takes a new, empty database for the old one.
     let [find, ..] = steps::<5>(UNDO);
@@ -101,7 +84,7 @@ fn what_earlier_attempts_left_behind_does_not_mislead() {
     std::mem::swap(&mut orders.people.shop, &mut orders.people.sales);
     orders.set_source("databaseRef", json!({"name": database}));
     world.lab.create(TENANT, &orders.name(), &orders.spec);
-    assert_eq!(orders.finish_move(), orders.name());
+    orders.finish_move();
     orders.assert_rows();
 
     // A forgotten `abandon` would keep the data.
@@ -127,7 +110,7 @@ fn a_move_that_began_with_a_deletion_is_undone_while_the_drop_waits() {
 
 #[test]
 #[ignore = "slow"]
-fn an_import_is_moved_and_its_deletion_undone() {
+fn an_import_is_moved_recovered_and_started_empty() {
     let world = &world("change-import", "Retain");
     world.sql("postgres", "CREATE ROLE orders LOGIN PASSWORD 'of-the-import'");
     world.sql("postgres", "CREATE DATABASE orders OWNER orders");
@@ -142,11 +125,9 @@ fn an_import_is_moved_and_its_deletion_undone() {
     world.lab.create(DATABASE, "legacy", &import);
     let mut orders = Orders::new(world, json!({"databaseRef": {"name": "legacy"}}));
 
-    let [_, _, mut reopen, check] = steps(MOVE);
+    let [_, _, reopen, _] = steps(MOVE);
     orders.begin_move("Delete");
-    reopen.commands = reopen.commands.replace("covenant revoke", "# covenant revoke");
-    orders.people.follow(&reopen);
-    assert!(orders.people.follow(&check).contains(&orders.name()));
+    orders.people.follow(&reopen.with("covenant revoke", "# covenant revoke").with("sales", "shop"));
     orders.assert_rows();
 
     let [find, abandon, create, _, _] = steps(UNDO);
@@ -159,4 +140,12 @@ fn an_import_is_moved_and_its_deletion_undone() {
     world.lab.create(DATABASE, "legacy", &import);
     orders.people.follow(&create);
     orders.assert_rows();
+
+    let [set_policy, replace] = steps(START_EMPTY);
+    orders.people.follow(&set_policy);
+    orders.set_source("provision", json!({"instanceRef": {"name": "main"}, "loginRole": "fresh"}));
+    orders.save();
+    orders.people.follow(&replace);
+    assert_eq!(world.sql_as(&orders.login(), "SELECT to_regclass('items') IS NULL"), "t");
+    assert_eq!(world.count("orders"), (1, 1), "the imported role stays");
 }

@@ -55,6 +55,41 @@ fn an_administrator_hands_databases_back_and_reopens_them() {
 
 #[test]
 #[ignore = "slow"]
+fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
+    let world = World::new("commands-rivals", *majors().last().unwrap());
+    let (lab, admin) = (&world.lab, User::new(&world, "covenant-resource-admin"));
+    world.tenant("shop", &new_database());
+    let database = release(&world, "shop");
+    // A foreign Secret keeps the wanted Tenant from binding, so that the rival wins without a race.
+    lab.plane().create(&json!({"apiVersion": "v1", "kind": "Secret",
+        "metadata": {"name": "foreign", "namespace": lab.namespace}}));
+    lab.create(TENANT, "wanted", &json!({"databaseRef": {"name": database}, "secretName": "foreign"}));
+    let line = format!("reopen pgdb/{database} --for {}/wanted", lab.namespace);
+
+    let question = admin.start_on_terminal(&line).until_it_says("wanted waits for it");
+    lab.claimant("rival", &database);
+    question.answer("y").finish(1, "rival would be able to take it");
+    assert_eq!(lab.get(DATABASE, &database)["spec"]["tenantRef"]["name"], "shop");
+    lab.delete(TENANT, "rival");
+    lab.until_gone(TENANT, "rival");
+
+    let command = admin.start(&format!("{line} --yes")).until_it_says("wanted to bind it");
+    lab.claimant("rival", &database);
+    command.finish(1, "rival has taken it instead of");
+
+    // The manual's way back.
+    lab.until_reason(TENANT, "rival", "Ready");
+    let leaked = world.secret("rival");
+    release(&world, "rival");
+    lab.patch(TENANT, "wanted", &json!({"spec": {"secretName": "own"}})).unwrap();
+    admin.run(&format!("revoke pgdb/{database} --yes"), 0, "no longer works");
+    admin.run(&format!("{line} --yes"), 0, "it is bound to");
+    assert_eq!(lab.get(DATABASE, &database)["status"]["tenant"], format!("{}/wanted", lab.namespace));
+    assert!(!world.logs_in(&leaked));
+}
+
+#[test]
+#[ignore = "slow"]
 fn handing_on_times_out_while_the_server_is_down() {
     let world = World::new("commands-down", *majors().last().unwrap());
     let admin = User::new(&world, "covenant-resource-admin");

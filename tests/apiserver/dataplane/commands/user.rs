@@ -1,6 +1,6 @@
 //! A user who runs `covenant`.
 
-use std::io::{BufRead as _, BufReader, Read as _};
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::path::PathBuf;
 use std::process::{Child, ChildStderr, Stdio};
 
@@ -48,10 +48,19 @@ impl User {
     }
 
     pub fn start(&self, line: &str) -> Started {
-        let mut command = Command::new(COVENANT);
-        command.args(line.split(' ')).env("KUBECONFIG", &self.0);
-        let mut child =
-            command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        self.spawn(COVENANT, &line.split(' ').collect::<Vec<_>>(), Stdio::null())
+    }
+
+    /// Starts a command on a terminal, where it waits for [`Started::answer`].
+    pub fn start_on_terminal(&self, line: &str) -> Started {
+        let script = format!("exec script -qec '{COVENANT} {line}' /dev/null >&2");
+        self.spawn("sh", &["-c", &script], Stdio::piped())
+    }
+
+    fn spawn(&self, program: &str, arguments: &[&str], stdin: Stdio) -> Started {
+        let mut command = Command::new(program);
+        command.args(arguments).env("KUBECONFIG", &self.0).stdin(stdin);
+        let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         Started { stderr: BufReader::new(child.stderr.take().unwrap()), child, output: String::new() }
     }
 }
@@ -69,6 +78,11 @@ impl Started {
         while !self.output.contains(part) {
             assert!(self.stderr.read_line(&mut self.output).unwrap() > 0, "no {part:?} in: {}", self.output);
         }
+        self
+    }
+
+    pub fn answer(mut self, answer: &str) -> Self {
+        writeln!(self.child.stdin.as_mut().unwrap(), "{answer}").unwrap();
         self
     }
 

@@ -5,64 +5,105 @@ use serde_json::{Value, json};
 
 use super::{READ, READER, WRITE, grant, guest, recheck, until_admitted};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT};
+use crate::dataplane::change::page::{People, Step, steps_of};
 use crate::dataplane::recipes::blocks;
 use crate::dataplane::team::rotation;
-use crate::dataplane::world::{World, on_each};
+use crate::dataplane::world::{World, majors, on_each, server};
 use crate::support::Finished as _;
+use crate::support::installation::add_webhook;
 
-/// What an administrator does differently from the page.
-#[derive(Clone, Copy)]
-struct Steps<'a> {
-    /// The names in the Tenant.
-    names: &'a str,
-    /// Options for `psql`.
-    options: &'a str,
-    is_superuser: bool,
+const PAGE: &str = include_str!("../../../../docs/postgresql-takeover.md");
+/// The names in the page's Tenant.
+const NAMES: &str = "database: orders, loginRole: orders";
+
+/// The page's steps, and the people who follow them.
+struct Page<'a> {
+    world: &'a World,
+    people: People<'a>,
+    create: Step,
+    await_conflict: Step,
+    mark: Step,
+    replace_password: Step,
 }
 
-const AS_WRITTEN: Steps<'_> =
-    Steps { names: "database: orders, loginRole: orders", options: "", is_superuser: true };
+impl<'a> Page<'a> {
+    /// The administrator is a superuser in `psql`. Both people's `kubectl` contexts have a wrong namespace.
+    fn new(world: &'a World) -> Self {
+        let (server, people) = (&world.server, People::new(&world.lab));
+        std::os::unix::fs::symlink(
+            concat!(env!("CARGO_MANIFEST_DIR"), "/manifests"),
+            people.folder.join("manifests"),
+        )
+        .unwrap();
+        for person in ["team", "administrator"] {
+            people.follow(&Step::new(person, "kubectl config set-context --current --namespace=sales"));
+        }
+        let psql =
+            format!("PATH='{}':$PATH PGHOST=127.0.0.1 PGPORT={}", server.programs().display(), server.port);
+        people.follow(&Step::new("administrator", &psql));
+        let [create] = steps_of(PAGE, "2. Create the Tenant");
+        let [await_conflict] = steps_of(PAGE, "3. Wait for the conflict");
+        let [mark] = steps_of(PAGE, "4. Mark the role");
+        let [replace_password] = steps_of(PAGE, "5. Replace the password");
+        let mark = mark.with("platform_admin", &format!("{} $OPTIONS", server.administrator));
+        let page = Self { world, people, create, await_conflict, mark, replace_password };
+        page.log_in_as("postgres", &server.superuser_password);
+        page
+    }
 
-impl Steps<'_> {
-    fn run(self, world: &World, commands: &[&str]) -> String {
-        let server = &world.server;
-        let [manifest, _] = blocks("2. Create the Tenant");
-        server.write("orders.yaml", &manifest.replace(AS_WRITTEN.names, self.names)).unwrap();
-        let (user, password) = if self.is_superuser {
-            ("postgres", &server.superuser_password)
-        } else {
-            (server.administrator.as_str(), &server.administrator_password)
-        };
-        let setup = format!(
-            r#"set -e; cd '{}'; PATH='{}':$PATH; ln -sfn '{}/manifests' manifests
-               export PGHOST=127.0.0.1 PGPORT={} PGUSER={user} PGPASSWORD='{password}'
-               kubectl() {{ "$KUBECTL" -n {} "$@"; }}"#,
-            server.data().display(),
-            server.programs().display(),
-            env!("CARGO_MANIFEST_DIR"),
-            server.port,
-            world.lab.namespace
-        );
-        let admin = format!("{} {}", server.administrator, self.options);
-        world.lab.run_command(&format!("{setup}\n{}", commands.join("\n").replace("platform_admin", &admin)))
+    fn log_in_as(&self, user: &str, password: &str) {
+        self.people.follow(&Step::new("administrator", &format!("PGUSER={user} PGPASSWORD='{password}'")));
+    }
+
+    fn set_group(&self, group: &str) {
+        self.people.follow(&Step::new("administrator", &format!("OPTIONS='-v group={group}'")));
+    }
+
+    /// Creates the page's Tenant, with `typed` in place of `written`.
+    fn create_tenant(&self, written: &str, typed: &str) {
+        let manifest = PAGE.split("```").find_map(|block| block.strip_prefix("yaml\n")).unwrap();
+        assert!(manifest.contains(written), "no {written:?} in {manifest}");
+        let manifest = manifest.replace("shop", &self.people.shop).replace(written, typed);
+        std::fs::write(self.people.folder.join("orders.yaml"), manifest).unwrap();
+        self.people.follow(&self.create);
+    }
+
+    /// Runs the script, which must refuse. Returns its output.
+    fn refusal(&self) -> String {
+        let result = self.people.paste(&self.mark);
+        assert!(result.code != 0 && result.out.is_empty(), "{}", result.out);
+        result.err
+    }
+
+    /// Deletes the Tenant and its Database. Returns the step that is only for a marked role.
+    fn start_again(&self) -> Step {
+        let [set_policy, delete_tenant, delete_database, unmark] = steps_of(PAGE, "Start again");
+        for step in [set_policy, delete_tenant, delete_database] {
+            self.people.follow(&step);
+        }
+        unmark
     }
 
     /// Follows the page until the script refuses, and starts again. Returns the script's output.
-    fn refused(self, world: &World) -> String {
-        let [_, create] = blocks("2. Create the Tenant");
-        let [mark] = blocks("3. Mark the role");
-        let [start_again] = blocks("Start again");
-        self.run(world, &[create, &format!("if {} 2>&1; then exit 1; fi", mark.trim()), start_again])
+    fn refused(&self, names: &str) -> String {
+        self.create_tenant(NAMES, names);
+        self.people.follow(&self.await_conflict);
+        let refusal = self.refusal();
+        self.start_again();
+        refusal
     }
 
     /// Follows the whole page, and checks that the password of `login` has ended.
-    fn take_over(self, world: &World, login: &Value) {
-        let [_, create] = blocks("2. Create the Tenant");
-        let [mark] = blocks("3. Mark the role");
-        let [replace] = blocks("4. Replace the password");
+    fn take_over(&self, names: &str, login: &Value) {
+        let (world, people) = (self.world, &self.people);
         assert!(world.logs_in(login));
-        self.run(world, &[create, mark, replace]);
+        self.create_tenant(NAMES, names);
+        people.follow(&self.await_conflict);
+        let printed = people.follow(&self.mark);
+        assert!(printed.contains(&format!("The Tenant {}/orders gets the data", people.shop)), "{printed}");
+        people.follow(&self.replace_password);
         assert!(!world.logs_in(login));
+        assert!(world.lab.plane().find("secret", &people.sales, "main-orders-postgresql").is_none());
         assert_eq!(world.lab.get(DATABASE, &world.database_of("orders"))["spec"]["reclaimPolicy"], "Retain");
         world.lab.patch(TENANT, "orders", &json!({"spec": {"rotation": {"minOverlap": "0s"}}})).unwrap();
     }
@@ -155,8 +196,10 @@ fn as_movetokube_leaves_it_and_without_a_superuser() {
         create_items(world, &application);
 
         as_operator(r#"ALTER ROLE "orders-x7Kq2p" RENAME TO orders"#);
-        let steps = Steps { options: "-v group=orders-group", is_superuser: false, ..AS_WRITTEN };
-        steps.take_over(world, &old_login("orders"));
+        let page = Page::new(world);
+        page.log_in_as(&server.administrator, &server.administrator_password);
+        page.set_group("orders-group");
+        page.take_over(NAMES, &old_login("orders"));
         rotate_twice(world, || ());
         assert_eq!(world.sql_as(&old_login("analyst"), READ), "4");
         let new_table = server.psql_as("analyst", "old", "orders", "TABLE new_0");
@@ -183,11 +226,11 @@ fn as_zalando_leaves_it() {
         world
             .sql_as(&application, &format!("SET ROLE orders_owner; CREATE TABLE items (id serial); {WRITE}"));
 
-        let refusal =
-            Steps { names: "database: orders, loginRole: orders_owner", ..AS_WRITTEN }.refused(world);
+        let page = Page::new(world);
+        let refusal = page.refused("database: orders, loginRole: orders_owner");
         assert!(refusal.contains("set the variable group to 'orders_owner'"), "{refusal}");
-        let names = "database: orders, loginRole: orders_owner_user";
-        Steps { names, options: "-v group=orders_owner", ..AS_WRITTEN }.take_over(world, &application);
+        page.set_group("orders_owner");
+        page.take_over("database: orders, loginRole: orders_owner_user", &application);
         rotate_twice(world, || {
             let tenant = world.until_rotation("orders", "RotationBlocked", "search_path");
             let condition = rotation(&tenant);
@@ -216,8 +259,9 @@ fn as_bitnami_leaves_it_and_after_an_import() {
 
         import(world, &old_login("orders"));
         world.tenant("orders", &json!({"databaseRef": {"name": "imported"}}));
-        AS_WRITTEN.run(world, &blocks::<1>("Start again"));
-        AS_WRITTEN.take_over(world, &old_login("orders"));
+        let page = Page::new(world);
+        page.start_again();
+        page.take_over(NAMES, &old_login("orders"));
         assert!(!world.logs_in(&old_login("bystander")));
         assert_eq!(world.sql("postgres", "SELECT rolcreatedb FROM pg_roles WHERE rolname = 'orders'"), "f");
         rotate_twice(world, || ());
@@ -239,11 +283,50 @@ fn a_wrong_name_is_refused_and_a_login_stops_acting_as_its_group() {
         world.sql("orders", "GRANT CREATE ON SCHEMA public TO owners");
         create_items(world, &old_login("shop"));
 
-        let refusal = Steps { names: "database: shop, loginRole: shop", ..AS_WRITTEN }.refused(world);
+        let page = Page::new(world);
+        let refusal = page.refused("database: shop, loginRole: shop");
         assert!(refusal.contains("spec.database 'shop', but psql is connected to orders"), "{refusal}");
         assert_eq!(world.count("shop"), (0, 1));
-        Steps { names: "database: orders, loginRole: shop", ..AS_WRITTEN }
-            .take_over(world, &old_login("shop"));
+        page.take_over("database: orders, loginRole: shop", &old_login("shop"));
         rotate_twice(world, || ());
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_wrong_instance_is_refused_and_a_marked_role_can_start_again() {
+    with_delete_by_default("takeover-slips", |world| {
+        add_webhook(world.lab.plane());
+        world.sql("postgres", "CREATE ROLE orders LOGIN PASSWORD 'old'");
+        world.sql("postgres", "CREATE DATABASE orders OWNER orders");
+        create_items(world, &old_login("orders"));
+        let other = server(*majors().last().unwrap());
+        world.instance("other", &other);
+        let page = Page::new(world);
+        let people = &page.people;
+
+        // The administrator goes on after each failure.
+        page.create_tenant("name: main", "name: other");
+        world.lab.until_reason(TENANT, "orders", "Ready");
+        let empty = world.secret("orders");
+        assert_ne!(people.paste_without_waiting(&page.await_conflict).code, 0);
+        let refusal = page.refusal();
+        assert!(refusal.contains("Bound instead of Conflict") && refusal.contains("'other'"), "{refusal}");
+        let skipped = people.paste_without_waiting(&page.replace_password);
+        assert!(skipped.code != 0 && skipped.out.is_empty(), "{}", skipped.out);
+        assert_eq!(world.secret("orders"), empty);
+        page.start_again();
+
+        // A marked role gives the Tenant nothing yet, so it is not too late to start again.
+        page.create_tenant(NAMES, NAMES);
+        people.follow(&page.await_conflict);
+        people.follow(&page.mark);
+        world.lab.until_reason(DATABASE, &world.database_of("orders"), "CredentialLost");
+        people.follow(&page.mark);
+        assert!(world.lab.plane().find("secret", &people.shop, "main-orders-postgresql").is_none());
+        people.follow(&page.start_again());
+
+        page.take_over(NAMES, &old_login("orders"));
+        use_tables(world, 0);
     });
 }
