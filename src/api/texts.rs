@@ -29,6 +29,12 @@ pub(crate) const WRITE_TIMED_OUT: &str =
 /// The start of the message for a revocation that has ended all access, but could not set a new password.
 pub(crate) const LOGINS_CLOSED: &str = "The revocation has closed the logins and ended their sessions.";
 
+/// Opens every message and Event about a pending drop, for as long as the database may still exist.
+pub(crate) const DROP_PENDING: &str = "The data will be dropped; if the deletion was a mistake, follow \
+    docs/postgresql-change.md#undo-a-deletion at once.";
+/// Opens the message of a Tenant whose fault may have been repaired, because a later check could not look.
+pub(crate) const LAST_SEEN: &str = "When last seen,";
+
 /// Reported when an imported Database sets `locale`, `encoding` or `connectionLimit`.
 pub const IMPORT_FORBIDS_SETTINGS: Message = Message::new(
     "may not be set with source Import, because Covenant does not change an imported database",

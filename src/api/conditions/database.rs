@@ -143,7 +143,7 @@ ready_reasons! {
         ImportRefused: Degraded => "correct what the message lists; the controller checks again automatically",
         /// False: the Database's Tenant is being deleted. Covenant has begun to release the database from the Tenant, but
         /// has not finished.
-        Releasing: Progressing => "wait until its Tenant is gone",
+        Releasing: Progressing => "wait until its Tenant is gone; with reclaimPolicy Delete, the data is then dropped",
         /// False: the Tenant was deleted and the database was retained. No Tenant can get the database until an
         /// administrator allows it. The administrator can hand it back to a new Tenant of the same name, or re-open it for
         /// any Tenant. The message says whether the former password was revoked.
@@ -158,14 +158,14 @@ ready_reasons! {
         /// False: Covenant has stopped dropping the database, because it might drop the wrong one. The database or role on
         /// the server does not match the identity that Covenant recorded earlier.
         ConflictOnDelete: Degraded
-            => "compare what the message says with the server; nothing more is dropped until they match",
+            => "compare what the message says with the server; once they match, the drop finishes for good",
         /// False: Covenant has begun to drop the database and its role, but the server refuses the next step, for example
         /// because the role has privileges in another database. The message lists the completed and the remaining steps.
-        DropBlocked: Degraded => "run the statement in the message; the drop then continues automatically",
+        DropBlocked: Degraded => "if the drop is wanted, run the statement in the message, which finishes it for good",
         /// False: the database cannot be dropped yet, because other roles are connected to it and Covenant is not allowed to
         /// end their sessions.
         DropBlockedBySessions: Degraded
-            => "disconnect the sessions that the message names, or run its statement; the drop then continues automatically",
+            => "if the drop is wanted, disconnect the sessions that the message names or run its statement, which finishes it for good",
         /// False: the Database is being deleted but is still in use; the message says what uses it.
         DeletionBlocked: Degraded
             => "first delete what the message names; with reclaimPolicy Delete, the data is then dropped",
@@ -180,7 +180,7 @@ ready_reasons! {
         InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
         /// False: the database and its roles are being dropped, or the drop is waiting for a connection to the server.
-        Dropping: Progressing => "wait a moment; if this persists, check its Instance",
+        Dropping: Progressing => "if the drop is wanted, wait a moment; if this persists, check its Instance",
     }
 }
 
@@ -265,6 +265,6 @@ ready_reasons! {
         InvalidSpec: Degraded
             => "correct the fields that are named; covenant check finds all errors before they are applied",
         /// False: the Tenant is being deleted. Covenant first removes its Secret and releases its database.
-        Releasing: Progressing => "wait until its database is released; the Tenant is then deleted",
+        Releasing: Progressing => "wait until the Tenant is gone; with reclaimPolicy Delete, its data is then dropped",
     }
 }

@@ -4,8 +4,11 @@ use serde::{Serialize, Serializer};
 use serde_json::Value;
 
 use crate::api::conditions::{ConditionStatus, PodsCondition, PodsReason, READY};
+use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::secret_contract::WorkloadStatus;
-use crate::api::{names, raw};
+use crate::api::texts::{DROP_PENDING, LAST_SEEN};
+use crate::api::{Kind, names, raw};
+use crate::cli::json::text_at;
 use crate::format::shell::quote;
 use crate::rules::restart_advice;
 
@@ -49,6 +52,41 @@ impl Serialize for Remedy {
 pub(super) fn check_controller() -> Remedy {
     let command = "kubectl --namespace covenant-system get deployment covenant-controller".to_owned();
     Remedy { step: "check that the controller is running", command: Some(command), is_in_messages: false }
+}
+
+/// The step for a message whose reason alone would suggest a harmful one.
+pub(super) fn step_of_message(message: &str) -> Option<&'static str> {
+    if message.starts_with(DROP_PENDING) {
+        Some(
+            "to keep the data, follow docs/postgresql-change.md#undo-a-deletion at once; removing the cause finishes the drop \
+             for good",
+        )
+    } else if message.starts_with(LAST_SEEN) {
+        Some(
+            "remove the cause of the failed check, which the message names; the next check shows what is left to do",
+        )
+    } else {
+        None
+    }
+}
+
+/// The warning for a deletion that will drop the data, and that the controller has not reported yet.
+pub(super) fn unreported_drop(kind: Kind, object: &Value) -> Option<Problem> {
+    let is_delete = |pointer| text_at(object, pointer) == ReclaimPolicy::Delete.as_str();
+    let has = |pointer| object.pointer(pointer).is_some();
+    let drops = if kind == Kind::PostgreSQLDatabase {
+        let annotations = raw::object(object.get("metadata"), "annotations");
+        is_delete("/spec/reclaimPolicy")
+            && (is_delete("/status/release/policy") || !has("/status/release/policy"))
+            && (has("/status/attempt") || has("/status/identity"))
+            && raw::field(annotations, names::ABANDON_ANNOTATION).is_none()
+    } else {
+        is_delete("/status/reclaimPolicy")
+    };
+    if !drops {
+        return None;
+    }
+    Some(Problem { faults: vec![DROP_PENDING.to_owned()], remedy: None, ..waiting_deletion(object)? })
 }
 
 /// Returns a problem if the object is being deleted and still has one of Covenant's finalizers.

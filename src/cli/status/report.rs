@@ -12,6 +12,7 @@ use crate::api::conditions::{
     PodsCondition, READY, TenantReason, WorkloadFindingReason,
 };
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
+use crate::api::texts::DROP_PENDING;
 use crate::cli::json::conditions;
 use crate::cli::words;
 use crate::rules::finding::Finding;
@@ -57,6 +58,10 @@ impl Report {
         let stored = ready.map_or(ConditionStatus::Unknown, |ready| ready.status);
         let is_outdated = ready.is_some_and(|ready| generation > ready.observed_generation);
         let mut problems = ready.map_or_else(Vec::new, |ready| problems(kind, object, &conditions, ready));
+        let is_warned = ready.is_some_and(|ready| ready.message.starts_with(DROP_PENDING));
+        if (ready.is_none() || is_outdated) && !is_warned {
+            problems = advice::unreported_drop(kind, object).into_iter().chain(problems).collect();
+        }
         // If the object is being deleted, report which finalizer it waits for. Usually an up-to-date Ready condition already
         // explains the delay, so this is needed only if Ready is missing, outdated or has the reason Releasing.
         if ready.is_none_or(|ready| is_outdated || ready.reason == TenantReason::Releasing.as_str()) {
@@ -104,12 +109,14 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
         // Look up a remedy for every condition of a contract. On a PostgreSQL object, only Ready needs one: the other
         // conditions have the remedy in their message.
         let has_step = kind == Kind::SecretContract || condition.type_ == READY;
-        let step = if has_step { next_step(kind, &condition.reason) } else { "" };
+        let of_message = advice::step_of_message(&condition.message);
+        let step =
+            if has_step { of_message.unwrap_or_else(|| next_step(kind, &condition.reason)) } else { "" };
         let listed = listed(condition, &status);
         let has_findings = listed.is_some() && condition.reason == ContractReason::ReferenceMissing.as_str();
         let is_in_messages = match kind {
             Kind::SecretContract => has_findings || message_has_remedy(&condition.reason),
-            _ => !step_adds_to_message(kind, &condition.reason),
+            _ => of_message.is_some() || !step_adds_to_message(kind, &condition.reason),
         };
         let step = common_step(&status.workload_findings).filter(|_| has_findings).unwrap_or(step);
         let has_external_secret = EffectiveContract::of_object(object).external_secret.is_some();
@@ -302,6 +309,44 @@ mod tests {
             let (first, _) = next_step(Kind::PostgreSQLTenant, reason).split_once(" or ").unwrap();
             assert!(first.contains(" back"), "{reason}: {first}");
         }
+    }
+
+    #[test]
+    fn no_remedy_contradicts_the_opening_of_a_message() {
+        for (kind, reason, message, part) in [
+            (Kind::PostgreSQLDatabase, "ServerUnreachable", DROP_PENDING, "#undo-a-deletion"),
+            (Kind::PostgreSQLTenant, "Conflict", DROP_PENDING, "#undo-a-deletion"),
+            (Kind::PostgreSQLTenant, "ExtensionPending", crate::api::texts::LAST_SEEN, "the failed check"),
+        ] {
+            let ready =
+                serde_json::json!({"type": "Ready", "status": "False", "reason": reason, "message": message});
+            let report = Report::of(kind, &serde_json::json!({"status": {"conditions": [ready]}}));
+            let remedy = report.problems[0].remedy.as_ref().unwrap();
+            assert!(remedy.is_in_messages && remedy.step.contains(part), "{remedy:?}");
+        }
+    }
+
+    #[test]
+    fn a_deletion_that_waits_for_the_controller_warns_of_its_drop() {
+        use crate::api::names::{ABANDON_ANNOTATION, DATABASE_FINALIZER, TENANT_FINALIZER};
+        let is_warned = |kind, policy: &str, annotations: Value| {
+            let object = serde_json::json!({
+                "metadata": {"generation": 2, "deletionTimestamp": "then", "annotations": annotations,
+                    "finalizers": [TENANT_FINALIZER, DATABASE_FINALIZER]},
+                "spec": {"reclaimPolicy": policy},
+                "status": {"reclaimPolicy": policy, "attempt": {},
+                    "conditions": [{"type": "Ready", "status": "True", "reason": "Ready", "observedGeneration": 1}]},
+            });
+            Report::of(kind, &object).problems[0].faults == [DROP_PENDING]
+        };
+        for kind in [Kind::PostgreSQLTenant, Kind::PostgreSQLDatabase] {
+            assert!(is_warned(kind, "Delete", Value::Null) && !is_warned(kind, "Retain", Value::Null));
+        }
+        assert!(!is_warned(
+            Kind::PostgreSQLDatabase,
+            "Delete",
+            serde_json::json!({ABANDON_ANNOTATION: "true"})
+        ));
     }
 
     #[test]

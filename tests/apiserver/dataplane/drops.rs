@@ -62,6 +62,7 @@ fn a_blocked_drop_closes_both_logins_and_says_what_is_left() {
 
     let blocked = message(&world.lab.until_reason(DATABASE, &database, "DropBlocked"));
     assert!(blocked.contains("the database \"shop\" is gone") && blocked.contains("abandon"), "{blocked}");
+    assert!(waiting.contains("#undo-a-deletion") && !blocked.contains("#undo-a-deletion"), "{blocked}");
     world.sql("other", &statements(&blocked).concat());
     world.lab.until_gone(DATABASE, &database);
     assert_eq!(
@@ -81,6 +82,7 @@ fn database_that_cannot_be_dropped_is_reported() {
 
     let database = world.drop_tenant("unmarked");
     let conflict = lab.until_reason(DATABASE, &database, "ConflictOnDelete");
+    assert!(message(&conflict).starts_with("The data will be dropped"), "{}", message(&conflict));
     world.sql("postgres", &statements(&message(&conflict)).concat());
     lab.until_gone(DATABASE, &database);
     assert_eq!(world.count("unmarked"), (0, 0));

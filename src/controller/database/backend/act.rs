@@ -167,11 +167,13 @@ impl Worker<'_> {
             Action::CancelSwitch => state.store(self.cancel_switch(state.needed()?).await?),
             Action::RecordDelivery(at) => state.store(self.record_delivery(state.needed()?, at).await?),
             Action::CloseLastLogin => {
-                self.close(connection, &[&self.database.login_role], state.stored(), Record::LastLogin)
-                    .await?;
+                let owner = self.database.login_role.as_str();
+                self.close(connection, &[owner], state.stored(), ownership, Record::LastLogin).await?;
             }
             Action::Retire(role) => {
-                if let Some(stored) = self.retire(connection, state.stored(), role.as_deref()).await? {
+                if let Some(stored) =
+                    self.retire(connection, state.stored(), ownership, role.as_deref()).await?
+                {
                     state.store(stored);
                 }
             }
@@ -181,7 +183,7 @@ impl Worker<'_> {
                 state.results.is_owner_cleared = true;
             }
             Action::Grant(step) => Box::pin(self.act_on_grants(step, connection, state)).await?,
-            Action::StartDrop => self.start_drop().await?,
+            Action::StartDrop => self.start_drop(ownership).await?,
             Action::EndSessions => {
                 self.drop_provisioned(connection, ownership, None).await?;
                 state.results.has_ended_access = true;

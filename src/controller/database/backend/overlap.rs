@@ -138,10 +138,11 @@ impl Worker<'_> {
         &self,
         connection: &mut Connection<'_>,
         stored: Option<&Stored>,
+        ownership: &Ownership,
         role: Option<&str>,
     ) -> Result<Option<Stored>, Stop> {
         if let Some(role) = role {
-            self.close(connection, &[role], stored, Record::Nothing).await?;
+            self.close(connection, &[role], stored, ownership, Record::Nothing).await?;
             self.changed(ChangeKind::LoginClosed, closed(&[role]));
         }
         let Some(stored) = stored.filter(|stored| stored.credential.rotation.overlap.is_some()) else {

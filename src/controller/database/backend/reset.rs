@@ -44,7 +44,7 @@ impl Worker<'_> {
     ) -> Result<(), Stop> {
         let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
         let record = if was_open { Record::RevokedLogin } else { Record::Nothing };
-        self.close(connection, &roles, stored, record).await?;
+        self.close(connection, &roles, stored, ownership, record).await?;
         // This is repeated until the new password can be set. Report the change only once.
         if ownership.has_open_login() {
             let database = &self.database.database;
@@ -73,9 +73,8 @@ impl Worker<'_> {
         changes.extend(twin.as_deref().map(LoginChange::Close));
         let session = connection.administrator().await?;
         if let Err(error) = commit_if(session, &changes, Box::pin(self.check_current(Some(stored)))).await? {
-            let roles: Vec<&str> = [owner].into_iter().chain(twin.as_deref()).collect();
             let is_open = ownership.has_open_login();
-            return Err(self.with_lock_advice(with_permission_advice(error, &roles), is_open).into());
+            return Err(self.with_lock_advice(with_permission_advice(error, ownership), is_open).into());
         }
         self.record_test(owner, &password);
         self.changed(ChangeKind::PasswordRotated, format!("Set a new password for role {owner:?}"));

@@ -7,12 +7,16 @@
 //! A message says what is wrong, and then gives at most one shell command, in a sentence of its own.
 
 mod database;
+mod deletion;
 mod duties;
 pub(super) mod instance;
+mod last_seen;
 mod released;
 
 pub(super) use self::database::*;
+pub(super) use self::deletion::*;
 pub(super) use self::duties::*;
+pub(super) use self::last_seen::*;
 pub(super) use self::released::*;
 use super::claims::{Claim, ClaimKind, ClaimState, Holder};
 use super::observation::WantedSecret;
@@ -74,10 +78,12 @@ fn tenant(tenant: &TenantRef) -> String {
     format!("PostgreSQLTenant \"{}/{}\" (UID {})", tenant.namespace, tenant.name, tenant.uid)
 }
 
-pub(super) const CRDS_UNREADABLE: &str = "The database is dropped only if Covenant's CustomResourceDefinitions are not being \
-    deleted, and they cannot be read. This is retried. If it persists, check that the controller may get customresourcedefinitions.";
-
 // Messages for Tenants.
+
+/// What a team reads instead of the warning about a pending drop, if the Database may be another team's. It is the same in
+/// every state of that Database.
+const IF_DELETED: &str = "If you have deleted a Tenant with the policy Delete and need its data, tell the platform team at \
+    once.";
 
 pub(super) const STATUS_WAS_RESTORED: &str = "The status came from a former PostgreSQLTenant of this name, and was discarded. \
     The next step appears here in a moment.";
@@ -89,15 +95,6 @@ pub(super) fn secret_name_is_taken(wanted: &WantedSecret) -> String {
          To keep it, set spec.secretName to another name. Deleting it loses its content, and workloads that use it get this \
          tenant's keys instead. If nothing needs it: kubectl delete secret {name} --namespace {namespace}"
     )
-}
-
-/// The message for a recreated Tenant while its predecessor's Database is being deleted. `progress` is that Database's message.
-pub(super) fn former_is_being_deleted(name: &str, progress: &str) -> String {
-    from_server(&format!(
-        "This tenant waits until {} of a former tenant of this name is gone. If that takes long, or you need its data, tell the \
-         platform's administrators: {progress}",
-        database(name)
-    ))
 }
 
 pub(super) fn superseded(unused: &str) -> String {
@@ -115,8 +112,10 @@ pub(super) fn not_bindable(name: &str) -> String {
         step: "bind",
         sure: "it does not exist, is not verified, or is not free",
         unsure: "from this namespace which of these applies",
-        check: "Check that spec.databaseRef has the object's name and not the name in PostgreSQL, or ask the platform's \
-                administrators. The tenant is bound automatically once possible",
+        check: &format!(
+            "{IF_DELETED} Check that spec.databaseRef has the object's name and not the name in PostgreSQL, or ask the \
+             platform's administrators. The tenant is bound automatically once possible"
+        ),
     }
     .text()
 }
@@ -164,7 +163,9 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
         step: "reserve",
         sure: "this name is taken",
         unsure: "whether it is in use, or was kept after its tenant's deletion",
-        check: &format!("To check that, ask the platform's administrators {question}{choose}"),
+        check: &format!(
+            "{IF_DELETED} To check which it is, ask the platform's administrators {question}{choose}"
+        ),
     }
     .text()
 }
@@ -227,15 +228,6 @@ pub(super) fn lost(name: &str) -> String {
          PostgreSQLDatabase is restored from a backup, this message shows how to get it back. Otherwise, ask the platform's \
          administrators, because the data may still be on the server. Deleting this tenant deletes its Secret, and a new \
          tenant gets the data only with their help.",
-        database(name)
-    )
-}
-
-pub(super) fn database_deleting(name: &str) -> String {
-    format!(
-        "{} is being deleted, and this tenant will not get another. If you need its data, ask the platform's \
-         administrators first. Otherwise, create the tenant again. It does not get the old data, and reclaimPolicy Delete \
-         drops that.",
         database(name)
     )
 }
@@ -342,6 +334,3 @@ pub(super) const REVOCATION_UNCONFIRMED: &str =
     "A revocation was requested, and the Secret has no new password yet.";
 
 pub(super) const SERVER_REACHED: &str = "The server of the database answers.";
-
-pub(super) const RELEASING: &str = "The tenant is being deleted: its Secret is removed, then its database is released. If \
-     that takes long, see whether the ExternalSecrets of its namespace can be listed and deleted.";

@@ -7,12 +7,27 @@ use super::{Action, Cause, ClusterView, Duty, Remains, ServerView, State};
 use crate::api::conditions::{DatabaseCondition, DatabaseReason};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_tenant::grants::Access;
+use crate::api::texts::DROP_PENDING;
 use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::{Claimant, Ownership, UndecidedReason, Verdict};
 use crate::format::sql::identifier;
 
 /// The type of the Database's condition that records the start of its drop.
 pub(crate) const DROP_STARTED: &str = DatabaseCondition::DropStarted.as_str();
+
+/// The message of that condition.
+pub(crate) fn started_message(is_data_gone: bool) -> String {
+    let text = "The drop has started. The annotation abandon stops it at its next step, and undoes nothing.";
+    if is_data_gone { text.to_owned() } else { format!("{DROP_PENDING} {text}") }
+}
+
+/// Whether no database is left that a drop could remove. An undecided one counts as left, because the statement that settles
+/// whose it is lets the drop remove it.
+pub(crate) fn is_data_gone(ownership: &Ownership) -> bool {
+    [&ownership.database, &ownership.renamed_database]
+        .iter()
+        .all(|entry| matches!(entry.verdict, Verdict::Absent | Verdict::Foreign(_)))
+}
 
 impl Database {
     /// Whether the drop may have changed something on the server. This record never causes a drop by itself.

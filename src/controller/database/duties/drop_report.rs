@@ -9,6 +9,8 @@ use crate::rules::text::{counted, first_of};
 /// The length limit for the status message of a blocked drop. Advice that does not fit is left out whole, because truncating
 /// it could cut an SQL statement in half.
 const MAX_BYTES: usize = 780;
+/// The limit while the database exists, and the status and a recreated Tenant put a warning in front.
+const MAX_BYTES_WITH_DATA: usize = 640;
 /// The maximum number of role names to list in a message.
 const NAMES: usize = 3;
 
@@ -128,13 +130,18 @@ impl Remains {
         if blockers.all.is_empty() {
             return (reason, format!("{message} The server refuses: {}.", error.trim_end_matches('.')));
         }
+        let limit = if self.database.is_some() { MAX_BYTES_WITH_DATA } else { MAX_BYTES };
         for (index, blocker) in blockers.all.iter().enumerate() {
             let advice = self.advice(blocker, &blockers.user);
-            if index > 0 && message.len() + advice.len() > MAX_BYTES {
+            if message.len() + advice.len() <= limit {
+                message = format!("{message} {advice}");
+            } else if index == 0 {
+                // With very long names, the progress gives way to the statement.
+                message = advice;
+            } else {
                 let more = counted(blockers.all.len() - index, "more step");
                 return (reason, format!("{message} This message then shows {more}."));
             }
-            message = format!("{message} {advice}");
         }
         (reason, message)
     }

@@ -58,7 +58,7 @@ pub(crate) fn expiry(ownership: &Ownership) -> Option<String> {
 pub(crate) fn privileges(ownership: &Ownership) -> Option<String> {
     let statements = alter(ownership, |role| role.needs_superuser, "NOSUPERUSER NOREPLICATION")?;
     Some(format!(
-        "A role has SUPERUSER or REPLICATION, so its password cannot be revoked or rotated. A superuser runs: {statements}"
+        "A role has SUPERUSER or REPLICATION, so its password cannot be revoked or rotated until a superuser runs: {statements}"
     ))
 }
 

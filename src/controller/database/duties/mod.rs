@@ -40,7 +40,7 @@ mod tests;
 
 pub(crate) use self::action::Action;
 pub(crate) use self::delivery::{LoginDigest, TestedLogins};
-pub(crate) use self::drop::{DROP_STARTED, drop_conflict, next_drop};
+pub(crate) use self::drop::{DROP_STARTED, drop_conflict, is_data_gone, next_drop, started_message};
 pub use self::drop::{DropAction, DropCause};
 pub use self::drop_report::{DropBlocker, DropBlockers, Remains};
 pub(crate) use self::grants::{GrantAction, GrantResults};
@@ -149,6 +149,8 @@ pub(crate) struct Duties {
     pub(crate) grants: Option<GrantReport>,
     /// The Tenant whose record on the server blocks the duties. No other Tenant may learn its name.
     pub(crate) other_tenant: Option<String>,
+    /// Whether the server has shown that no database is left that a drop could remove.
+    pub(crate) is_data_gone: bool,
 }
 
 impl Duties {
@@ -212,7 +214,12 @@ pub(crate) fn list(cluster: &ClusterView<'_>, server: Server<'_>) -> Duties {
         Server::Checked(last) => last.other_tenant.clone(),
         Server::Due | Server::Unusable(_) => None,
     };
-    Duties { grants, other_tenant, ..duties }
+    let is_data_gone = match server {
+        Server::Seen(server) => is_data_gone(server.ownership),
+        Server::Checked(last) => last.is_data_gone,
+        Server::Due | Server::Unusable(_) => false,
+    };
+    Duties { grants, other_tenant, is_data_gone, ..duties }
 }
 
 fn decide(duty: Duty, cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {

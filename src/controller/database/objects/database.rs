@@ -132,7 +132,20 @@ impl Database {
     ///
     /// Because the spec must say Delete, a forged status alone cannot cause a drop.
     pub fn is_to_be_dropped(&self) -> bool {
-        self.metadata.is_deleting && self.has_policy_delete() && self.has_data() && !self.is_abandoned
+        self.metadata.is_deleting && self.is_dropped_on_deletion()
+    }
+
+    /// Whether the database will be dropped unless an administrator abandons it. That is settled once the deletion of its
+    /// Tenant is recorded, a little before the Database itself is deleted.
+    pub(crate) fn awaits_drop(&self) -> bool {
+        let release = self.tenant_ref.as_ref().and_then(|tenant| self.release_of(&tenant.uid));
+        let is_released = release.is_some_and(|release| release.policy.is_some());
+        (self.metadata.is_deleting || is_released) && self.is_dropped_on_deletion()
+    }
+
+    /// Whether deleting the Database or its Tenant drops the database.
+    pub(crate) fn is_dropped_on_deletion(&self) -> bool {
+        self.has_policy_delete() && self.has_data() && !self.is_abandoned
     }
 
     fn has_policy_delete(&self) -> bool {

@@ -62,7 +62,7 @@ withCommands:
     covenant \{\} pgdb: a_tenant_says_that_the_annotation_belongs_on_its_database
     ^GRANT (\{privileges\} ON|USAGE ON SCHEMA): a_transferred_table_is_shared_only_by_the_statement_in_its_note
     ALTER DEFAULT PRIVILEGES: withheld_and_new_tables_stay_withheld_until_the_note_is_followed
-    NOREPLICATION: a_revocation_that_the_server_forbids_names_the_statement_that_helps
+    ALTER ROLE \S+ \{options\}: a_revocation_that_the_server_forbids_names_the_statement_that_helps
   Tenant/InstanceNotReady: *rights
   Tenant/Conflict: &kept
     covenant hand-back: a_tenant_that_is_created_again_gets_its_database_back_with_one_command

@@ -1,6 +1,7 @@
 //! Follows each task of `docs/postgresql-change.md` as written, with the roles that it names, while the webhook runs.
 
 pub(super) mod page;
+mod pending_drop;
 mod slips;
 mod surprises;
 

@@ -3,6 +3,7 @@
 //!
 //! The assertions cover every version that the Tenant has had, not only the last one.
 
+mod last_seen;
 mod outages;
 mod secrets;
 pub mod store;

@@ -158,7 +158,8 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
     let policy = if deletes { ReclaimPolicy::Delete } else { ReclaimPolicy::Retain }.as_str();
     if deletes && database.reclaim_policy == ReclaimPolicy::Delete {
         if let Some(message) = planner.context.failure(StepName::DeleteDatabase) {
-            let ready = Ready::no(DatabaseReason::Releasing, texts::deletion_refused(tenant, message));
+            let ready =
+                Ready::no(DatabaseReason::Releasing, texts::deletion_refused(tenant, database, message));
             return Break(planner.stay(DatabasePhase::Releasing, ready).or_wait());
         }
         return Break(delete(StepName::DeleteDatabase, &database.metadata));

@@ -9,9 +9,9 @@ use crate::api::refs::TenantRef;
 use crate::controller::database::binding::claims::CLAIMS;
 use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
-use crate::controller::database::binding::step::{Act, Step};
+use crate::controller::database::binding::step::{Act, Step, StepName};
 use crate::controller::database::binding::texts;
-use crate::controller::database::duties::{Cause, Duty, Server};
+use crate::controller::database::duties::{Cause, DROP_STARTED, Duty, Server, started_message};
 use crate::controller::database::objects::Tenant;
 
 pub(super) fn plan(planner: &Planner<'_>) -> Step {
@@ -54,7 +54,7 @@ fn blocked(planner: &Planner<'_>) -> Step {
     }
     planner.stay(
         DatabasePhase::Deleting,
-        Ready::no(DatabaseReason::DeletionBlocked, texts::deletion_blocked(&tenants)),
+        Ready::no(DatabaseReason::DeletionBlocked, texts::deletion_blocked(&tenants, planner.database)),
     )
 }
 
@@ -147,10 +147,11 @@ fn stopped(planner: &Planner<'_>) -> Step {
 /// Plans the drop, or reports why it cannot proceed. Removes the finalizer once the drop has finished.
 fn dropped(planner: &Planner<'_>) -> Step {
     let database = planner.database;
-    let stay = |reason, message: String| planner.stay(DatabasePhase::Deleting, Ready::no(reason, message));
+    let stay = |reason, message: String| report_drop(planner, Ready::no(reason, message), false);
     let waits = |reason, cause: &str| stay(reason, texts::drop_waits(cause, database));
     if planner.context.crds != Crds::Installed {
-        return stay(DatabaseReason::DeletionBlocked, texts::CRDS_UNREADABLE.to_owned()).or_wait();
+        let message = texts::with_drop_warning(true, texts::CRDS_UNREADABLE);
+        return stay(DatabaseReason::DeletionBlocked, message).or_wait();
     }
     if let Some(end) = finished(planner) {
         return end;
@@ -159,12 +160,12 @@ fn dropped(planner: &Planner<'_>) -> Step {
         && !matches!(database.reason(), Some(DatabaseReason::Releasing | DatabaseReason::DeletionBlocked));
     let is_due = matches!(planner.server, Server::Due);
     match (&planner.context.observation, planner.instance()) {
-        (Observation::NotObserved, _) => {
-            stay(DatabaseReason::ConflictOnDelete, texts::cannot_drop(&database.metadata.name))
-        }
+        (Observation::NotObserved, _) => stay(DatabaseReason::ConflictOnDelete, texts::cannot_drop(database)),
         (_, Err(blocker)) => waits(blocker.reason, &blocker.message),
         (Observation::Failed { reason, message }, _) if !is_due => {
-            stay(*reason, texts::drop_failed(message, database))
+            let is_data_gone = matches!(planner.server, Server::Checked(duties) if duties.is_data_gone);
+            let message = texts::drop_failed(message, database, is_data_gone);
+            report_drop(planner, Ready::no(*reason, message), is_data_gone)
         }
         (Observation::Unreachable { message }, _) if !is_due => {
             waits(DatabaseReason::ServerUnreachable, message)
@@ -173,4 +174,13 @@ fn dropped(planner: &Planner<'_>) -> Step {
         // Say so before the backend is called. It may wait long for a connection, and no status is written meanwhile.
         _ => waits(DatabaseReason::Dropping, texts::DROP_QUEUED),
     }
+}
+
+/// Reports why the drop has not finished. The condition `DropStarted` must not promise data that Ready reports as gone.
+fn report_drop(planner: &Planner<'_>, ready: Ready<DatabaseReason>, is_data_gone: bool) -> Step {
+    let mut status = planner.database.status.clone();
+    if let Some(started) = status.conditions.iter_mut().find(|condition| condition.type_ == DROP_STARTED) {
+        started.message = started_message(is_data_gone);
+    }
+    planner.database.report(StepName::ReportStatus, DatabasePhase::Deleting, status, ready, planner.now)
 }

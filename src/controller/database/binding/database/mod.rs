@@ -326,7 +326,7 @@ pub(super) fn record_release(
         pending_requests: requests::after_release(database, graph.bound_tenant(database)),
         ..status_with_tenant(database, tenant)
     };
-    let (phase, ready) = releasing(tenant, database);
+    let (phase, ready) = releasing(tenant, &Database { status: fields.clone(), ..database.clone() });
     database.report(StepName::RecordRelease, phase, fields, ready, now)
 }
 
@@ -334,7 +334,7 @@ pub(super) fn record_release(
 fn releasing(tenant: &TenantRef, database: &Database) -> (DatabasePhase, Ready<DatabaseReason>) {
     let phase =
         if database.metadata.is_deleting { DatabasePhase::Deleting } else { DatabasePhase::Releasing };
-    (phase, Ready::no(DatabaseReason::Releasing, texts::releasing(tenant)))
+    (phase, Ready::no(DatabaseReason::Releasing, texts::releasing(tenant, database)))
 }
 
 /// A copy of the Database's status, with `tenantRef` and `tenant` set to this Tenant.

@@ -148,7 +148,7 @@ fn is_unprovisioned(planner: &Planner<'_>, database: &Database) -> bool {
 /// The Tenant may instead have been bound already, and only lost its `status.databaseRef`. In that case the field is
 /// restored, which blocks the Database's deletion until the Tenant is deleted.
 fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> Step {
-    let message = texts::database_deleting(&database.metadata.name);
+    let message = texts::database_deleting(database);
     if planner.tenant.may_be_bound() {
         if planner.graph.contradicts(database, planner.tenant) {
             return planner.contradiction(Some(TenantPhase::Bound));

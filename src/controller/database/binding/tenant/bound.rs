@@ -47,7 +47,7 @@ fn plan_mutual_binding(planner: &Planner<'_>, database: &Database) -> Decided {
         ));
     }
     if database.metadata.is_deleting {
-        let message = texts::database_deleting(name);
+        let message = texts::database_deleting(database);
         return Break(planner.stay(TenantPhase::Bound, TenantReason::DatabaseDeleting, message));
     }
     planner.protected()?;

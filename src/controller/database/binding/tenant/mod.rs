@@ -193,7 +193,7 @@ impl<'a> Planner<'a> {
     fn name_is_taken(&self, claim: &Claim<'_>) -> Step {
         let kept = match &claim.state {
             ClaimState::Taken(Holder::Rival(holder)) => {
-                self.hand_back_advice(holder).or_else(|| self.awaited_deletion(holder))
+                self.awaited_deletion(holder).or_else(|| self.hand_back_advice(holder))
             }
             _ => None,
         };
@@ -219,11 +219,12 @@ impl<'a> Planner<'a> {
         Some(text(name))
     }
 
-    /// If the Database `name` belonged to this Tenant's predecessor and is being deleted, says how far that is and what blocks
-    /// it.
+    /// If the Database `name` belonged to this Tenant's predecessor and is being deleted or about to be, says how far that is
+    /// and what blocks it.
     fn awaited_deletion(&self, name: &str) -> Option<String> {
-        let database = self.left_by_predecessor(name).filter(|database| database.metadata.is_deleting)?;
-        Some(texts::former_is_being_deleted(name, database.message().unwrap_or_default()))
+        self.left_by_predecessor(name)
+            .filter(|database| database.metadata.is_deleting || database.awaits_drop())
+            .map(texts::former_is_being_deleted)
     }
 
     /// The Database `name`, if it names a former Tenant with this Tenant's namespace and name.

@@ -34,14 +34,14 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     }
     if let Some(message) = REQUIRED_STEPS.into_iter().find_map(|step| context.failure(step)) {
         let message = texts::refused("The tenant is being deleted, and a step of that", message);
-        return report_releasing(planner, message).or_wait();
+        return report_releasing(planner, &message).or_wait();
     }
     if context.crds == Crds::NotRead {
         return Step::Act(Act::ReadCrds);
     }
     match context.withdrawal {
         Withdrawal::Due => return Step::Act(Act::Withdraw),
-        Withdrawal::Unknown => return report_releasing(planner, texts::RELEASING).or_wait(),
+        Withdrawal::Unknown => return report_releasing(planner, texts::SECRET_REMAINS).or_wait(),
         Withdrawal::Done => {}
     }
     // Skip a Database if its own status, or another Tenant's status, says that it belongs to another Tenant. The Database's
@@ -68,12 +68,22 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
 
 /// Reports that the Tenant is being deleted. Sets the phase Releasing, unless the phase is Pending or Binding. Later steps
 /// need those two phases to see that the Tenant never finished binding a Database.
-fn report_releasing(planner: &Planner<'_>, message: impl Into<String>) -> Step {
+fn report_releasing(planner: &Planner<'_>, message: &str) -> Step {
     let phase = match planner.tenant.phase() {
         Some(phase @ (TenantPhase::Pending | TenantPhase::Binding)) => phase,
         _ => TenantPhase::Releasing,
     };
-    planner.stay(phase, TenantReason::Releasing, message)
+    let drops = planner.carrying.iter().any(|database| leads_to_drop(planner, database));
+    planner.stay(phase, TenantReason::Releasing, texts::with_drop_warning(drops, message))
+}
+
+/// Whether the Tenant's deletion will drop the database, also if that is not recorded yet.
+fn leads_to_drop(planner: &Planner<'_>, database: &Database) -> bool {
+    if planner.context.crds == Crds::Deleted {
+        return false;
+    }
+    let is_own = !planner.graph.contradicts(database, planner.tenant) && Tie::of(planner, database).is_owner;
+    database.awaits_drop() || (is_own && database.is_dropped_on_deletion())
 }
 
 /// Whether the Database is an empty leftover: it was created for this Tenant, but the binding never finished. One status
@@ -89,24 +99,41 @@ fn is_left_by_incomplete_binding(planner: &Planner<'_>, database: &Database) -> 
         && !database.metadata.is_deleting
 }
 
+/// How a Database that names the Tenant is tied to it.
+struct Tie {
+    /// Whether the Database is the Tenant's beyond doubt. Only then does the policy Delete apply.
+    is_owner: bool,
+    /// Whether the binding had finished, or `None` if that is unknown.
+    completed: Option<bool>,
+}
+
+impl Tie {
+    fn of(planner: &Planner<'_>, database: &Database) -> Self {
+        let is_on_record = planner.tenant.records(database);
+        let is_unambiguous =
+            is_on_record || (planner.tenant.recorded_database().is_none() && planner.carrying.len() == 1);
+        let uid = &planner.tenant.metadata.uid;
+        let was_recorded = database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
+        let is_incomplete =
+            is_unambiguous && !is_on_record && !was_recorded && !planner.tenant.may_be_bound();
+        Self {
+            // A Database that the Tenant did not create belongs to the Tenant only once the binding has finished. Until then,
+            // deleting the Tenant retains the data, even with the policy Delete.
+            is_owner: is_unambiguous && (!is_incomplete || database.is_made_for(uid)),
+            completed: (is_on_record || is_incomplete).then_some(is_on_record),
+        }
+    }
+}
+
 /// Writes the Database's `status.release`, which records that the Tenant is being deleted and which reclaim policy applies.
 /// The write fails if the Database has changed since it was read, so the recorded policy is never stale.
 ///
 /// If the Database might belong to another Tenant, this records the policy Retain and leaves `status.release.completed`
 /// unset.
 fn record(planner: &Planner<'_>, database: &Database) -> Step {
-    let is_on_record = planner.tenant.records(database);
-    let is_unambiguous =
-        is_on_record || (planner.tenant.recorded_database().is_none() && planner.carrying.len() == 1);
-    let uid = &planner.tenant.metadata.uid;
-    let was_recorded = database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
-    let is_incomplete = is_unambiguous && !is_on_record && !was_recorded && !planner.tenant.may_be_bound();
-    let completed = (is_on_record || is_incomplete).then_some(is_on_record);
-    // A Database that the Tenant did not create belongs to the Tenant only once the binding has finished. Until then,
-    // deleting the Tenant retains the data, even with the policy Delete.
-    let belongs_to_tenant = is_unambiguous && (!is_incomplete || database.is_made_for(uid));
+    let Tie { is_owner, completed } = Tie::of(planner, database);
     let policy = match planner.context.crds {
-        _ if !belongs_to_tenant || database.reclaim_policy == ReclaimPolicy::Retain => ReclaimPolicy::Retain,
+        _ if !is_owner || database.reclaim_policy == ReclaimPolicy::Retain => ReclaimPolicy::Retain,
         Crds::Installed => ReclaimPolicy::Delete,
         Crds::Deleted => ReclaimPolicy::Retain,
         Crds::NotRead | Crds::Unreadable => {

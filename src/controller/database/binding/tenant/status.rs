@@ -20,7 +20,7 @@ pub(super) fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> 
         return Step::Act(Act::Deliver);
     }
     let step = match verdicts.ready() {
-        Some(verdict) => report(planner, database, verdict),
+        Some(verdict) => report(planner, database, &evaluate::for_the_present(planner, verdict)),
         None => report_unknown(planner, database),
     };
     let has_failed_to_read = planner.context.delivery == Delivery::Unknown && !planner.findings.fits_spec;

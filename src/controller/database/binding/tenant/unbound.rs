@@ -137,7 +137,10 @@ fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable
     if database.tenant_ref.is_some() {
         let is_held = matches!(database.phase(), Some(DatabasePhase::Releasing | DatabasePhase::Released));
         let reason = if is_held { TenantReason::NotAvailable } else { TenantReason::Conflict };
-        let message = planner.hand_back_advice(name).unwrap_or_else(|| texts::not_bindable(name));
+        let message = match planner.left_by_predecessor(name) {
+            Some(former) if former.awaits_drop() => texts::former_is_dropped(former),
+            _ => planner.hand_back_advice(name).unwrap_or_else(|| texts::not_bindable(name)),
+        };
         return Break(planner.pending(reason, message));
     }
     let instance = planner.graph.instance(&database.instance);

@@ -9,7 +9,7 @@ use crate::controller::database::binding::graph::Graph;
 use crate::controller::database::binding::notes::{Advice, Note};
 use crate::controller::database::objects::{Database, Tenant};
 use crate::controller::database::server::drop_name;
-use crate::rules::{commands, text};
+use crate::rules::text;
 
 pub(crate) fn instance_missing(name: &str) -> String {
     format!(
@@ -69,7 +69,6 @@ pub(crate) fn changed_hands(tenant: &str, conflict: &str) -> String {
 
 pub(crate) const PROVISIONING: &str = "The database, its role and its credential are being created.";
 pub(crate) const HAND_BACK_CHECKED: &str = "The database is being checked for its hand-back.";
-pub(crate) const DROP_QUEUED: &str = "it has no connection to the server yet";
 pub(crate) const PASSWORD_CHANGED: &str = "the database was kept, but the server refuses the stored login: its password has \
     changed, or the role was closed. After a restore, an earlier password may work again";
 pub(crate) const KEPT_AND_LOST: &str =
@@ -78,42 +77,6 @@ pub(crate) const KEPT_AND_LOST: &str =
 /// Sanitizes a message that quotes a server.
 pub(crate) fn from_server(message: &str) -> String {
     foreign_within(message, MAX_MESSAGE_BYTES)
-}
-
-/// Completes the last sentence of `message` with the advice to abandon the Database. If `message` has a command that removes
-/// the cause, that stays the only one.
-pub(super) fn with_abandon(message: &str, database: &Database) -> String {
-    let advice = format!(
-        "set the annotation abandon. That needs the verb reopen: kubectl annotate pgdb {} {}=true",
-        database.metadata.name,
-        names::ABANDON_ANNOTATION
-    );
-    format!("{message}, {}", commands::yield_to(advice, message))
-}
-
-/// The message for a drop that waits for an unavailable server. An earlier attempt may or may not have disabled the login.
-pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
-    let undo = if database.has_started_drop() {
-        "If"
-    } else {
-        "You can still keep everything; see docs/postgresql-change.md#undo-a-deletion. For that, or if"
-    };
-    let message = format!(
-        "The drop of the database \"{}\" waits, and its password may still work: {}. {undo} its PostgreSQL server will not \
-         come back",
-        database.database,
-        from_server(cause).trim_end_matches('.'),
-    );
-    with_abandon(&message, database)
-}
-
-/// The message for a failed drop. `message` may end in an SQL statement, so no full stop is added after a semicolon.
-pub(crate) fn drop_failed(message: &str, database: &Database) -> String {
-    let stop = if message.ends_with(['.', ';']) { "" } else { "." };
-    with_abandon(
-        &format!("The drop is not complete. {}{stop} To leave the rest", from_server(message)),
-        database,
-    )
 }
 
 /// The message for a drop that was given up after its start. `left` is what the server showed then, if it answered.
@@ -238,19 +201,6 @@ pub(crate) fn claim_refused(name: &str, message: &str) -> String {
     .text()
 }
 
-pub(crate) fn deletion_refused(bound: &TenantRef, message: &str) -> String {
-    format!(
-        "{} is gone and the policy is Delete, but deleting this PostgreSQLDatabase was refused: {}. It is tried again; \
-         an administrator can also delete it. Either drops the data, unless the annotation abandon is set first.",
-        tenant(bound),
-        foreign(message)
-    )
-}
-
-pub(crate) fn releasing(bound: &TenantRef) -> String {
-    format!("{} is being deleted. The database is released once that tenant is gone.", tenant(bound))
-}
-
 pub(crate) fn handed_back(new: &TenantRef) -> String {
     format!(
         "The hand-back to {} is accepted. It gets the database once the server shows whose data it is.",
@@ -266,26 +216,6 @@ pub(crate) fn hand_back_ignored(database: &Database) -> String {
          database and role"
     };
     format!("The hand-back annotation was removed without effect. {why}.")
-}
-
-pub(crate) fn deletion_blocked(tenants: &[TenantRef]) -> String {
-    let tenants: Vec<String> = tenants.iter().take(NAMES).map(tenant).collect();
-    format!(
-        "The database cannot be deleted while {} may be using it. Delete the tenant first; access remains until then. \
-         With reclaimPolicy Delete, the data is then dropped, unless the annotation abandon is set first.",
-        tenants.join(" and ")
-    )
-}
-
-pub(crate) fn cannot_drop(name: &str) -> String {
-    Conflict {
-        target: &database(name),
-        step: "drop the data of",
-        sure: "provisioning had begun, but the server has not been contacted. Nothing was dropped",
-        unsure: "what exists on the server and in the credential store",
-        check: "Check both. To keep what is there and let the object go, set the annotation abandon",
-    }
-    .text()
 }
 
 pub(crate) fn retained(retained: &Database) -> String {

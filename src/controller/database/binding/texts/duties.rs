@@ -1,6 +1,6 @@
 //! The notes about a Database's blocked duties.
 
-use super::database::with_abandon;
+use super::deletion::with_abandon_command;
 use super::foreign_within;
 use crate::api::conditions::PasswordChangeReason;
 use crate::api::texts::LOGINS_CLOSED;
@@ -35,16 +35,16 @@ pub(in super::super) fn blocked_duty(
 }
 
 pub(crate) fn deletion_waits_for_revocation(database: &Database) -> String {
-    with_abandon(
-        "The deletion waits for the revocation. To give that up and leave the password valid",
+    with_abandon_command(
+        "The deletion waits for the revocation. To give that up and leave the password valid, set the annotation abandon.",
         database,
     )
 }
 
 pub(crate) fn deletion_waits_for_grants(database: &Database) -> String {
-    with_abandon(
+    with_abandon_command(
         "The deletion waits until the grants have ended; the condition GrantsEnding says why they have not. To give that \
-         up and leave the access",
+         up and leave the access, set the annotation abandon.",
         database,
     )
 }

@@ -1,0 +1,157 @@
+//! Messages about a deletion that has not finished, for Databases and Tenants.
+//!
+//! Whatever helps a deletion along also drops the data, if the policy says so. So while the database may still exist, each
+//! message opens with [`DROP_PENDING`], and the way back comes before any other advice.
+
+use super::{Conflict, NAMES, database, foreign, from_server, tenant};
+use crate::api::names;
+use crate::api::refs::TenantRef;
+use crate::api::texts::DROP_PENDING;
+use crate::controller::database::objects::Database;
+use crate::rules::commands;
+
+pub(crate) const DROP_QUEUED: &str = "it has no connection to the server yet";
+
+pub(crate) const CRDS_UNREADABLE: &str = "The database is dropped only if Covenant's CustomResourceDefinitions are not being \
+    deleted, and they cannot be read. This is retried. If it persists, check that the controller may get customresourcedefinitions.";
+
+pub(crate) const SECRET_REMAINS: &str = "The tenant is being deleted, and its Secret is removed first. If that takes long, see \
+    whether the ExternalSecrets of its namespace can be listed and deleted.";
+
+/// Opens `message` with the warning if a drop is pending.
+pub(crate) fn with_drop_warning(awaits_drop: bool, message: &str) -> String {
+    if awaits_drop { format!("{DROP_PENDING} {message}") } else { message.to_owned() }
+}
+
+/// Adds the command to `message`, which ends with the advice to abandon the Database. If `message` has a command that removes
+/// the cause, that stays the only one.
+pub(super) fn with_abandon_command(message: &str, database: &Database) -> String {
+    let command = format!(
+        "{message} That needs the verb reopen: kubectl annotate pgdb {} {}=true",
+        database.metadata.name,
+        names::ABANDON_ANNOTATION
+    );
+    if commands::has_shell_command(message) { message.to_owned() } else { command }
+}
+
+/// Ends the advice to abandon a drop. One that has started may have got further than Covenant has seen.
+fn what_stays(database: &Database) -> String {
+    let data = if database.has_started_drop() { "any remaining data" } else { "the data" };
+    format!("set the annotation abandon; {data} then stays, and perhaps the password.")
+}
+
+/// Ends `message` as a sentence. It may end in an SQL statement, so no full stop is added after a semicolon.
+fn sentence(message: &str) -> String {
+    let stop = if message.ends_with(['.', ';']) { "" } else { "." };
+    format!("{}{stop}", from_server(message))
+}
+
+/// The message for a drop that waits for an unavailable server. An earlier attempt may or may not have disabled the login.
+pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
+    let message = format!(
+        "{DROP_PENDING} The drop of the database \"{}\" waits, and its password may still work. Removing the cause finishes it \
+         for good: {} To stop it, or if its PostgreSQL server will not come back, {}",
+        database.database,
+        sentence(cause),
+        what_stays(database)
+    );
+    with_abandon_command(&message, database)
+}
+
+/// The message for a failed drop. `is_data_gone` is true if the server has shown that no database is left to drop.
+pub(crate) fn drop_failed(cause: &str, database: &Database, is_data_gone: bool) -> String {
+    let cause = sentence(cause);
+    let message = if is_data_gone {
+        format!("The drop is not complete. {cause} To leave the rest, set the annotation abandon.")
+    } else {
+        format!(
+            "{DROP_PENDING} The drop is blocked; whatever unblocks it finishes it for good. {cause} To stop it instead, {}",
+            what_stays(database)
+        )
+    };
+    with_abandon_command(&message, database)
+}
+
+pub(crate) fn cannot_drop(undropped: &Database) -> String {
+    let conflict = Conflict {
+        target: &database(&undropped.metadata.name),
+        step: "drop the data of",
+        sure: "provisioning had begun, but the server has not been contacted. Nothing was dropped",
+        unsure: "what exists on the server and in the credential store",
+        check: "Check both. To let the object go, set the annotation abandon; the data then stays, and perhaps the password",
+    };
+    with_drop_warning(true, &conflict.text())
+}
+
+pub(crate) fn deletion_refused(bound: &TenantRef, undeleted: &Database, message: &str) -> String {
+    let text = format!(
+        "{} is gone and the policy is Delete, but deleting this PostgreSQLDatabase was refused: {}. It is tried again; \
+         an administrator can also delete it. Either drops the data for good, unless the annotation abandon is set first.",
+        tenant(bound),
+        foreign(message)
+    );
+    with_drop_warning(undeleted.awaits_drop(), &text)
+}
+
+pub(crate) fn deletion_blocked(tenants: &[TenantRef], blocked: &Database) -> String {
+    let tenants: Vec<String> = tenants.iter().take(NAMES).map(tenant).collect();
+    let text = format!(
+        "The database cannot be deleted while {} may be using it. Delete the tenant first; access remains until then. \
+         With reclaimPolicy Delete, the data is then dropped for good, unless the annotation abandon is set first.",
+        tenants.join(" and ")
+    );
+    with_drop_warning(blocked.awaits_drop(), &text)
+}
+
+/// The message of a Database whose status records the deletion of a Tenant that still exists.
+pub(crate) fn releasing(bound: &TenantRef, released: &Database) -> String {
+    let bound = tenant(bound);
+    if released.awaits_drop() {
+        format!("{DROP_PENDING} {bound} is being deleted, and the drop begins once it is gone.")
+    } else {
+        format!("{bound} is being deleted. The database is released once that tenant is gone.")
+    }
+}
+
+/// The message of a Tenant whose own Database is being deleted.
+pub(crate) fn database_deleting(own: &Database) -> String {
+    let text = format!(
+        "{} is being deleted, and this tenant will not get another. If you need its data, ask the platform's \
+         administrators first. Otherwise, create the tenant again. It does not get the old data, and reclaimPolicy Delete \
+         drops that for good.",
+        database(&own.metadata.name)
+    );
+    with_drop_warning(own.awaits_drop(), &text)
+}
+
+/// The message for a recreated Tenant that waits for the names of its predecessor's Database. It repeats how far the deletion
+/// of that Database is.
+pub(crate) fn former_is_being_deleted(former: &Database) -> String {
+    let waits = format!(
+        "This tenant waits until {} of a former tenant of this name is gone",
+        database(&former.metadata.name)
+    );
+    let stored = former.message().unwrap_or_default();
+    // Only the Database's planner knows whether a drop that has started is past the data.
+    from_server(&match stored.strip_prefix(DROP_PENDING) {
+        Some(progress) if former.awaits_drop() => {
+            format!("{DROP_PENDING} {waits}, and starts empty. Tell the platform's administrators:{progress}")
+        }
+        // The stored message is from before the annotation abandon, or from before the deletion.
+        Some(_) => format!("{waits}."),
+        None if former.awaits_drop() && !former.has_started_drop() => {
+            format!("{DROP_PENDING} {waits}, and starts empty.")
+        }
+        None => format!("{waits}. If that takes long, tell the platform's administrators: {stored}"),
+    })
+}
+
+/// The message for a recreated Tenant whose `spec.databaseRef` names its predecessor's Database, which awaits its drop.
+pub(crate) fn former_is_dropped(former: &Database) -> String {
+    let text = format!(
+        "{} of a former tenant of this name is being deleted, so it cannot be bound. Tell the platform's administrators.",
+        database(&former.metadata.name)
+    );
+    let is_warned = former.message().is_some_and(|stored| stored.starts_with(DROP_PENDING));
+    with_drop_warning(is_warned || !former.has_started_drop(), &text)
+}

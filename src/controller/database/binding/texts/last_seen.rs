@@ -1,0 +1,28 @@
+//! Messages for a Tenant whose fault was found before a check that has failed.
+//!
+//! The fault may have been repaired since, and its remedy could then do harm: to start empty would drop a restored database.
+//! So these messages say what was seen, and give only the advice of the failed check.
+
+use super::from_server;
+use crate::api::conditions::TenantReason;
+use crate::api::texts::LAST_SEEN;
+
+/// `cause` is the message of the failed check.
+pub(crate) fn last_seen(reason: TenantReason, cause: &str) -> String {
+    let fault = match reason {
+        TenantReason::DatabaseLost => "the database or its role was missing, renamed, or had another owner",
+        TenantReason::CredentialRefused => "the server refused the login",
+        TenantReason::ExtensionPending | TenantReason::ExtensionNotAvailable => {
+            "an extension of spec.extensions was not installed"
+        }
+        TenantReason::DatabaseNotAccessible => {
+            "the login had no verified access to the database of spec.delivery.database"
+        }
+        TenantReason::ConnectionNotSecure => "the server's certificate could not be verified",
+        TenantReason::SecretNameTaken => "a foreign Secret had the name of this tenant's",
+        _ => "the Secret was not up to date",
+    };
+    from_server(&format!(
+        "{LAST_SEEN} {fault}. That may have changed, but the last check has failed: {cause}"
+    ))
+}
