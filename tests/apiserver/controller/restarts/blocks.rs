@@ -35,7 +35,7 @@ impl Application {
     }
 
     /// Starts a controller, and waits until every contract has a record.
-    fn control(&self, flags: &[&str]) -> Controller {
+    pub(super) fn control(&self, flags: &[&str]) -> Controller {
         let controller = Controller::start(&self.namespace, flags);
         eventually("all Secrets are recorded", || {
             let contracts = self.cluster.list("sctr", &self.namespace);
@@ -46,7 +46,7 @@ impl Application {
 
     /// Waits until the workload's message in the contract `web` has this text.
     #[track_caller]
-    fn until_message(&self, text: &str) -> Value {
+    pub(super) fn until_message(&self, text: &str) -> Value {
         let says = |contract: &Value| {
             contract["status"]["workloads"][0]["message"]
                 .as_str()
@@ -173,4 +173,32 @@ fn a_key_that_leaves_the_secret_of_a_tenant_blocks_nothing() {
     let _controller = app.control(&app.flags());
     app.write(&json!({"data": {"URL": null}}));
     app.finish_restart(2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_old_fault_of_a_forgotten_contract_blocks_only_once_its_key_changes() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    app.set("pin", "short");
+    app.cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+        "metadata": {"name": "forgotten", "namespace": app.namespace}, "spec": {
+            "secretRef": {"name": "web"}, "requiredKeys": [{"name": "absent"}, {"name": "pin", "minLength": 20}],
+            "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]}}));
+    let _controller = app.control(&app.flags());
+    app.set("password", "second");
+    app.until_generation(2);
+    app.finish_restart(2);
+
+    // The Pod counts as started a second after the change of its restart, so repeat the write until it is later.
+    let mut round = 0;
+    let restarted_for = app.write(&json!({}))["content"]["changedTime"].take();
+    eventually("a later second", || {
+        round += 1;
+        let status = app.write(&json!({"metadata": {"annotations": {"round": round.to_string()}}}));
+        (status["lastCheckedTime"].as_str() > restarted_for.as_str()).then_some(())
+    });
+    app.set("pin", "other");
+    app.until_message("SecretContract \"forgotten\" blocks the restart");
+    assert_eq!(app.generation(), 2);
 }

@@ -4,6 +4,8 @@
 mod arrival;
 mod blocks;
 mod keys;
+mod managed;
+mod order;
 
 use std::sync::Arc;
 
