@@ -140,7 +140,7 @@ fn assert_reopening_ends_the_access(cluster: &StoredRelease, main: &PostgreSql) 
 }
 
 /// Loads what a release stored, and runs the current controller on it once. Returns the cluster and its server.
-fn upgraded(rows: &str, dump: &str) -> (StoredRelease, PostgreSql) {
+pub(super) fn upgraded(rows: &str, dump: &str) -> (StoredRelease, PostgreSql) {
     let cluster = StoredRelease::start(rows);
     cluster.kubectl(&["apply", "-k", &shipped("injection")]);
     for (stored, now) in cluster.objects() {
@@ -205,7 +205,7 @@ fn state_stored_by_ad47f05_stays_ready_and_keeps_its_records() {
 }
 
 /// Asserts that every Tenant was Ready in each version that the controller has written.
-fn assert_no_ready_has_changed(cluster: &StoredRelease) {
+pub(super) fn assert_no_ready_has_changed(cluster: &StoredRelease) {
     let written = audit(cluster.plane()).into_iter().filter_map(|event| event.response_object);
     for tenant in written.filter(|object| object["kind"] == TENANT) {
         assert_eq!(ready(&tenant).unwrap().1, "Ready", "{tenant:#}");

@@ -58,6 +58,7 @@ macro_rules! open_words {
 
 mod added;
 mod added_later;
+mod added_with_blocks;
 mod added_with_grants;
 mod api;
 mod controller;
