@@ -213,6 +213,25 @@ fn a_drop_records_its_start_and_stops_when_it_is_abandoned() {
 }
 
 #[test]
+fn no_request_gives_a_new_password_to_a_database_whose_drop_has_started() {
+    let mut case = Case { tenant: None, scope: Scope::Drop(DropCause::Deletion), ..Case::new() };
+    release(&mut case.database, "Delete");
+    let mut started = case.database.status.conditions[0].clone();
+    DROP_STARTED.clone_into(&mut started.type_);
+    case.database.status.conditions.push(started);
+    case.database.metadata.is_deleting = true;
+    case.database.reclaim_policy = ReclaimPolicy::Delete;
+
+    case.database.requests.rotate = Some("1".to_owned());
+    assert_eq!(case.next(), Some(Action::Drop(DropAction::CloseLogins)));
+
+    // A revocation still closes the login, and leaves no record that would let it be opened again.
+    case.database.requests.revoke = Some("1".to_owned());
+    assert_eq!(case.next(), Some(Action::CloseLogins { roles: vec!["shop".to_owned()], was_open: false }));
+    assert!(case.duties().is_done(Duty::SetPassword));
+}
+
+#[test]
 fn a_test_of_a_login_allows_one_delivery() {
     let (old, new) = (LoginDigest::of("shop", "old"), LoginDigest::of("shop", "new"));
     let mut logins = TestedLogins::default();
