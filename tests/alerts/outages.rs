@@ -9,6 +9,8 @@ use crate::rules::{self, alerts, text};
 /// The labels that say whose database an alert is about.
 const WHOSE: &str = "database='team_shop',instance_name='main',tenant_namespace='team',tenant='shop'";
 
+const REVOCATION: &str = "CovenantRevocationPending";
+
 /// How long an alert outlasts its fault.
 const KEPT_MINUTES: usize = 5;
 
@@ -103,6 +105,7 @@ const GAUGES: &[[&str; 3]] = &[
     ["CovenantWebhookUnconfirmed", "covenant_test_request{result='unknown',", "1"],
     ["CovenantControllerStalled", "covenant_stalled{", "1"],
     ["CovenantBundleOutOfSync", "covenant_ca_bundle_in_sync{", "0"],
+    ["CovenantDatabasesUnreachable", "covenant_unreachable_databases{name='main',", "2"],
     ["CovenantInstanceCAExpiring", "covenant_server_ca_expiry_timestamp_seconds{name='main',", "60"],
     ["CovenantInstanceCAExpiresSoon", "covenant_server_ca_expiry_timestamp_seconds{name='main',", "60"],
 ];
@@ -113,7 +116,11 @@ fn problem([alert, kind, condition, reason]: [&str; 4], uid: &str, more: &str) -
     let mut series = format!("condition='{condition}',");
     if ["PostgreSQLDatabase", "PostgreSQLTenant"].contains(&kind) {
         labels = format!("{WHOSE},{labels}");
-        series = format!("tenant_uid='{uid}',{series}");
+        if alert == REVOCATION {
+            labels = format!("tenant_uid='{uid}',{labels}");
+        } else {
+            series = format!("tenant_uid='{uid}',{series}");
+        }
     }
     (format!("covenant_problem{{{series}{labels}}}"), format!("{{alertname='{alert}',{labels}}}"))
 }
@@ -201,10 +208,12 @@ fn a_database_is_left_out_only_while_its_tenant_has_the_same_alert() {
             let until_deleted = Outage::new().with(&tenant, &format!("1x{delay} stale")).with(&own, "1x150");
             let after = (2 * delay + 1).max(delay + 6);
             let until_deleted = until_deleted.fires(delay, "", std::slice::from_ref(&of_tenant));
-            outages.push(until_deleted.fires(after, "", std::slice::from_ref(&of_database)));
+            let lasting = if name == REVOCATION { &of_tenant } else { &of_database };
+            outages.push(until_deleted.fires(after, "", std::slice::from_ref(lasting)));
             // The Database of a former Tenant that had the same name.
-            let former = Outage::new().with(&tenant, "1x70").with(&database("0").0, "1x70");
-            outages.push(former.fires(delay, "", &[of_tenant, of_database]));
+            let (former, of_former) = database("0");
+            let former = Outage::new().with(&tenant, "1x70").with(&former, "1x70");
+            outages.push(former.fires(delay, "", &[of_tenant, of_former]));
         }
     }
     let down = problem(PROBLEMS[0], "", "").0;
@@ -214,6 +223,49 @@ fn a_database_is_left_out_only_while_its_tenant_has_the_same_alert() {
         outages.push(outage.has_fired(&["CovenantInstanceDown", "CovenantRevocationPending"]));
     }
     play("pairs", outages);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_is_one_alert_while_it_passes_between_tenant_and_database() {
+    let series = |kind, namespace| {
+        problem([REVOCATION, kind, "PasswordChangePending", "RevocationPending"], "1", namespace).0
+    };
+    let tenant = series("PostgreSQLTenant", "namespace='team'");
+    let database = series("PostgreSQLDatabase", "");
+    // In each pair, one object or both report the revocation in the minutes 0 to 30.
+    let handovers = [
+        ["_x8 1x22 stale", "1x30 stale"],
+        ["_x20 1x10 stale", "1x30 stale"],
+        ["1x7 stale", "1x30 stale"],
+        ["1x15 stale", "1x30 stale"],
+        ["1x15 stale", "_x16 1x14 stale"],
+        ["1x30 stale", "_x8 1x4 stale"],
+    ];
+    let minutes = 31 - delay(REVOCATION) + KEPT_MINUTES;
+    let mut outages = Vec::new();
+    for [of_tenant, of_database] in handovers {
+        let outage = Outage::new().with(&tenant, of_tenant).with(&database, of_database);
+        outages.push(outage.fires_for(REVOCATION, 50, Some(minutes)).has_fired(&[REVOCATION]));
+    }
+    play("revocation", outages);
+}
+
+#[test]
+#[ignore = "slow"]
+fn unreachable_databases_warn_only_while_their_instance_has_no_problem() {
+    let unreachable = |instance: &str| {
+        Outage::new().with(&format!("covenant_unreachable_databases{{name='{instance}'}}"), "40x100")
+    };
+    let stopped = problem(PROBLEMS[0], "", "").0;
+    let outages = vec![
+        unreachable("shop").has_fired(&["CovenantDatabasesUnreachable"]),
+        unreachable("shop").with(&stopped, "1x100").has_fired(&["CovenantInstanceDown"]),
+        unreachable("other")
+            .with(&stopped, "1x100")
+            .has_fired(&["CovenantDatabasesUnreachable", "CovenantInstanceDown"]),
+    ];
+    play("unreachable", outages);
 }
 
 #[test]

@@ -43,7 +43,7 @@ fn registered(source: &str) -> Vec<Metric> {
 
 fn type_of(field: &str, source: &str) -> String {
     // These gauges compute their series when they are scraped.
-    if ["problems", "stalled"].contains(&field) {
+    if ["problems", "stalled", "unreachable"].contains(&field) {
         return "gauge".to_owned();
     }
     let declaration = Regex::new(&format!(r"\b{field}: (?:Family<.*, )?(Counter|Gauge)")).unwrap();

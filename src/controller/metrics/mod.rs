@@ -1,7 +1,8 @@
-//! The controller's metrics. Only the series of problems and of the servers' CAs name an object.
+//! The controller's metrics. Only the series of problems and of Instances name an object.
 
 mod objects;
 mod stalled;
+mod unreachable;
 
 use std::time::Duration;
 

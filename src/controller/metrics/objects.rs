@@ -10,6 +10,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use serde_json::Value;
 
+use super::unreachable::UnreachableDatabases;
 use crate::api::conditions::{
     DatabaseCondition, DatabaseReason, InstanceReason, READY, RotationReason, TenantReason,
 };
@@ -71,6 +72,7 @@ pub(crate) struct ObjectGauges {
     revocations: Family<Labels<1>, Gauge>,
     ca_expiry: Gauge,
     server_ca_expiry: Family<Labels<1, String>, Gauge>,
+    unreachable: UnreachableDatabases,
     counted: Arc<Mutex<HashMap<(Kind, ObjectName), Counted>>>,
     /// When the CA of each Instance expires, by the Instance's name.
     ca_expiries: Arc<Mutex<HashMap<String, Timestamp>>>,
@@ -106,6 +108,11 @@ impl ObjectGauges {
                 "covenant_server_ca_expiry_timestamp_seconds",
                 "When the CA of each PostgreSQL server expires, by the name of its Instance",
             ),
+            unreachable: add(
+                registry,
+                "covenant_unreachable_databases",
+                "Databases that Covenant could not reach at its last attempt, by the name of their Instance",
+            ),
             counted: Arc::default(),
             ca_expiries: Arc::default(),
         }
@@ -119,6 +126,7 @@ impl ObjectGauges {
             self.add(kind, before, -1);
         }
         self.add(kind, counted, 1);
+        self.unreachable.record(kind, name, object);
     }
 
     /// Stops counting a deleted object.
@@ -127,6 +135,7 @@ impl ObjectGauges {
         if let Some(before) = before {
             self.add(kind, before, -1);
         }
+        self.unreachable.forget(kind, name);
         if kind == Kind::PostgreSQLInstance {
             self.set_ca_expiry(&name.name, None);
         }

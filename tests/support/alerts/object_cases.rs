@@ -74,6 +74,13 @@ pub(super) const CASES: &[Case] = &[
         ],
     },
     Case {
+        alert: "CovenantDatabasesUnreachable",
+        series: &[("covenant_unreachable_databases{pod='c',name='main'}", "_ 1x5 3x20")],
+        at: "16m",
+        not_yet: "15m",
+        labels: &[("name", "main")],
+    },
+    Case {
         alert: "CovenantInstanceCAExpiring",
         series: &[("covenant_server_ca_expiry_timestamp_seconds{pod='c',name='main'}", "1216800x200")],
         at: "190m",

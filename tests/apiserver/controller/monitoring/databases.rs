@@ -188,6 +188,38 @@ fn each_fault_gives_one_alert_that_names_its_database_and_lasts() {
     );
 }
 
+#[test]
+#[ignore = "slow"]
+fn databases_without_their_locale_give_one_warning_for_the_instance() {
+    let covenant = Installation::new();
+    let controller = start_controller(&covenant);
+    let prometheus = Prometheus::start(&covenant, &[&controller]);
+    let server = Server::register(&covenant);
+    covenant.plane.create_namespace("team");
+    for name in ["shop", "mail", "blog"] {
+        server.tenant("team", name);
+    }
+    let until = |expected: &[&str]| prometheus.until_firing("name!=''", &["alertname", "name"], expected);
+    let locale = server.sql("SELECT datcollate FROM pg_database WHERE datname = 'shop'");
+    let set_locale = |locale: &str| {
+        server.sql(&format!(
+            "UPDATE pg_database SET datcollate = '{locale}' WHERE datname IN ('shop', 'mail')"
+        ));
+    };
+
+    // A new controller tests each login at once.
+    controller.crash();
+    set_locale("xx_XX.UTF-8");
+    controller.start_again();
+    prometheus.until_data("covenant_unreachable_databases{name='main'} == 2");
+    until(&["CovenantDatabasesUnreachable main"]);
+    let tenant = covenant.plane.get(TENANT, "team", "shop");
+    assert!(condition(&tenant, "Ready").is_some_and(|(_, reason)| reason == "Ready"), "{tenant}");
+
+    set_locale(&locale);
+    until(&[]);
+}
+
 impl Server<'_> {
     fn sql(&self, statements: &str) -> String {
         self.postgresql.psql("postgres", statements).success().trim().to_owned()
