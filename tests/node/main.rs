@@ -16,6 +16,7 @@ mod harness;
 mod helm;
 mod injection;
 mod kustomize;
+mod picture;
 mod platforms;
 mod release;
 mod restarts;

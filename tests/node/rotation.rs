@@ -1,21 +1,24 @@
 //! Measures failed logins during password rotations, with Pods that continuously log in to a real PostgreSQL server.
 
-use std::{env, fs};
+use std::time::Duration;
+use std::{env, fs, thread};
 
 use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::{Value, json};
 
 use crate::harness::{address, apply, eventually, on_node, register, sh, start_postgresql};
 use crate::helm;
+use crate::picture::{self, Attempt, Panel};
 
 const SECRET: &str = "main-orders-postgresql";
 const ROTATE: &str = "database.ayatori.ddupan.top/rotate";
 
-/// The containers' shell script. It logs in to PostgreSQL in a loop, and appends the time and result of each attempt to
-/// `/logins/$NAME`.
+/// The containers' shell script. It logs in to PostgreSQL in a loop, and appends the time, Pod, role and result of each
+/// attempt to `/logins/$NAME`.
 const PROGRAM: &str = r#"
     trap exit TERM
     httpd -p 8080 -h /probes
+    user_info=${DATABASE_URL#*://}
     while true; do
         if error=$(/psql/ld-* --library-path /psql /psql/psql -Xw "$DATABASE_URL" -c 'SELECT 1' 2>&1 >/dev/null); then
             result=ok
@@ -25,7 +28,7 @@ const PROGRAM: &str = r#"
             rm -f /probes/database
         fi
         read -r uptime _ </proc/uptime
-        echo $uptime $result >>/logins/$NAME
+        echo $uptime $HOSTNAME ${user_info%%:*} $result >>/logins/$NAME
         sleep 0.2
     done"#;
 
@@ -97,8 +100,10 @@ impl Application {
     fn attempts(&self) -> Vec<Attempt> {
         let log = fs::read_to_string(env::temp_dir().join("logins").join(self.name)).unwrap();
         let parse = |line: &str| {
-            let (uptime, result) = line.split_once(' ').unwrap();
-            Attempt { uptime: uptime.parse().unwrap(), error: (result != "ok").then(|| result.to_owned()) }
+            let fields: Vec<_> = line.splitn(4, ' ').collect();
+            let [uptime, pod, role, result] = fields[..] else { panic!("incomplete line: {line}") };
+            let error = if result == "ok" { None } else { Some(result.to_owned()) };
+            Attempt { uptime: uptime.parse().unwrap(), pod: pod.to_owned(), role: role.to_owned(), error }
         };
         log.lines().map(parse).collect()
     }
@@ -110,10 +115,22 @@ impl Application {
     }
 }
 
-struct Attempt {
-    /// When the login attempt ended, in seconds since boot.
-    uptime: f64,
-    error: Option<String>,
+/// The seconds since boot, which is the clock of [`PROGRAM`].
+fn uptime() -> f64 {
+    fs::read_to_string("/proc/uptime").unwrap().split(' ').next().unwrap().parse().unwrap()
+}
+
+/// Runs `rotate`, and draws the logins of [`DEPLOYMENT`] from shortly before it until shortly after it.
+fn draw(panel: Panel, rotate: impl FnOnce()) {
+    let margin = Duration::from_secs(3);
+    let start = uptime();
+    thread::sleep(margin);
+    let requested = uptime();
+    rotate();
+    thread::sleep(margin);
+    let mut attempts = DEPLOYMENT.attempts();
+    attempts.retain(|attempt| attempt.uptime >= start);
+    picture::update(panel, &attempts, requested);
 }
 
 /// Returns the longest interval without a successful login, in seconds.
@@ -169,7 +186,7 @@ fn with_one_login_the_restart_follows_each_rotation_without_a_wait() {
     on_node(|| {
         let server = start("", &Value::Null, &[DEPLOYMENT]);
         sh("kubectl get sctr --watch -o json &>$TMPDIR/contracts.json &");
-        for round in 1..=2 {
+        let rotate = |round: usize| {
             // Start measuring three login attempts before the rotation. The outage is the gap between two successful logins,
             // so the measurement needs a success from before the outage.
             let (old, before) = (delivered_login(), DEPLOYMENT.attempts().len().saturating_sub(3));
@@ -180,7 +197,9 @@ fn with_one_login_the_restart_follows_each_rotation_without_a_wait() {
             let attempts = DEPLOYMENT.attempts().split_off(before);
             assert!(attempts.iter().any(|attempt| attempt.error.is_some()), "the old Pods were locked out");
             eprintln!("rotation {round}: no replica could log in for {:.1} s", longest_gap(&attempts));
-        }
+        };
+        draw(Panel::OneLogin, || rotate(1));
+        rotate(2);
         let statuses = sh("cat $TMPDIR/contracts.json");
         assert!(statuses.contains("RestartRunning") && !statuses.contains("the restart waits until"));
     });
@@ -196,7 +215,7 @@ fn with_two_logins_no_login_fails_in_three_rotations() {
             &applications,
         );
         let mut retired = Vec::new();
-        for round in 1..=3 {
+        let mut rotate = |round: usize| {
             retired.push(delivered_login());
             sh(&format!("kubectl annotate --overwrite pgt/orders {ROTATE}={round}"));
             eventually(&format!(
@@ -207,7 +226,10 @@ fn with_two_logins_no_login_fails_in_three_rotations() {
                 assert_refused(&server, login);
             }
             wait_for_pods();
-        }
+        };
+        draw(Panel::TwoLogins, || rotate(1));
+        rotate(2);
+        rotate(3);
         let users: Vec<_> = retired.iter().map(|[user, _]| user).collect();
         assert_eq!(users, ["orders", "_orders", "orders"]);
         for application in &applications {
