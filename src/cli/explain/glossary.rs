@@ -1,16 +1,30 @@
 //! The words that the manual and the messages use in a special sense.
 
 /// Each word of the glossary with its meaning, in alphabetical order.
-pub const GLOSSARY: [(&str, &str); 13] = [
+pub const GLOSSARY: [(&str, &str); 18] = [
     (
         "abandon",
         "To give up a drop that cannot finish. Covenant skips the remaining steps, and leaves on the server what it has not \
-         dropped yet. An administrator asks for it with the abandon annotation.",
+         dropped yet. A resource administrator asks for it with the abandon annotation.",
+    ),
+    (
+        "admin role",
+        "The PostgreSQL role that Covenant itself logs in as. Its password is in the admin Secret, which the Instance names \
+         in spec.adminCredentialRef.",
     ),
     (
         "claim",
         "A Tenant or a Database that asks for the name of a database or role on an Instance. Only one claim can have each \
          name; a Released Database keeps its names.",
+    ),
+    (
+        "cluster administrator",
+        "A person with the Kubernetes role cluster-admin, who installs Covenant and creates the admin Secrets.",
+    ),
+    (
+        "credential store",
+        "Where Covenant keeps the passwords of databases: in Secrets of the namespace covenant-credentials, or in OpenBao \
+         or Vault.",
     ),
     (
         "guest",
@@ -19,7 +33,7 @@ pub const GLOSSARY: [(&str, &str); 13] = [
     (
         "hand back",
         "To bind a Released Database to a new Tenant that has the namespace and name of its former Tenant, for example \
-         after a restore. An administrator asks for it with `covenant hand-back`.",
+         after a restore. A resource administrator asks for it with `covenant hand-back`.",
     ),
     (
         "maker",
@@ -29,8 +43,12 @@ pub const GLOSSARY: [(&str, &str); 13] = [
     ("owner", "The PostgreSQL role that owns a Tenant's database. It is also the Tenant's first login."),
     (
         "re-open",
-        "To make a Released Database, with its data, available to other Tenants. An administrator does so with \
-         `covenant reopen`.",
+        "To make a Released Database, with its data, available to other Tenants. A resource administrator does so \
+         with `covenant reopen`.",
+    ),
+    (
+        "resource administrator",
+        "A person with the ClusterRole covenant-resource-admin, who changes Instances and Databases.",
     ),
     (
         "revoke",
@@ -48,6 +66,11 @@ pub const GLOSSARY: [(&str, &str); 13] = [
         "stray",
         "Describes a plain folder, or a kustomization nested in another one's folder, that neither Flux nor Argo CD refers \
          to. It may be only an example, so its Secrets do not count for the roots that are deployed.",
+    ),
+    (
+        "superuser",
+        "A person who can log in to the PostgreSQL server with all privileges. On a managed service, use its most \
+         privileged user instead.",
     ),
     (
         "twin",
