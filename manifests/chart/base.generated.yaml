@@ -3353,6 +3353,22 @@ monitoring/prometheus-rule.yaml: |
                 No database is created, changed or dropped on it, and no password is rotated or revoked.
               runbook: docs/alerts.md#covenantinstanceunusable
 
+          # An Instance that is not Ready has an alert of its own.
+          - alert: CovenantDatabasesUnreachable
+            expr: >-
+              max by (name) (covenant_unreachable_databases) > 0
+              unless on (name) covenant_problem{kind="PostgreSQLInstance"}
+            for: 15m
+            keep_firing_for: 5m
+            labels:
+              severity: warning
+            annotations:
+              summary: A PostgreSQL server answers, but some of its databases do not.
+              description: >-
+                PostgreSQLInstance {{ $labels.name }}:
+                Applications may not reach those databases, although their Tenants are still Ready.
+              runbook: docs/alerts.md#covenantdatabasesunreachable
+
           - alert: CovenantDatabaseLost
             expr: >-
               max by (kind, namespace, name, reason, database, instance_name, tenant_namespace, tenant)
@@ -3434,11 +3450,13 @@ monitoring/prometheus-rule.yaml: |
                 Its spec asks for something that it cannot get, or a step does not finish.
               runbook: docs/alerts.md#covenantdatabasenotready
 
-          # A revocation becomes a problem after one minute.
+          # A revocation becomes a problem after one minute. Other labels would start a new alert, so the one that has begun keeps
+          # its labels for as long as either the Tenant or its Database reports the revocation.
           - alert: CovenantRevocationPending
             expr: >-
-              max by (kind, namespace, exported_namespace, name, reason, database, instance_name, tenant_namespace, tenant)
-              (covenant_problem{kind="PostgreSQLTenant",tenant_uid!="",reason="RevocationPending"}
+              max by (kind, namespace, exported_namespace, name, reason, database, instance_name, tenant_namespace, tenant, tenant_uid)
+              ((ALERTS{alertname="CovenantRevocationPending",tenant_uid!=""} and on (tenant_uid) covenant_problem{reason="RevocationPending"})
+              or on (tenant_uid) covenant_problem{kind="PostgreSQLTenant",tenant_uid!="",reason="RevocationPending"}
               or on (tenant_uid) covenant_problem{reason="RevocationPending"})
             for: 9m
             keep_firing_for: 5m
@@ -3448,7 +3466,8 @@ monitoring/prometheus-rule.yaml: |
               summary: The revocation of a password has not been completed.
               description: >-
                 {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
-                The leaked password may still work; covenant status shows what the revocation waits for.
+                {{ with $labels.tenant }}It concerns the database {{ $labels.database }} of {{ $labels.tenant_namespace }}/{{ . }}.{{ end }}
+                The leaked password may still work; covenant status -A shows what the revocation waits for.
               runbook: docs/alerts.md#covenantrevocationpending
 
           - alert: CovenantRotationStuck

@@ -42,7 +42,7 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
             }
             Err(ReadFailure::Status(401 | 403)) if !kind.namespaced() => hidden.push(format!("{kind}s")),
             Err(ReadFailure::Status(403)) if lacks_contracts => {
-                failures.push(forbidden(kind, "list", namespace))
+                failures.push(forbidden(kind, "list", namespace));
             }
             Err(failure) => {
                 let failure = unreadable(kind, "list", namespace, failure);
