@@ -79,6 +79,12 @@ BEGIN
         'the Instance %L. If that is this server, follow the PostgreSQLDatabase''s message. Otherwise the Tenant needs another '
         'Instance. %s', coalesce(reason, 'nothing'), pgdb #>> '{spec,instanceRef,name}', start_again);
     END IF;
+    -- Covenant would carry out such a request as soon as the role is marked, before anyone has read who gets the data.
+    IF pgdb #> '{status,pendingRequests}' ?| ARRAY['rotate', 'revoke']
+       AND shobj_description(login.oid, 'pg_authid') IS DISTINCT FROM marker THEN
+      faults := faults || format('A new password has been requested too early, so marking the role would end the old one and deliver '
+        'the data at once. The request ends only with the PostgreSQLDatabase. %s', start_again);
+    END IF;
     IF login.oid IS NULL THEN
       faults := faults || format('The role %I in spec.loginRole does not exist. Rename the application''s login to that, or give the '
         'Tenant the right name. %s', login_name, start_again);
@@ -159,7 +165,11 @@ BEGIN
   END IF;
 
   IF faults <> '{}' THEN
-    RAISE E'Nothing was changed.\n- %', array_to_string(faults, E'\n- ');
+    -- With the wrong PostgreSQLDatabase, the advice below would be about another team's role.
+    RAISE E'Nothing was changed.%\n- %',
+      coalesce(' The variable pgdb holds the PostgreSQLDatabase of the Tenant ' || (pgdb #>> '{spec,tenantRef,namespace}') || '/'
+               || (pgdb #>> '{spec,tenantRef,name}') || '. If you meant another one, correct that first and ignore the rest.', ''),
+      array_to_string(faults, E'\n- ');
   END IF;
 
   -- The admin role needs the ADMIN option. A role's creator has it already, and may not grant it to itself.

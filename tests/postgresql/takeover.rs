@@ -113,6 +113,13 @@ fn a_refusal_lists_all_faults_and_changes_nothing() {
         refused(Call { pgdb: json!({"kind": "PostgreSQLTenant"}), ..call.clone() }, &["variable pgdb"]);
         refused(Call { admin: "shop", ..call.clone() }, &["is the admin role"]);
         refused(Call { user: "visitor", ..call.clone() }, &["lacks CREATEROLE"]);
+        for request in ["rotate", "revoke"] {
+            let mut early = call.clone();
+            early.pgdb["status"]["pendingRequests"] = json!({request: "1"});
+            let error = early.run(&server).unwrap_err();
+            assert!(error.contains("the Tenant sales/web. If you meant another one"), "{error}");
+            refused(early, &["requested too early"]);
+        }
         refused(call.with_group("owners"), &["other databases too: other."]);
         refused(Call::new("other", "owners"), &["set the variable group to 'owners'"]);
         refused(
