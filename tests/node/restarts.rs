@@ -174,6 +174,52 @@ fn a_missing_secret_keeps_another_contract_from_ending_the_only_pod() {
 }
 
 #[test]
+fn a_deployment_that_is_stuck_on_a_wrong_password_protects_the_stateful_set_until_the_repair() {
+    on_node(|| {
+        start_controller();
+        let kinds = ["Deployment", "StatefulSet"];
+        let mut workloads = kinds.map(|kind| workload(kind, "web", "web"));
+        for workload in &mut workloads {
+            workload["spec"]["template"]["spec"]["containers"][0]["readinessProbe"] = json!({
+                "exec": {"command": ["sh", "-c", "[ $password != wrong ]"]}, "periodSeconds": 2, "timeoutSeconds": 30});
+        }
+        workloads[0]["spec"]["progressDeadlineSeconds"] = json!(10);
+        apply_all([secret("web", "first")]);
+        // A Pod that starts in the second of the write would have no record.
+        sh("sleep 1");
+        apply_all(workloads.into_iter().chain([contract("web", &kinds, "web")]));
+        eventually("kubectl wait deployment/web statefulset/web --for jsonpath={.status.readyReplicas}=1");
+        assert_eq!(passwords_after_wait(), ["first"; 2]);
+        let only_pod = || {
+            sh(
+                "kubectl get pod web-0 -o jsonpath='{.metadata.uid}{.metadata.deletionTimestamp} {.status.containerStatuses[0].ready}'",
+            )
+        };
+        let working = only_pod();
+        let until_stuck_after = |generation: u8| {
+            eventually(&format!(
+                "kubectl get sctr/web -o jsonpath='{{.status.workloads[0].restart.generation}} {{.status.workloads[0].restart.state}}' |
+                    grep -x '{generation} Stuck'"
+            ));
+        };
+
+        apply_all([secret("web", "wrong")]);
+        until_stuck_after(1);
+        sh(r#"kubectl patch secret web -p '{"stringData": {"unrelated": "x"}}'"#);
+        eventually(
+            "kubectl get deployments,statefulsets -o jsonpath='{.items[*].metadata.generation}' | grep -vx '2 1'",
+        );
+        assert_eq!(generations(), "3 1", "the Deployment is tried again, and the StatefulSet waits");
+        until_stuck_after(2);
+        assert_eq!((only_pod(), generations()), (working, "3 1".to_owned()));
+
+        apply_all([secret("web", "second")]);
+        assert_eq!(passwords_after_wait(), ["second"; 2]);
+        assert_eq!(generations(), "4 2");
+    });
+}
+
+#[test]
 fn the_rotation_of_a_database_ends_with_pods_that_have_the_new_password() {
     on_node(|| {
         start_controller();
