@@ -16,6 +16,7 @@ mod lost_lease;
 mod monitoring;
 mod partitioned;
 mod paused;
+mod restart_model;
 mod restarts;
 mod scan;
 mod scan_kinds;
