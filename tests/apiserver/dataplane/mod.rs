@@ -36,7 +36,7 @@ mod restores;
 mod retired_owner;
 mod revocation;
 mod rotation;
-mod rules;
+pub mod rules;
 mod scale;
 mod settings;
 mod slips;

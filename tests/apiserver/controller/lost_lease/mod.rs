@@ -1,6 +1,9 @@
 //! A leader loses its Lease while it creates a database. The statement that it has sent may still run, but no other.
 //!
-//! The tests hold back `CREATE DATABASE`, because the controller waits two minutes for its answer.
+//! The tests hold back `CREATE DATABASE`, because the controller waits two minutes for its answer. `changes` does
+//! the same for the work on a database that exists.
+
+mod changes;
 
 use std::sync::Arc;
 use std::sync::mpsc::{self, Sender};
@@ -34,11 +37,7 @@ impl Race {
     fn new(id: &str) -> Self {
         let (world, wire) = crashes::world(id, *majors().last().unwrap());
         world.kill();
-        world.sql("postgres", "ALTER SYSTEM SET log_statement = 'mod'");
-        world.sql("postgres", "SELECT pg_reload_conf()");
-        eventually("changes are logged", || {
-            (world.sql("postgres", "SHOW log_statement") == "mod").then_some(())
-        });
+        log_changes(&world);
         let (release, until) = mpsc::channel();
         wire.hold(HELD, until);
         world.lab.create(TENANT, "shop", &new_database());
@@ -77,14 +76,12 @@ impl Race {
     fn later_changes(&self) -> Vec<String> {
         let log = self.world.server.log();
         let (_, later) = log.split_once(HELD).expect("the held statement is logged");
-        let is_change = |line: &&str| line.contains(" statement: ") || line.contains(" execute ");
-        later.lines().filter(is_change).map(str::to_owned).collect()
+        changes_in(later)
     }
 
     /// Asserts that the former leader, which must have ended, has left the remaining changes to its successor.
     fn assert_successor_finishes(&self) {
-        let sessions = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
-        eventually("its sessions have ended", || (self.world.sql("postgres", sessions) == "0").then_some(()));
+        until_disconnected(&self.world);
         assert_eq!(self.later_changes(), [""; 0], "the former leader went on");
 
         self.world.start();
@@ -92,6 +89,24 @@ impl Race {
         assert!(self.world.logs_in(&self.world.secret("shop")));
         assert!(!self.later_changes().is_empty(), "no change was left to make");
     }
+}
+
+/// Makes the server log each statement that changes something.
+fn log_changes(world: &World) {
+    world.sql("postgres", "ALTER SYSTEM SET log_statement = 'mod'");
+    world.sql("postgres", "SELECT pg_reload_conf()");
+    eventually("changes are logged", || (world.sql("postgres", "SHOW log_statement") == "mod").then_some(()));
+}
+
+fn changes_in(log: &str) -> Vec<String> {
+    let is_change = |line: &&str| line.contains(" statement: ") || line.contains(" execute ");
+    log.lines().filter(is_change).map(str::to_owned).collect()
+}
+
+/// Waits until no controller has a session, so that nothing that it has sent can still run.
+fn until_disconnected(world: &World) {
+    let sessions = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
+    eventually("its sessions have ended", || (world.sql("postgres", sessions) == "0").then_some(()));
 }
 
 fn has_exited(controller: &Controller) -> bool {
