@@ -2,15 +2,14 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation};
 use covenant::controller::database::provision::ServerInfo;
 use parking_lot::Mutex;
-use tokio::sync::RwLock;
+use tokio::sync::watch;
 
 use super::lab::controllers::{self, Observer};
 use super::lab::fake::{FakeBackend, FakeServers};
@@ -18,41 +17,55 @@ use super::lab::{DATABASE, Lab};
 use crate::support::eventually;
 
 const DATABASES: [&str; 3] = ["orders", "goods", "stock"];
+/// The controller gives a database its turn this often.
+const TURN: Duration = Duration::from_millis(525);
 /// The time in which five routine checks begin on a quick server.
 const SEVERAL_TURNS: Duration = Duration::from_secs(3);
 
-#[derive(Default)]
 struct SlowServer {
     observer: Arc<Observer>,
-    /// No check ends while the test holds the write lock.
-    stall: RwLock<()>,
-    running_checks: AtomicUsize,
+    /// When each check has arrived.
+    arrivals: Mutex<Vec<Instant>>,
+    /// How many of these checks may end.
+    answers: watch::Sender<usize>,
     checked: Mutex<BTreeSet<String>>,
 }
 
+/// What has happened while the server answered nothing.
+struct Stall {
+    /// The time from the start of the stall to the first check.
+    delay: Duration,
+    checks: usize,
+}
+
 impl SlowServer {
-    /// Stalls the server for several turns, and returns how many checks are running by then.
-    fn checks_during_a_stall(&self) -> usize {
-        let running = || self.running_checks.load(Ordering::SeqCst);
-        let stall = self.stall.blocking_write();
-        eventually("a check waits", || (running() > 0).then_some(()));
+    fn new(observer: Arc<Observer>) -> Self {
+        let answers = watch::Sender::new(usize::MAX);
+        Self { observer, arrivals: Mutex::default(), answers, checked: Mutex::default() }
+    }
+
+    /// Answers the checks that wait, and stalls all later ones. Returns after several turns.
+    fn stall(&self) -> Stall {
+        let arrivals = self.arrivals.lock();
+        let earlier = arrivals.len();
+        let begun = Instant::now();
+        self.answers.send_replace(earlier);
+        drop(arrivals);
+        let first = eventually("a check waits", || self.arrivals.lock().get(earlier).copied());
         std::thread::sleep(SEVERAL_TURNS);
-        let count = running();
-        self.checked.lock().clear();
-        drop(stall);
-        eventually("each database gets its turn", || {
-            (self.checked.lock().len() == DATABASES.len()).then_some(())
-        });
-        count
+        Stall { delay: first - begun, checks: self.arrivals.lock().len() - earlier }
     }
 }
 
 #[async_trait]
 impl FakeServers for SlowServer {
     async fn wait_for_answer(&self) {
-        self.running_checks.fetch_add(1, Ordering::SeqCst);
-        drop(self.stall.read().await);
-        self.running_checks.fetch_sub(1, Ordering::SeqCst);
+        let number = {
+            let mut arrivals = self.arrivals.lock();
+            arrivals.push(Instant::now());
+            arrivals.len()
+        };
+        self.answers.subscribe().wait_for(|answers| *answers >= number).await.unwrap();
     }
 
     fn database(&self, database: &Database) -> Observation {
@@ -75,7 +88,7 @@ fn routine_checks_do_not_pile_up_on_a_slow_server() {
     let lab = Lab::new("routine-turns");
     lab.instance("main");
     lab.verified();
-    let server = Arc::new(SlowServer { observer: lab.observer.clone(), ..SlowServer::default() });
+    let server = Arc::new(SlowServer::new(lab.observer.clone()));
     let _running = controllers::start_with(&lab.rig.kubeconfig, |client| {
         FakeBackend::controller(client, server.clone()).testing_logins_every(Duration::ZERO)
     });
@@ -84,8 +97,21 @@ fn routine_checks_do_not_pile_up_on_a_slow_server() {
         lab.until_reason(DATABASE, name, "Available");
     }
 
-    // A busy machine may start a check so late that the next one has been given its turn, so a stall can be repeated.
+    // Nobody gets a turn while a check waits. So after this stall, each turn is given after the start of the next stall.
+    server.stall();
     eventually("a stall during which only one check runs", || {
-        (server.checks_during_a_stall() == 1).then_some(())
+        let Stall { delay, checks } = server.stall();
+        // A busy machine may start a check so late that the next one has been given its turn. Only that excuses a stall.
+        assert!(
+            checks == 1 || delay >= TURN,
+            "{checks} checks run, although the first began after {delay:?}"
+        );
+        (checks == 1).then_some(())
+    });
+
+    server.checked.lock().clear();
+    server.answers.send_replace(usize::MAX);
+    eventually("each database gets its turn", || {
+        (server.checked.lock().len() == DATABASES.len()).then_some(())
     });
 }

@@ -190,9 +190,10 @@ fn webhook_waits_for_an_uncached_tenant() {
     cluster.restart_webhook_with(&rig.kubeconfig);
     cluster.ready();
     let received = || metric(cluster.health_port, "covenant_webhook_body_bytes_count");
-    // The webhook waits only one second for an unknown Tenant. A busy machine can miss that, so one round is enough.
+    // The webhook waits only one second for an unknown Tenant. A busy machine can miss that, so a round is repeated if
+    // the webhook's log shows that the whole second has passed.
     let mut round = 0;
-    let name = eventually("the Tenant arrives while the webhook waits", || {
+    eventually("the Tenant arrives while the webhook waits", || {
         round += 1;
         let name = format!("legacy{round}");
         let legacy = database(&name, "main", &name, &name);
@@ -203,15 +204,27 @@ fn webhook_waits_for_an_uncached_tenant() {
         let printed = cluster.patch(&legacy, &bind(&asks, &uid), &[]).failure();
         assert_eq!(printed, invalid(&legacy, &[&format!("spec.tenantRef.uid: Not found: \"{uid}\"")]));
         let before = received();
-        std::thread::scope(|scope| {
+        let bound = std::thread::scope(|scope| {
             let bound = scope.spawn(|| cluster.patch(&legacy, &bind(&asks, &uid), &[]));
             eventually("the review arrives", || (received() > before).then_some(()));
             // A webhook that does not wait has refused by then.
             std::thread::sleep(std::time::Duration::from_millis(200));
             rig.release("postgresqltenants");
-            bound.join().unwrap().is_success().then_some(name)
-        })
+            bound.join().unwrap()
+        });
+        let logged = eventually("three reviews are logged", || {
+            let logged = cluster.logged_reviews(&name);
+            (logged.len() >= 3).then_some(logged)
+        });
+        for refusal in logged.iter().filter(|review| review["verdict"] == "refused") {
+            assert!(refusal["seconds"].as_f64().unwrap() >= 1.0, "the webhook has not waited: {refusal}");
+        }
+        if !bound.is_success() {
+            assert_eq!(bound.stderr, printed);
+            return None;
+        }
+        let reviews = cluster.reviews("PostgreSQLDatabase", &name);
+        assert_eq!(reviews, ["create allowed", "update refused", "update allowed"]);
+        Some(())
     });
-    let reviews = cluster.reviews("PostgreSQLDatabase", &name);
-    assert_eq!(reviews, ["create allowed", "update refused", "update allowed"]);
 }

@@ -1,5 +1,8 @@
 //! Tests that a contract's status tracks changes to its Secret, without unnecessary writes.
 
+use std::cell::Cell;
+
+use covenant::process::clock;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -69,13 +72,8 @@ fn conditions_follow_a_secret_that_is_made_changed_and_deleted() {
         (reported["type"] == "Normal").then_some(())
     });
 
-    eventually("a change is followed within 2 s", || {
-        apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
-        until(&object, "Ready", "True", "ContractSatisfied");
-        kubectl(&["delete", "secret", "web", "-n", namespace]);
-        until(&object, "SecretExists", "False", "SecretNotFound");
-        (shortest_delay(namespace) <= SignedDuration::from_secs(2)).then_some(())
-    });
+    kubectl(&["delete", "secret", "web", "-n", namespace]);
+    until(&object, "SecretExists", "False", "SecretNotFound");
     kubectl(&["delete", "secretcontract", "web", "-n", namespace]);
     eventually("the contract is no longer counted", || {
         (controller.metric("covenant_contracts{ready=\"False\"}") == 0.0).then_some(())
@@ -114,27 +112,6 @@ fn replacing_an_immutable_secret_emits_an_event() {
     }
     assert_eq!(reported(), 2, "the first Secret could change");
     assert_eq!(controller.stop(), Some(0));
-}
-
-/// The shortest time between a Secret change and the next status write, according to the audit log. The minimum is used
-/// because a busy machine can delay any single write. A controller that only polls would still be slow every time.
-fn shortest_delay(namespace: &str) -> SignedDuration {
-    let time = |text: &str| text.parse::<Timestamp>().expect("a time");
-    let all = audit(cluster());
-    let changes = all.iter().filter(|event| {
-        event.is_write()
-            && event
-                .object_ref
-                .as_ref()
-                .is_some_and(|object| object.resource == "secrets" && object.namespace == namespace)
-    });
-    let writes = status_writes(namespace);
-    let delays = changes.filter_map(|change| {
-        let done = time(&change.stage_timestamp);
-        let after = writes.iter().map(|write| time(&write.request_received_timestamp));
-        after.filter(|write| *write >= done).map(|write| write.duration_since(done)).min()
-    });
-    delays.min().expect("a change and a write after it")
 }
 
 #[test]
@@ -326,14 +303,26 @@ fn min_validity_fails_when_the_time_comes_although_nothing_changes() {
         json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "ca.crt", "minValidity": "1h"}]});
     apply(&contract(namespace, "web", &spec));
     let object = ["secretcontract", namespace.as_str(), "web"];
+    let satisfied_until = Cell::new(Timestamp::MIN);
     let issue = |deadline: Timestamp| {
+        // A certificate's times have no fractions of a second.
+        satisfied_until.set(deadline - SignedDuration::from_secs(1));
         let mut parameters = rcgen::CertificateParams::default();
         parameters.not_after = std::time::SystemTime::from(deadline + SignedDuration::from_hours(1)).into();
         let certificate = parameters.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap();
         apply(&secret(namespace, "web", &json!({"ca.crt": certificate.pem()})));
     };
     before_a_deadline("the contract is satisfied", issue, || {
-        condition(&get(&object), "Ready") == Some(("True".into(), "ContractSatisfied".into()))
+        let found = get(&object);
+        let is_satisfied = condition(&found, "Ready") == Some(("True".into(), "ContractSatisfied".into()));
+        let version = &get(&["secret", namespace, "web"])["metadata"]["resourceVersion"];
+        // Only a controller that was too late to see this certificate gets another one.
+        if found["status"]["observedSecret"]["resourceVersion"] == *version
+            && clock::now() < satisfied_until.get()
+        {
+            assert!(is_satisfied, "{:#}", found["status"]);
+        }
+        is_satisfied
     });
     let found = until(&object, "Ready", "False", "KeysInvalid");
     assert_eq!(found["status"]["violations"][0]["reason"], "ValidityTooShort");

@@ -4,6 +4,7 @@ mod alerting;
 mod at_rest;
 mod binding;
 mod broken_contracts;
+mod contract_delay;
 mod contracts;
 mod envelopes;
 mod faults;
@@ -42,6 +43,7 @@ pub(crate) fn all() -> Vec<Row> {
         at_rest::rows(),
         binding::rows(),
         broken_contracts::rows(),
+        contract_delay::rows(),
         contracts::rows(),
         provisioning::rows(),
         fuzz::rows(),
