@@ -1,5 +1,7 @@
 //! The messages about a contract's workloads, and the condition `PodsCurrent` that sums them up.
 
+use jiff::Timestamp;
+
 use super::plan::{Plan, RestartsOff, Workload};
 use crate::api::Message;
 use crate::api::conditions::{PodsCondition, PodsReason};
@@ -49,6 +51,14 @@ pub(super) fn with_manager(workload: &Workload<'_>, message: String) -> String {
     }
 }
 
+/// A block may advise a rollout, which is wrong for Pods that another controller manages.
+pub(super) fn with_manager_of_block(workload: &Workload<'_>, message: String) -> String {
+    match workload.manager() {
+        Some(manager) => format!("{manager}, so any restart must go through that; {message}"),
+        None => message,
+    }
+}
+
 /// Says why a patch of the workload would not replace its Pods, and what does.
 pub(super) fn obstacle(workload: &Workload<'_>, rollout: &Rollout) -> Option<String> {
     if let Some(manager) = workload.manager() {
@@ -82,6 +92,13 @@ pub(super) fn held_by_earlier(holder: Option<&Workload<'_>>) -> String {
     format!(
         "the restart waits for that of {} to finish. If it cannot, correct the Secret or that workload, or list that \
          workload last in workloadRefs",
+        named(holder)
+    )
+}
+
+pub(super) fn held_by_release(holder: Option<&Workload<'_>>, until: Timestamp) -> String {
+    format!(
+        "the restart waits until {until} for the rollout of {} to end. If it cannot, correct the Secret or that workload",
         named(holder)
     )
 }

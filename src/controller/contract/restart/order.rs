@@ -50,6 +50,19 @@ pub(super) fn holder(workloads: &[Workload<'_>], index: usize, content: &Content
     (first != index).then_some(first)
 }
 
+/// A workload before the one at `index` whose restart waits for someone else's rollout, and the end of that wait. That
+/// rollout is trying the new content, as a restart would.
+pub(super) fn earlier_release(
+    workloads: &[Workload<'_>],
+    index: usize,
+    now: Timestamp,
+) -> Option<(usize, Timestamp)> {
+    workloads.iter().enumerate().take(index).find_map(|(place, workload)| {
+        let deadline = workload.release_deadline(workload.waiting_since?)?;
+        if now < deadline { Some((place, deadline)) } else { None }
+    })
+}
+
 /// Whether all workloads before the one at `index` are known to run with the current content.
 pub(super) fn are_earlier_ones_finished(workloads: &[Workload<'_>], index: usize) -> bool {
     workloads.iter().take(index).all(|workload| {

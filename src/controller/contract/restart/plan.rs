@@ -239,7 +239,7 @@ impl Planner<'_> {
         if (restarts || !rollout.is_running)
             && let Some(message) = workload.blocked_by(self.content)
         {
-            return (R::RestartBlocked, message);
+            return (R::RestartBlocked, messages::with_manager_of_block(workload, message));
         }
         if !workload.emptied_keys.is_empty() {
             return (R::RestartBlocked, emptied(&workload.emptied_keys));
@@ -276,6 +276,11 @@ impl Planner<'_> {
         let holder = order::holder(self.workloads, index, self.content);
         if let Some(earlier) = holder.filter(|holder| *holder < index) {
             return messages::held_by_earlier(self.workloads.get(earlier));
+        }
+        if !is_revoked && let Some((earlier, until)) = order::earlier_release(self.workloads, index, self.now)
+        {
+            self.requeue_at(Some(until));
+            return messages::held_by_release(self.workloads.get(earlier), until);
         }
         if let Some((until, wait)) = waits.iter().max() {
             self.requeue_at(Some(*until));

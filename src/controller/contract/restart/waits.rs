@@ -93,6 +93,18 @@ impl Workload<'_> {
         self.blocks().filter_map(|(_, block)| block.end_time).max().max(self.unblocked_time)
     }
 
+    /// Until when a restart that has waited `since` then waits for a rollout that someone else started, which may replace the
+    /// Pods anyway. The wait ends at the progress deadline, because the Secret's old content may be blocking that rollout. The
+    /// time of a block does not count, because a repair often comes with a release.
+    pub(super) fn release_deadline(&self, since: Timestamp) -> Option<Timestamp> {
+        let rollout = self.rollout?;
+        if !rollout.is_running || self.has_unfinished_restart() {
+            return None;
+        }
+        let from = self.unblocked_time.map_or(since, |unblocked| unblocked.max(since));
+        Some(progress::deadline(rollout, from))
+    }
+
     /// The waits before the restart for the change at `changed`, each with its end. Some may be over.
     pub(super) fn waits(
         &self,
@@ -111,13 +123,7 @@ impl Workload<'_> {
                 waits.push((progress::deadline(rollout, last.progress_time), Wait::Rollout));
             }
         }
-        // Wait for a rollout that someone else started, because it may replace the Pods anyway. Wait only until its
-        // progress deadline, because the Secret's old content may be blocking it. The time of a block does not count,
-        // because a repair often comes with a release.
-        if rollout.is_running && !self.has_unfinished_restart() {
-            let from = self.unblocked_time.map_or(since, |unblocked| unblocked.max(since));
-            waits.push((progress::deadline(rollout, from), Wait::Rollout));
-        }
+        waits.extend(self.release_deadline(since).map(|deadline| (deadline, Wait::Rollout)));
         for (contract, block) in self.blocks() {
             waits.extend(block.end_time.map(|end| (end, Wait::Repair(contract))));
         }

@@ -1,6 +1,7 @@
 //! Tests the reports about workloads whose Pods an operator or an Argo Rollout manages.
 
 use super::*;
+use crate::api::secret_contract::Block;
 use crate::rules::commands;
 
 fn owned(kind: &str, name: &str, is_controller: bool) -> Rollout {
@@ -37,6 +38,17 @@ fn the_owner_is_named_from_the_start_and_nobody_is_told_to_delete_its_pods() {
         assert_eq!(outcome(&plan).0, "RolloutStuck");
         assert!(!plan.workloads[0].message.contains("delete"));
     }
+}
+
+#[test]
+fn a_block_names_the_owner_before_its_advice() {
+    let rollout = owned("Kafka", "events", true);
+    let block = Block { message: "roll the workload out yourself".to_owned(), ..Block::default() };
+    let [_, _, message] = messages(&Workload { block: Some(block), ..outdated(&rollout, None) });
+    assert!(
+        message.contains("Kafka \"events\" owns the workload, so any restart must go through"),
+        "{message}"
+    );
 }
 
 #[test]

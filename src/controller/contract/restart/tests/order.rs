@@ -96,6 +96,23 @@ fn the_wait_for_a_release_counts_from_the_end_of_a_block() {
 }
 
 #[test]
+fn a_release_that_comes_with_the_change_holds_later_workloads_until_its_deadline() {
+    let release = Rollout { is_running: true, ..Rollout::default() };
+    let idle = idle(1);
+    let both = [outdated(&release, None), ledger(&idle)];
+    assert_eq!([130, 699, 700].map(|now| due(&planned(&both, 100, now))), [None, None, Some(0)]);
+    let waiting = planned(&both, 100, 130);
+    assert!(waiting.workloads[1].message.contains("the rollout of Deployment \"web\""));
+
+    let blocked = [Workload { is_secret_usable: false, ..outdated(&release, None) }, ledger(&idle)];
+    assert_eq!(planned(&blocked, 100, 130).next_change, Some(at(700)));
+    assert_eq!(due(&planned(&blocked, 100, 700)), Some(1));
+    let revoked = Content { replaced_revoked: true, ..changed_at(100) };
+    assert_eq!(due(&plan::plan(blocked.to_vec(), &revoked, SETTINGS, at(130))), Some(1));
+    assert_eq!(due(&planned(&[ledger(&idle), outdated(&release, None)], 100, 130)), Some(0));
+}
+
+#[test]
 fn the_restart_command_is_offered_only_if_the_interval_is_the_sole_wait() {
     const COMMAND: &str = "To restart it now: kubectl --namespace shop rollout restart deployment/web";
     let idle = idle(2);
