@@ -160,13 +160,19 @@ impl Now<'_> {
             && self.has_failing_pod(workload)
     }
 
-    /// Any contract's restart holds back the later workloads. The contract's own also holds earlier ones until its deadline,
-    /// which only a Deployment reaches within a run.
+    /// Any contract's restart holds back the later workloads. Two other holds end at a deadline, which only a Deployment reaches
+    /// within a run: a failing release holds later workloads, and the contract's own restart holds earlier ones.
     fn may_be_held_back(&self, contract: &Contract, workload: &Workload) -> bool {
         let position = contract.workloads.iter().position(|name| *name == workload.name).unwrap();
         let mut earlier = contract.workloads[..position].iter();
         let mut later = contract.workloads[position + 1..].iter();
-        earlier.any(|name| self.scene.statuses.keys().any(|holder| self.is_stuck(holder, name)))
+        let is_stuck = |name: Name| self.scene.statuses.keys().any(|holder| self.is_stuck(holder, name));
+        let has_failing_release = |name: Name| {
+            Workload::named(name).kind != Kind::Deployment
+                && !self.scene.is_complete(name)
+                && self.has_failing_pod(name)
+        };
+        earlier.any(|name| is_stuck(name) || has_failing_release(name))
             || later.any(|name| {
                 Workload::named(name).kind != Kind::Deployment && self.is_stuck(contract.name, name)
             })
