@@ -197,6 +197,13 @@ impl Rig {
         self.plan.lock().expect("the plan").requests.clone()
     }
 
+    /// Returns the writes that the proxy received after `time`, each with its time and its body.
+    pub fn requests_after(&self, time: Timestamp) -> Vec<(Timestamp, Write)> {
+        let plan = self.plan.lock().expect("the plan");
+        let times = plan.writes.iter().map(|(at, _)| *at);
+        times.zip(plan.requests.iter().cloned()).filter(|(at, _)| *at > time).collect()
+    }
+
     /// Disables all fault rules.
     pub fn clear(&self) {
         self.plan.lock().expect("the plan").rules.iter_mut().for_each(|rule| rule.left = 0);

@@ -3,6 +3,8 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use covenant::process::clock;
+use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use super::store::assert_edit_waits;
@@ -10,10 +12,12 @@ use super::{messages, world};
 use crate::binding::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use crate::dataplane::team::rotating_database;
 use crate::dataplane::world::new_database;
-use crate::fault::{Fault, Write};
+use crate::fault::{Fault, Rig, Write};
 use crate::support::eventually;
 
 const SECRET: &str = "main-shop-postgresql";
+/// A write to the Secret that ends within this time changes no condition.
+const SLOW_DELIVERY: SignedDuration = SignedDuration::from_secs(2);
 
 fn is_not_ready(tenant: &Value) -> bool {
     ready(tenant).is_some_and(|(status, _)| status == "False")
@@ -21,6 +25,21 @@ fn is_not_ready(tenant: &Value) -> bool {
 
 fn is_delivery(write: &Write) -> bool {
     write.resource() == ["secrets", SECRET] && !write.target.contains("dryRun")
+}
+
+/// How long a delivery can have run when the controller first reported the Tenant as not Ready. It begins only after the
+/// new password is stored.
+fn wait_before_not_ready(rig: &Rig, asked_at: Timestamp) -> SignedDuration {
+    let mut stored_at = asked_at;
+    for (at, write) in rig.requests_after(asked_at) {
+        if write.target.contains("/namespaces/covenant-credentials/secrets") {
+            stored_at = at;
+        }
+        if write.resource() == ["postgresqltenants", "shop", "status"] && is_not_ready(&write.body) {
+            return at.duration_since(stored_at);
+        }
+    }
+    panic!("the controller has not reported the Tenant as not Ready");
 }
 
 #[test]
@@ -99,16 +118,26 @@ fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
     let world = world("harmless-write");
     let lab = &world.lab;
     world.tenant("shop", &rotating_database());
-    // A busy machine can make any write slow, so one quick round is enough.
     let mut round = 0;
-    eventually("a revocation leaves the Tenant Ready", || {
+    let mut quick_rounds = 0;
+    eventually("five revocations are delivered quickly", || {
         round += 1;
+        lab.quiet();
         let before = lab.until_reason(TENANT, "shop", "Ready");
+        let asked_at = clock::now();
         world.ask(TENANT, "shop", "revoke", &round.to_string());
         lab.until(TENANT, "shop", "revoked", |tenant| {
             tenant["status"]["login"]["revoked"] == round.to_string().as_str()
         });
-        (!lab.versions_since(&before).iter().any(is_not_ready)).then_some(())
+        // A busy machine can make any write slow. Only that excuses a round.
+        match lab.versions_since(&before).into_iter().find(is_not_ready) {
+            Some(tenant) => {
+                let waited = wait_before_not_ready(&lab.rig, asked_at);
+                assert!(waited >= SLOW_DELIVERY, "not Ready after only {waited:#}: {:#}", tenant["status"]);
+            }
+            None => quick_rounds += 1,
+        }
+        (quick_rounds == 5).then_some(())
     });
 
     let before = lab.until_reason(TENANT, "shop", "Ready");
