@@ -126,8 +126,8 @@ fn status(phase: &str, state: &Value, is_ready: bool) -> Value {
         "containerStatuses": [{"name": "app", "state": state, "ready": is_ready}]})
 }
 
-fn patch(cluster: &Cluster, path: &str, patch: &Value) {
-    let answer = cluster.patch_path(path, patch);
+fn patch(cluster: &Cluster, path: &str, change: &Value) {
+    let answer = cluster.patch_path(path, change);
     // The Pod may be gone, or a StatefulSet may have replaced it under the same name.
     let is_replaced = answer.body["message"].as_str().is_some_and(|it| it.to_lowercase().contains("uid"));
     assert!(answer.code == 200 || answer.code == 404 || is_replaced, "{path}: {answer:?}");
