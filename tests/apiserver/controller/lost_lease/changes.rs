@@ -47,7 +47,8 @@ impl Succession {
         let leader = self.start_leader(Fence::closed());
         request();
         self.until_refused(leader, || {
-            assert_eq!(changes_in(&self.world.server.log()[earlier..]), [""; 0], "the former leader went on");
+            let since = self.world.server.log().split_off(earlier);
+            assert_eq!(changes_in(&since), [""; 0], "the former leader went on");
         });
     }
 
