@@ -51,13 +51,18 @@ pub(super) fn holder(workloads: &[Workload<'_>], index: usize, content: &Content
 }
 
 /// A workload before the one at `index` whose restart waits for someone else's rollout, and the end of that wait. That
-/// rollout is trying the new content, as a restart would.
+/// rollout is trying the new content, as a restart would. A workload that cannot be restarted holds back no other, because
+/// its wait never begins.
 pub(super) fn earlier_release(
     workloads: &[Workload<'_>],
     index: usize,
+    content: &Content,
     now: Timestamp,
 ) -> Option<(usize, Timestamp)> {
     workloads.iter().enumerate().take(index).find_map(|(place, workload)| {
+        if workload.is_blocked(content) {
+            return None;
+        }
         let deadline = workload.release_deadline(workload.waiting_since?)?;
         if now < deadline { Some((place, deadline)) } else { None }
     })

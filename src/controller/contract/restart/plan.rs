@@ -277,7 +277,9 @@ impl Planner<'_> {
         if let Some(earlier) = holder.filter(|holder| *holder < index) {
             return messages::held_by_earlier(self.workloads.get(earlier));
         }
-        if !is_revoked && let Some((earlier, until)) = order::earlier_release(self.workloads, index, self.now)
+        if !is_revoked
+            && let Some((earlier, until)) =
+                order::earlier_release(self.workloads, index, self.content, self.now)
         {
             self.requeue_at(Some(until));
             return messages::held_by_release(self.workloads.get(earlier), until);

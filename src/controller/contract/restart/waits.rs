@@ -87,6 +87,15 @@ impl Workload<'_> {
         (!messages.is_empty()).then(|| messages.join("; "))
     }
 
+    /// Whether the restart needs a person before it can begin.
+    pub(super) fn is_blocked(&self, content: &Content) -> bool {
+        !self.is_secret_usable
+            || !self.emptied_keys.is_empty()
+            || self.blocked_by(content).is_some()
+            || self.restarts_off.is_some()
+            || self.rollout.is_some_and(|rollout| rollout.obstacle.is_some())
+    }
+
     /// When the last block of the waiting restart has ended, or will end.
     pub(super) fn last_block_end(&self) -> Option<Timestamp> {
         self.waiting_since?;

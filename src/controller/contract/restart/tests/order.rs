@@ -104,11 +104,20 @@ fn a_release_that_comes_with_the_change_holds_later_workloads_until_its_deadline
     let waiting = planned(&both, 100, 130);
     assert!(waiting.workloads[1].message.contains("the rollout of Deployment \"web\""));
 
-    let blocked = [Workload { is_secret_usable: false, ..outdated(&release, None) }, ledger(&idle)];
-    assert_eq!(planned(&blocked, 100, 130).next_change, Some(at(700)));
-    assert_eq!(due(&planned(&blocked, 100, 700)), Some(1));
+    let paused = Rollout { obstacle: Some(Obstacle::Paused), ..release.clone() };
+    let first = outdated(&release, None);
+    for blocked in [
+        Workload { is_secret_usable: false, ..first.clone() },
+        Workload { emptied_keys: vec!["salt"], ..first.clone() },
+        Workload { other_blocks: vec![("mail".to_owned(), Block::default())], ..first.clone() },
+        Workload { restarts_off: Some(RestartsOff::NoPermission), ..first.clone() },
+        outdated(&paused, None),
+    ] {
+        assert_eq!(due(&planned(&[blocked, ledger(&idle)], 100, 130)), Some(1));
+    }
+    // A revocation waits for no release.
     let revoked = Content { replaced_revoked: true, ..changed_at(100) };
-    assert_eq!(due(&plan::plan(blocked.to_vec(), &revoked, SETTINGS, at(130))), Some(1));
+    assert_eq!(due(&plan::plan(vec![first, ledger(&idle)], &revoked, SETTINGS, at(130))), Some(0));
     assert_eq!(due(&planned(&[ledger(&idle), outdated(&release, None)], 100, 130)), Some(0));
 }
 
