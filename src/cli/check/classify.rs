@@ -43,7 +43,8 @@ pub enum Class {
 
 /// Decides from `apiVersion` and `kind` how `check` treats an object.
 pub fn classify(object: &Object) -> Class {
-    let (api_version, kind) = (object.api_version(), object.kind());
+    let api_version = object.api_version();
+    let kind = object.kind();
     if let Some(kind) = Kind::of(api_version, kind) {
         Class::Ours(kind)
     } else if let Some(finding) = misspelled(object) {
@@ -58,13 +59,14 @@ pub fn classify(object: &Object) -> Class {
 }
 
 fn misspelled(object: &Object) -> Option<Finding> {
-    let (api_version, kind) = (object.api_version(), object.kind());
+    let api_version = object.api_version();
+    let kind = object.kind();
     let named = Kind::ALL.into_iter().find(|known| known.as_str() == kind);
     let group = api_version.split('/').next().unwrap_or_default();
     // Tell a wrong `apiVersion` from another project's kind that has the same name as one of ours. Assume a mistake only if
     // the API group is missing or resembles one of Covenant's.
     let is_meant = !api_version.contains('/') || Kind::ALL.iter().any(|known| is_near(group, known.group()));
-    let (meant, field, given, supported) = if let Some(meant) = named.filter(|_| is_meant) {
+    let (meant, field, given, supported) = if is_meant && let Some(meant) = named {
         (meant, "apiVersion", api_version, vec![meant.api_version()])
     } else {
         let of_group: Vec<_> = Kind::ALL.into_iter().filter(|kind| kind.group() == group).collect();
@@ -93,7 +95,8 @@ fn foreign_group(object: &Object) -> Option<Finding> {
 /// Returns an error if the object looks like a Secret, SealedSecret, ExternalSecret or workload with a typo in `kind` or
 /// `apiVersion`.
 pub fn misspelled_fact(object: &Object) -> Option<Finding> {
-    let (api_version, kind) = (object.api_version(), object.kind());
+    let api_version = object.api_version();
+    let kind = object.kind();
     if is_fact(api_version, kind) {
         return None;
     }

@@ -139,19 +139,19 @@ impl<'a> ContractSource<'a> {
     /// namespace, if there is one.
     fn remedy_for_missing(self, kind: &str, name: &str) -> String {
         if let Some(near) = self.facts.nearest(kind, self.namespace, name) {
-            let (near, place) = (near.name().unwrap_or_default(), self.place(near, &[]));
+            let place = self.place(near, &[]);
+            let near = near.name().unwrap_or_default();
             return format!("is \"{near}\" meant, {place}?");
         }
-        match self.facts.elsewhere(kind, self.namespace, name) {
-            Some((namespace, other)) => {
-                let place = self.place(other, &[]);
-                format!(
-                    "one with this name is in namespace {namespace}, {place}; give both the same namespace"
-                )
-            }
-            None if kind == "Secret" && self.contract.external_secret.is_some() => IN_CLUSTER.to_owned(),
-            None if self.facts.has_any(kind) => format!("correct the name, or {NOT_IN_INPUT}"),
-            None => NOT_IN_INPUT.to_owned(),
+        if let Some((namespace, other)) = self.facts.elsewhere(kind, self.namespace, name) {
+            let place = self.place(other, &[]);
+            format!("one with this name is in namespace {namespace}, {place}; give both the same namespace")
+        } else if kind == "Secret" && self.contract.external_secret.is_some() {
+            IN_CLUSTER.to_owned()
+        } else if self.facts.has_any(kind) {
+            format!("correct the name, or {NOT_IN_INPUT}")
+        } else {
+            NOT_IN_INPUT.to_owned()
         }
     }
 
@@ -188,8 +188,11 @@ impl<'a> ContractSource<'a> {
         if verdict.reason == ContractReason::AccessDenied {
             return self.forbidden(&at, kind, name);
         }
-        if let Some(generated) = self.generated().filter(|_| condition == ContractCondition::SecretExists) {
-            let (name, place) = (generated.name().unwrap_or_default(), self.place(generated, &[]));
+        if condition == ContractCondition::SecretExists
+            && let Some(generated) = self.generated()
+        {
+            let name = generated.name().unwrap_or_default();
+            let place = self.place(generated, &[]);
             let remedy = format!("\"{name}\" {place} has a name that kustomize made; {RENAMED_BY_KUSTOMIZE}");
             return Part::at(&at, summary, &remedy);
         }
@@ -201,7 +204,8 @@ impl<'a> ContractSource<'a> {
         };
         let annotation = ["metadata", "annotations", self.contract.rotated_at()];
         let is_rotation = condition == ContractCondition::RotationPolicySatisfied;
-        let (kind, place) = (object.kind(), self.place(object, if is_rotation { &annotation } else { &[] }));
+        let kind = object.kind();
+        let place = self.place(object, if is_rotation { &annotation } else { &[] });
         if !is_readable {
             // An ExternalSecret is unreadable for only one reason: an unsupported API version. So the message can name that
             // cause.
@@ -230,7 +234,10 @@ impl<'a> ContractSource<'a> {
 
     /// If the input has the contract's Secret only under a name with a kustomize hash suffix, returns that Secret.
     fn generated(self) -> Option<&'a Object> {
-        self.facts.generated(self.namespace, self.contract.secret_name?).filter(|_| self.secret().is_none())
+        if self.secret().is_some() {
+            return None;
+        }
+        self.facts.generated(self.namespace, self.contract.secret_name?)
     }
 
     fn secret(self) -> Option<&'a Fact> {
@@ -270,17 +277,21 @@ impl<'a> ContractSource<'a> {
         for key in &report.missing_keys {
             // If the Secret has a similarly named key that the contract does not list, suggest that it is a typo.
             let undeclared = present.iter().map(|(key, _)| *key).filter(|key| rule_of(key).is_none());
-            let similar = suggestion::nearest(key, undeclared).filter(|_| key.len() >= SHORTEST);
-            let remedy = match similar.map(quote_bounded).zip(similar.and_then(place_of)) {
-                Some((key, place)) => {
-                    let remedy = format!("is {key} meant, {place}? Give it the same name in both places");
-                    join_texts(&remedy, frozen)
-                }
-                None if !frozen.is_empty() => frozen.to_owned(),
-                None if is_delivered => format!(
+            let similar = if key.len() >= SHORTEST { suggestion::nearest(key, undeclared) } else { None };
+            let remedy = if let Some(similar) = similar
+                && let Some(place) = place_of(similar)
+            {
+                let similar = quote_bounded(similar);
+                let remedy = format!("is {similar} meant, {place}? Give it the same name in both places");
+                join_texts(&remedy, frozen)
+            } else if !frozen.is_empty() {
+                frozen.to_owned()
+            } else if is_delivered {
+                format!(
                     "add the key to spec.delivery.keys of the Tenant that delivers the {target}, or correct this rule"
-                ),
-                None => format!("add what is missing to the {target}"),
+                )
+            } else {
+                format!("add what is missing to the {target}")
             };
             add(key, "name", &format!("\"{key}\" is missing"), &remedy);
         }
@@ -322,15 +333,16 @@ impl<'a> ContractSource<'a> {
         for (reference, lookup) in self.contract.workloads.iter().zip(self.workloads) {
             let (kind, name, at) = self.workload(reference);
             let gone = match lookup {
-                _ if is_deleted_job(reference, lookup) => None,
                 Lookup::Absent => Some("does not exist"),
                 Lookup::Found(workload) if workload.terminating => Some("is being deleted"),
                 _ => None,
             };
-            parts.extend(gone.map(|gone| {
+            if let Some(gone) = gone
+                && !is_deleted_job(reference, lookup)
+            {
                 let remedy = "restore it, or remove this reference";
-                Part::at(&at, &format!("{kind} \"{name}\" {gone}"), remedy)
-            }));
+                parts.push(Part::at(&at, &format!("{kind} \"{name}\" {gone}"), remedy));
+            }
             let own = findings.iter().filter(|found| found.kind == kind && found.name == name);
             let source = self.facts.get(kind, self.namespace, name).map(|fact| &fact.object);
             parts.extend(group_by_problem(own).iter().map(|(found, keys)| {

@@ -52,16 +52,16 @@ fn hint(finding: &rules::finding::Finding, value: Option<&Value>) -> Option<Stri
         return Some(lookalike.to_string());
     }
     let is_wanted = |type_| finding.detail == of_type(type_);
-    let hint = match value {
-        Some(Value::String(text)) if is_wanted("object") && lacks_space(text) => {
-            Some("a space is missing after the colon")
-        }
-        Some(Value::Bool(_)) if is_wanted("string") => {
-            Some("in YAML 1.1, as kubectl reads it, a plain y, yes, on, n, no or off is a boolean; quote it")
-        }
-        _ if is_wanted("object") => Some("write it as lines of FIELD: VALUE"),
-        _ if is_wanted("array") => Some("write each item after a dash (-)"),
-        _ => None,
+    let hint = if is_wanted("object") && value.and_then(Value::as_str).is_some_and(lacks_space) {
+        "a space is missing after the colon"
+    } else if is_wanted("object") {
+        "write it as lines of FIELD: VALUE"
+    } else if is_wanted("array") {
+        "write each item after a dash (-)"
+    } else if is_wanted("string") && value.is_some_and(Value::is_boolean) {
+        "in YAML 1.1, as kubectl reads it, a plain y, yes, on, n, no or off is a boolean; quote it"
+    } else {
+        return None;
     };
-    hint.map(str::to_owned)
+    Some(hint.to_owned())
 }

@@ -50,9 +50,10 @@ pub fn run(
             references.extend(referred(&EffectiveContract::of_object(&object.value), namespace));
         }
     }
-    let (is_preview, affected) = (affected.is_some(), affected.unwrap_or_default());
+    let is_preview = affected.is_some();
+    let affected = affected.unwrap_or_default();
     let mut of_facts = undeclared::warnings(&inventory, &affected);
-    if let Some(server) = server.as_ref().filter(|_| is_preview) {
+    if is_preview && let Some(server) = &server {
         of_facts.extend(affected::changed_values(server, &inventory));
     }
     let suggests_affected = !is_preview && inventory.facts.iter().next().is_some();
@@ -273,9 +274,12 @@ fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
     /// The maximum number of keys that the note lists by name.
     const KEYS: usize = 5;
     let secret = &source.facts.get("Secret", source.namespace, source.contract.secret_name?)?.object;
-    let keys = Some(secret::undecrypted_keys(secret)).filter(|keys| !keys.is_empty())?;
-    let (keys, place) =
-        (listed(keys.iter().map(String::as_str), KEYS), secret.place.relative_to(&source.object.place.file));
+    let keys = secret::undecrypted_keys(secret);
+    if keys.is_empty() {
+        return None;
+    }
+    let keys = listed(keys.iter().map(String::as_str), KEYS);
+    let place = secret.place.relative_to(&source.object.place.file);
     let message = format!("the value of {keys} is still encrypted by SOPS, in the Secret {place}");
     let remedy = "make sure that it is decrypted before it is applied";
     let place = source.object.place_of(["spec", "secretRef", "name"]);

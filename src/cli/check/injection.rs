@@ -44,11 +44,14 @@ impl InputContracts {
         for name in facts.other_contracts(contract) {
             let is_given =
                 inventory.place_of(&key(Kind::SecretContract.as_str(), namespace, &name)).is_some();
-            let other = match (self.0.get(&(namespace.to_owned(), name.clone())), server) {
-                (Some(given), _) => Lookup::Found(given.clone()),
-                _ if is_given => Lookup::Absent,
-                (None, Some(server)) => server.injecting_contract(namespace, &name, &inventory.installation),
-                (None, None) => Lookup::NotInInput,
+            let other = if let Some(given) = self.0.get(&(namespace.to_owned(), name.clone())) {
+                Lookup::Found(given.clone())
+            } else if is_given {
+                Lookup::Absent
+            } else if let Some(server) = server {
+                server.injecting_contract(namespace, &name, &inventory.installation)
+            } else {
+                Lookup::NotInInput
             };
             facts.injection.contracts.insert(name, other);
         }

@@ -80,9 +80,9 @@ impl Inventory {
             let problem = repeated_keys(&object.repeated);
             // A duplicate YAML or JSON key is an error in a Secret or a Covenant object. In other objects the last value
             // wins, as in kubectl.
-            if let (Class::Ours(_) | Class::Misspelled(_), _) | (Class::Fact, "Secret") =
-                (&class, object.kind())
-            {
+            let is_ours = matches!(class, Class::Ours(_) | Class::Misspelled(_));
+            let is_secret = matches!(class, Class::Fact) && object.kind() == "Secret";
+            if is_ours || is_secret {
                 return self.report(Entry::unreadable(&Place { line: first.line, ..object.place }, &problem));
             }
             if !object.kind().is_empty() {
@@ -116,7 +116,9 @@ impl Inventory {
     fn add_ours(&mut self, kind: Kind, object: Object) {
         let index = self.entries.len();
         let mut entry = self.entry(&object, Vec::new());
-        entry.namespace.take_if(|_| !kind.namespaced());
+        if !kind.namespaced() {
+            entry.namespace = None;
+        }
         if let Some(key) = self.key(kind, &object)
             && let Some((earlier, place)) = self.by_name.insert(key, (index, object.place.clone()))
             && let Some((replaced, _)) = self.entries.get_mut(earlier)

@@ -137,15 +137,17 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         environments.read_previous(&named(old)?)?;
     }
     environments.read(&paths.iter().map(named).collect::<Result<Vec<_>, _>>()?, &config)?;
-    let (now, strict) = (flags.now.unwrap_or_else(clock::now), flags.strict || config.strict);
+    let now = flags.now.unwrap_or_else(clock::now);
+    let strict = flags.strict || config.strict;
     let evaluate = |mut inventory: Inventory, server: Option<Server>| {
         let commit = match &server {
             Some(server) => Commit::read(server, &mut inventory, flags.affected),
             None => Commit::default(),
         };
-        let affected = server.as_ref().filter(|_| flags.affected);
-        let affected =
-            affected.map(|server| affected::contracts(server, &mut inventory, &commit)).transpose()?;
+        let affected = match &server {
+            Some(server) if flags.affected => Some(affected::contracts(server, &mut inventory, &commit)?),
+            _ => None,
+        };
         let (report, diagnostics) = evaluate::run(inventory, server, commit, affected, now, strict);
         diagnostics.iter().for_each(tell);
         Ok(report)

@@ -11,7 +11,9 @@ use crate::rules::secret_contract::state::{self, Report};
 pub fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
     entry.ready = report.verdict(ContractCondition::Ready).map(|ready| ready.status);
     for (condition, verdict) in &report.conditions {
-        let (status, reason, message) = (verdict.status, verdict.reason.as_str(), verdict.message());
+        let status = verdict.status;
+        let reason = verdict.reason.as_str();
+        let message = verdict.message();
         if *condition != ContractCondition::Ready && status == ConditionStatus::False {
             let counts = state::counts(*condition, source.contract.policy);
             let severity = if counts { Severity::Error } else { Severity::Warning };

@@ -25,8 +25,8 @@ pub fn warnings(inventory: &Inventory, affected: &[Object]) -> Vec<Entry> {
     // The (workload, Secret name) pairs that some contract already covers through `workloadRefs`.
     let mut declared: HashSet<(Key, &str)> = HashSet::new();
     for object in given.map(|(_, object)| object).chain(affected) {
-        let (contract, namespace) =
-            (EffectiveContract::of_object(&object.value), inventory.namespace_of(object));
+        let contract = EffectiveContract::of_object(&object.value);
+        let namespace = inventory.namespace_of(object);
         let Some(secret) = contract.secret_name else { continue };
         secrets.insert((namespace, secret));
         let workloads = contract.workloads.iter();
@@ -53,13 +53,17 @@ pub fn warnings(inventory: &Inventory, affected: &[Object]) -> Vec<Entry> {
         let missing: BTreeSet<(&str, &str)> = required.filter(is_missing).collect();
         let findings: Vec<Finding> =
             missing.into_iter().map(|(secret, key)| warning(object, secret, key)).collect();
-        (!findings.is_empty()).then(|| Entry::of_object(object, namespace, findings))
+        if findings.is_empty() {
+            return None;
+        }
+        Some(Entry::of_object(object, namespace, findings))
     };
     inventory.facts.iter().filter_map(entry).collect()
 }
 
 fn warning(workload: &Object, secret: &str, key: &str) -> Finding {
-    let (key, secret) = (quote_bounded(key), quote_bounded(secret));
+    let key = quote_bounded(key);
+    let secret = quote_bounded(secret);
     let message =
         format!("its Pods cannot start: they need the key {key}, which Secret {secret} does not have");
     let remedy =

@@ -22,7 +22,7 @@ const FIXED_KEYS: [&str; 6] =
 /// Whether the cluster's version of `manifest` is known to make the Secret of `maker` with the same keys.
 pub(super) fn keeps_keys(server: &Server, manifest: &Object, maker: &Maker) -> bool {
     let reference = &maker.object;
-    let namespace = (maker.reach != Reach::Cluster).then_some(reference.namespace.as_str());
+    let namespace = if maker.reach == Reach::Cluster { None } else { Some(reference.namespace.as_str()) };
     let Lookup::Found(stored) =
         server.read(&reference.api_version, &plural(&reference.kind), namespace, &reference.name)
     else {

@@ -65,7 +65,8 @@ impl Environments {
 
     /// Reads the previous versions of the objects from the path given to `--old`.
     pub fn read_previous(&mut self, path: &Named) -> Result<(), Failure> {
-        let (mut broken, mut plain) = (Vec::new(), Vec::new());
+        let mut broken = Vec::new();
+        let mut plain = Vec::new();
         let mut visit = |item| match item {
             Item::Object(object) if kind_of(&object).is_some() => plain.push(object),
             Item::Broken(place, problem) => broken.push(format!("{}:{}: {problem}", place.file, place.line)),
@@ -188,7 +189,7 @@ impl Environments {
                 continue;
             };
             let is_sample = root.is_some_and(|root| root.variant_of.is_some());
-            if let Some(root) = root.filter(|_| is_one_of_several) {
+            if is_one_of_several && let Some(root) = root {
                 merged.set_root(&object, &root.name);
             }
             if !alternatives.is_empty() {
@@ -272,7 +273,7 @@ impl Shared {
 
 fn scope(object: &Object, namespace: &str) -> Option<String> {
     let is_claim = kind_of(object).is_some_and(|kind| kind != Kind::SecretContract);
-    (!is_claim).then(|| object.namespace().unwrap_or(namespace).to_owned())
+    if is_claim { None } else { Some(object.namespace().unwrap_or(namespace).to_owned()) }
 }
 
 fn kind_of(object: &Object) -> Option<Kind> {

@@ -142,7 +142,8 @@ fn finding_lines<'a>(entry: &Entry, finding: &'a Finding, style: Style) -> Vec<R
     let field = finding.field.as_deref().map(|field| printable(field) + " ").unwrap_or_default();
     let subject = format!("{field}[{}]", finding.identifier());
     let text = format!("{:FINDING$}{label}{subject}", "");
-    let (taken, indentation) = (FINDING + STEP, FINDING + 2 * STEP);
+    let taken = FINDING + STEP;
+    let indentation = FINDING + 2 * STEP;
     let mut lines = vec![ReportLine { text, indentation, remedies: ["", ""] }];
     for part in &finding.parts {
         let start = format!("{:taken$}{}", "", position(entry, part));
@@ -190,7 +191,8 @@ pub fn counts(summary: &Summary) -> String {
         }
     };
     let findings = format!("{}, {}", counted(summary.errors, "error"), counted(summary.warnings, "warning"));
-    let (ready, not_ready) = (summary.ready, summary.not_ready);
+    let ready = summary.ready;
+    let not_ready = summary.not_ready;
     let contracts = format!("contracts: {ready} Ready, {not_ready} not Ready, {} Unknown", summary.unknown);
     let has_contracts = ready + not_ready + summary.unknown > 0;
     let parts = [
