@@ -73,7 +73,8 @@ impl Changes {
         }
         let candidates: BTreeSet<_> = tracked.into_iter().chain(untracked).collect();
         for path in candidates.iter().filter(|path| folder.scans(path)) {
-            let (old, new) = (bytes(revision, path), bytes(work_tree, path));
+            let old = bytes(revision, path);
+            let new = bytes(work_tree, path);
             if old == new {
                 continue;
             }

@@ -35,7 +35,8 @@ pub fn scan(server: &Server, namespace: Option<&str>, indexer: &mut Indexer) -> 
             }
             _ => _ = estate.add(object, reference),
         };
-        let listed = reader.list(&resource, namespace.filter(|_| resource.is_namespaced), add);
+        let scope = if resource.is_namespaced { namespace } else { None };
+        let listed = reader.list(&resource, scope, add);
         reader.record(&resource, listed)?;
     }
     reader.read_coverage();
@@ -47,7 +48,8 @@ pub fn scan(server: &Server, namespace: Option<&str>, indexer: &mut Indexer) -> 
 pub fn complete(server: &Server, indexer: &mut Indexer) -> Result<(), Failure> {
     let mut reader = ClusterReader::new(server, indexer);
     let estate = &reader.indexer.estate;
-    let (mut namespaces, mut are_listed) = (estate.namespaces_of_makers(), true);
+    let mut namespaces = estate.namespaces_of_makers();
+    let mut are_listed = true;
     for namespace in estate.namespaces_with_injection().union(&namespaces) {
         are_listed &= reader.list_contracts(Some(namespace), Estate::add_stored_contract);
     }
@@ -292,7 +294,8 @@ impl Progress {
 
     fn count(&mut self, what: &str) {
         if self.what != what {
-            (self.what, self.count) = (what.to_owned(), 0);
+            what.clone_into(&mut self.what);
+            self.count = 0;
         }
         self.count += 1;
         if self.count == 1 || self.count.is_multiple_of(100) {

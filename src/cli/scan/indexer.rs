@@ -152,9 +152,8 @@ impl Indexer {
             source.fields.insert(field.to_owned(), object.place_of(scan::steps(field).into_iter().flatten()));
         }
         self.sources.insert(reference.id, source);
-        if let Some(finding) =
-            misspelled_fact(object).filter(|_| self.estate.pod_templates() == pod_templates)
-        {
+        let has_pod_template = self.estate.pod_templates() != pod_templates;
+        if !has_pod_template && let Some(finding) = misspelled_fact(object) {
             self.report(object, vec![finding]);
         } else if !is_relevant {
             self.skipped += 1;
@@ -242,7 +241,8 @@ impl Source {
     /// Uses the first of these that exists: the reference to the key, the reference to the Secret, the key's definition, the
     /// object's first line.
     pub fn place_of(&self, secret: Option<&SecretName>, key: Option<&str>) -> &Place {
-        let (name, key) = (secret.map_or("", |secret| &secret.name), key.unwrap_or_default());
+        let name = secret.map_or("", |secret| &secret.name);
+        let key = key.unwrap_or_default();
         let place = |(name, key): (&str, &str)| self.places.get(&(name.to_owned(), key.to_owned()));
         [(name, key), (name, ""), ("", key)].into_iter().find_map(place).unwrap_or(&self.place)
     }

@@ -42,6 +42,10 @@ pub struct Unread {
 impl Unread {
     /// Returns one note about everything that could not be listed, or `None` if nothing failed.
     pub fn note(&self) -> Option<Finding> {
+        let count = self.forbidden.len() + self.unavailable.len();
+        if count == 0 {
+            return None;
+        }
         let causes = [
             (&self.forbidden, "you may not list", "ask for the permission, or scan one namespace with -n"),
             (
@@ -56,12 +60,9 @@ impl Unread {
                 (format!("{cause} {}", first_of(names.iter().cloned(), NAMED)), remedy)
             })
             .unzip();
-        let count = self.forbidden.len() + self.unavailable.len();
         let verb = if count == 1 { "is" } else { "are" };
         let text = format!("{} {verb} not checked: {}", counted(count, "kind"), texts.join("; "));
-        let note =
-            Finding::new(Severity::Note, ScanReason::NotReadable.as_str(), &text, &remedies.join("; "));
-        (count > 0).then_some(note)
+        Some(Finding::new(Severity::Note, ScanReason::NotReadable.as_str(), &text, &remedies.join("; ")))
     }
 }
 

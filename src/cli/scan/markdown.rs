@@ -45,7 +45,8 @@ pub fn render(report: &ScanReport, all: bool) -> String {
 
 /// Concatenates `pieces` until `budget` bytes are used up. Returns the text and the number of pieces that did not fit.
 fn fit(pieces: impl ExactSizeIterator<Item = String>, budget: &mut usize) -> (String, usize) {
-    let (mut text, mut left) = (String::new(), pieces.len());
+    let mut text = String::new();
+    let mut left = pieces.len();
     for piece in pieces {
         let Some(rest) = budget.checked_sub(piece.len()) else { break };
         *budget = rest;

@@ -168,10 +168,13 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         .collect::<Result<Vec<_>, _>>()?;
     let mut indexer = Indexer::new(settings.clone(), namespace);
     indexer.assumes_namespace = chosen.is_none() && server.is_none();
-    indexer.to_compare = server.is_some().then(BTreeMap::new);
+    if server.is_some() {
+        indexer.to_compare = Some(BTreeMap::new());
+    }
     let scan = read(flags, &paths, &settings, indexer, server.as_ref())?;
     if flags.contracts {
-        return contracts::print(scan, chosen.is_none().then_some(namespace));
+        let implied_namespace = if chosen.is_some() { None } else { Some(namespace) };
+        return contracts::print(scan, implied_namespace);
     }
     let report = scan.report(&config, flags.all);
     print_report(&report, flags)?;
@@ -198,13 +201,21 @@ fn read(
         base = Some(Base { name: name.clone(), baseline: roots.to_baseline(), side });
         indexer.skipped = 0;
     }
-    let joined_for = flags.server.then_some("--server").or(flags.contracts.then_some("--contracts"));
+    let joined_for = if flags.server {
+        Some("--server")
+    } else if flags.contracts {
+        Some("--contracts")
+    } else {
+        None
+    };
     let mut reader = SideReader::new(&mut indexer, settings, joined_for);
     reader.work_tree(paths)?;
     let (roots, side) = match (joined_for, server) {
         (None, _) => reader.finish(),
-        (_, Some(server)) if settings.is_cluster => reader
-            .finish_joined(|it| cluster::scan(server, (!flags.all_namespaces).then_some(namespace), it))?,
+        (_, Some(server)) if settings.is_cluster => {
+            let scope = if flags.all_namespaces { None } else { Some(namespace) };
+            reader.finish_joined(|it| cluster::scan(server, scope, it))?
+        }
         (_, Some(server)) => reader.finish_joined(|it| cluster::complete(server, it))?,
         (_, None) => reader.finish_joined(|it| {
             it.estate.finish_contracts(settings.is_complete);

@@ -213,9 +213,13 @@ impl Gap {
 /// The prefix of a finding's message: `web.yaml:7: ` for a file, or `namespace shop: ` for an object from the cluster. Empty
 /// for a finding about the whole scan.
 pub fn position(entry: &Entry, finding: &Finding) -> String {
-    match (finding.parts.first(), &entry.namespace) {
-        (Some(first), _) if entry.has_position() => entry.prefix(first),
-        (_, Some(namespace)) => format!("namespace {}: ", printable(namespace)),
-        _ => String::new(),
+    if entry.has_position()
+        && let Some(first) = finding.parts.first()
+    {
+        entry.prefix(first)
+    } else if let Some(namespace) = &entry.namespace {
+        format!("namespace {}: ", printable(namespace))
+    } else {
+        String::new()
     }
 }

@@ -89,7 +89,10 @@ impl<'a> Revision<'a> {
 
     /// Whether this revision is known not to be an ancestor of `HEAD`. A shallow clone may lack the commits between them.
     pub fn has_diverged(&self, top: &Path) -> bool {
-        let Some(commit) = self.commit.as_ref().filter(|_| self.name != "HEAD") else { return false };
+        if self.name == "HEAD" {
+            return false;
+        }
+        let Some(commit) = &self.commit else { return false };
         run(top, &["merge-base", commit, "HEAD"])
             .is_ok_and(|it| it.status.success() && text(&it.stdout) != *commit)
     }

@@ -255,7 +255,8 @@ impl<'a> SideReader<'a> {
     }
 
     fn files(&mut self, files: &[&Path]) -> Result<(), Failure> {
-        let (mut input, mut inventory) = (Input::default(), Inventory::default());
+        let mut input = Input::default();
+        let mut inventory = Inventory::default();
         self.open(false);
         self.indexer.begin_installation(Installer::Unknown);
         let has_roots = !self.roots.is_empty();

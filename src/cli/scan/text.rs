@@ -62,12 +62,13 @@ pub fn references(tally: Tally) -> Option<String> {
         (tally.not_readable, "not readable"),
     ];
     let total = tally.evaluated + others.iter().map(|(count, _)| count).sum::<usize>();
+    if total == 0 {
+        return None;
+    }
     let others = others.iter().filter(|(count, _)| *count > 0).map(|(count, why)| format!("{count} {why}"));
     let others = others.collect::<Vec<_>>().join(", ");
     let separator = if others.is_empty() { "" } else { "; " };
-    (total > 0).then(|| {
-        format!("{} of {} evaluated{separator}{others}", tally.evaluated, counted(total, "reference"))
-    })
+    Some(format!("{} of {} evaluated{separator}{others}", tally.evaluated, counted(total, "reference")))
 }
 
 /// The table's rows, worst result first. Without `all`, only Secrets with an error or a warning are included.
@@ -78,7 +79,8 @@ pub fn rows(report: &ScanReport, all: bool) -> Vec<[String; 5]> {
         return shown.into_iter().map(|secret| cells(secret, usize::MAX)).collect();
     }
     // Overlays often give the same Secret different namespaces or names. Merge those copies into one row.
-    let (mut rows, mut indices) = (Vec::<(&Secret, usize)>::new(), HashMap::new());
+    let mut rows = Vec::<(&Secret, usize)>::new();
+    let mut indices = HashMap::new();
     for secret in shown {
         let users: Vec<_> = secret.used_by.iter().map(|user| (&user.file, user.line)).collect();
         let index = *indices.entry((users, secret.result as u8)).or_insert(rows.len());
@@ -147,13 +149,18 @@ pub fn rest(report: &ScanReport, all: bool) -> Option<String> {
         (count > 0).then(|| format!("{count} {words}"))
     });
     let parts = parts.collect::<Vec<_>>().join(", ");
+    if all || parts.is_empty() {
+        return None;
+    }
     let has_rows = report.secrets.iter().any(|secret| secret.result <= Outcome::Warning);
-    let start = match &report.summary.base {
-        _ if has_rows => "…and",
-        Some(_) => "Newly used Secrets:",
-        None => "Secrets:",
+    let start = if has_rows {
+        "…and"
+    } else if report.summary.base.is_some() {
+        "Newly used Secrets:"
+    } else {
+        "Secrets:"
     };
-    (!all && !parts.is_empty()).then(|| format!("{start} {parts} (--all shows them)"))
+    Some(format!("{start} {parts} (--all shows them)"))
 }
 
 /// Renders the rows as a table, or as a list if the table would be wider than the terminal.

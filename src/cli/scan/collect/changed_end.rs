@@ -38,6 +38,9 @@ fn changed_line(
         let files = roots.iter().filter(|root| entry.roots.contains(&root.name)).flat_map(|root| &root.files);
         let mut changed = files.filter_map(|file| Some((file, diffs.get(&**file)?.first()?)));
         let (file, line) = changed.next()?;
-        changed.all(|(other, _)| other == file).then(|| Place { file: file.clone(), document: 1, line })
+        if changed.any(|(other, _)| other != file) {
+            return None;
+        }
+        Some(Place { file: file.clone(), document: 1, line })
     })
 }

@@ -35,12 +35,18 @@ pub fn not_read(side: &Side, base: &Side, gaps: &Gaps) -> Vec<Gap> {
         if read.contains(path) || failing.contains(path) || !seen.insert(path) {
             continue;
         }
-        let message = match file.content {
-            _ if in_broken_root.contains(path) => "its root cannot be built",
-            Content::Other => continue,
-            _ if file.is_deleted => "it is deleted, and was not scanned before",
-            Content::Chart => "no Helm release was rendered with it",
-            Content::Manifests => "it is not part of any root",
+        let is_in_broken_root = in_broken_root.contains(path);
+        if file.content == Content::Other && !is_in_broken_root {
+            continue;
+        }
+        let message = if is_in_broken_root {
+            "its root cannot be built"
+        } else if file.is_deleted {
+            "it is deleted, and was not scanned before"
+        } else if file.content == Content::Chart {
+            "no Helm release was rendered with it"
+        } else {
+            "it is not part of any root"
         };
         not_read.push(Gap { file: path.to_owned(), line: 1, message: message.to_owned(), roots: Vec::new() });
     }

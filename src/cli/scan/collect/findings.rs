@@ -77,7 +77,9 @@ impl<'a> MergedFindings<'a> {
         };
         let index = keys.iter().find_map(|key| self.indices.get(key).filter(is_of_others)).copied();
         let mut index = index.unwrap_or(self.found.len());
-        if let Some(secret) = finding.secret.as_ref().filter(|_| finding.reason == ScanReason::MakerUnknown) {
+        if finding.reason == ScanReason::MakerUnknown
+            && let Some(secret) = &finding.secret
+        {
             index = *self.unmade.entry(secret.clone()).or_insert(index);
         }
         if let Some((first, roots)) = self.found.get_mut(index) {
@@ -134,7 +136,7 @@ impl<'a> MergedFindings<'a> {
         Entry {
             api_version: Some(object.api_version.clone()),
             kind: Some(object.kind.clone()),
-            namespace: Some(object.namespace.clone()).filter(|namespace| !namespace.is_empty()),
+            namespace: if object.namespace.is_empty() { None } else { Some(object.namespace.clone()) },
             name: Some(object.printable_name().to_owned()),
             ..self.sources.get(&object.id).map(|source| Entry::at(&source.place)).unwrap_or_default()
         }
@@ -159,7 +161,8 @@ impl<'a> MergedFindings<'a> {
         let secret = found.secret.as_ref().filter(|secret| !self.unprintable.contains(secret));
         let place = secret.map(|secret| format!("{}/{}", secret.namespace, redact::name(&secret.name)));
         // The position of a removed maker is one of the base revision.
-        let other_end = self.related(found).filter(|_| found.reason != ScanReason::MakerRemoved).cloned();
+        let other_end =
+            if found.reason == ScanReason::MakerRemoved { None } else { self.related(found).cloned() };
         let key = found.key.as_deref().map(|key| redact::key(key).to_owned());
         Finding { key, place, hint, other_end, ..finding }
     }

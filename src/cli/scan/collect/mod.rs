@@ -53,9 +53,10 @@ impl Scan {
     /// Evaluates the objects and builds the report. With `names_all`, notes list all skipped files and steps instead of a
     /// few.
     pub fn report(mut self, config: &Config, names_all: bool) -> ScanReport {
-        let (mut findings, mut secrets) =
-            (MergedFindings::new(&self.sources), MergedSecrets::new(&self.sources));
-        let (mut older, mut references) = (MergedFindings::new(&self.sources), Tally::default());
+        let mut findings = MergedFindings::new(&self.sources);
+        let mut secrets = MergedSecrets::new(&self.sources);
+        let mut older = MergedFindings::new(&self.sources);
+        let mut references = Tally::default();
         let ignore: Vec<_> = config.ignore.iter().map(|entry| &entry.value).collect();
         let mut unused_ignores: Vec<_> = config.ignore.iter().collect();
         let mut ignored = MergedFindings::new(&self.sources);
@@ -73,7 +74,8 @@ impl Scan {
             evaluated.graded.older.iter().for_each(|finding| older.add(root, &evaluated, finding));
         }
         let ignored = ignored.len();
-        let (mut older, mut entries) = (older.len(), findings.into_entries());
+        let mut older = older.len();
+        let mut entries = findings.into_entries();
         if self.base.is_none() {
             entries
                 .extend(gaps::unused_excludes(self.side.unused_excludes.iter().map(Vec::as_slice), config));
@@ -117,7 +119,9 @@ impl Scan {
         {
             notes.push(notes::no_pod_template(self.is_complete));
         }
-        entries.extend((!notes.is_empty()).then(|| Entry { findings: notes, ..Entry::default() }));
+        if !notes.is_empty() {
+            entries.push(Entry { findings: notes, ..Entry::default() });
+        }
         entries.sort_by(|left, right| order(left).cmp(&order(right)));
         let count = |severity| entries.iter().flat_map(|entry| entry.with_severity(severity)).count();
         let summary = ScanSummary {
@@ -163,7 +167,8 @@ impl Scan {
         };
         let of_roots =
             self.side.roots.iter().flat_map(|root| root.problems.iter().map(move |it| (it, Some(root))));
-        let (mut new, mut old) = (Gaps::default(), Gaps::default());
+        let mut new = Gaps::default();
+        let mut old = Gaps::default();
         for ((effect, problem), root) in of_roots.chain(self.side.problems.iter().map(|it| (it, None))) {
             // Decide whether this problem broke a build that worked at the `--base` revision. A file encrypted with
             // git-crypt does not count, because the build still works for anyone who has the key.
@@ -182,8 +187,11 @@ impl Scan {
                 let hides_change =
                     matches!(effect, Effect::NotFollowed | Effect::NotRendered | Effect::Broken)
                         && root.is_some_and(|root| digests.get(&root.id) != Some(&root.digest));
-                if known.contains(&problem.cause()) && !hides_change { &mut old } else { &mut new }
-                    .insert(*effect, problem, name);
+                if known.contains(&problem.cause()) && !hides_change {
+                    old.insert(*effect, problem, name);
+                } else {
+                    new.insert(*effect, problem, name);
+                }
             }
         }
         *older += old.errors().count();
@@ -212,13 +220,14 @@ impl Scan {
         let known = self.base.iter().flat_map(|base| &base.side.entries);
         let known: HashSet<_> =
             known.map(|entry| (entry.file.clone(), entry.name.clone(), messages(entry))).collect();
-        let (mut entries, mut indices) = (Vec::<Entry>::new(), HashMap::new());
+        let mut entries = Vec::<Entry>::new();
+        let mut indices = HashMap::new();
         for entry in std::mem::take(&mut self.side.entries) {
             let index =
                 *indices.entry((entry.file.clone(), entry.line, messages(&entry))).or_insert(entries.len());
-            match entries.get_mut(index).filter(|_| !entry.roots.is_empty()) {
-                Some(first) => first.roots.extend(entry.roots),
-                None => entries.push(entry),
+            match entries.get_mut(index) {
+                Some(first) if !entry.roots.is_empty() => first.roots.extend(entry.roots),
+                _ => entries.push(entry),
             }
         }
         let (old, new): (Vec<_>, _) = entries

@@ -40,21 +40,20 @@ pub fn unchecked(secrets: &[Secret], has_base: bool) -> Vec<Finding> {
             more => format!("Secret {first} and {more} more"),
         })
     };
-    let no_maker = named(Outcome::NoMaker).filter(|_| !has_base).map(|names| {
+    let mut notes = Vec::new();
+    if !has_base && let Some(names) = named(Outcome::NoMaker) {
         let remedy = "--made-elsewhere declares what something else makes; --server looks in your cluster";
         let is_made_in_part =
             secrets.iter().any(|it| it.result == Outcome::NoMaker && !it.made_by.is_empty());
         let scope = if is_made_in_part { ", in at least one environment" } else { "" };
-        note(ScanReason::MakerUnknown, &format!("nothing in the input makes {names}{scope}"), remedy)
-    });
-    let unread = named(Outcome::NotReadable).map(|secrets| {
-        note(
-            ScanReason::NotReadable,
-            &format!("you may not read {secrets}"),
-            "ask for the permission to get Secrets",
-        )
-    });
-    [no_maker, unread].into_iter().flatten().collect()
+        let text = format!("nothing in the input makes {names}{scope}");
+        notes.push(note(ScanReason::MakerUnknown, &text, remedy));
+    }
+    if let Some(names) = named(Outcome::NotReadable) {
+        let text = format!("you may not read {names}");
+        notes.push(note(ScanReason::NotReadable, &text, "ask for the permission to get Secrets"));
+    }
+    notes
 }
 
 /// The finding for input without any Pod template. With `--complete` it is an error, so that CI fails if `helm template` or

@@ -39,7 +39,9 @@ impl<'a> MergedSecrets<'a> {
         self.in_use.extend(evaluated.rows.iter().map(|row| row.secret));
         for row in evaluated.rows.iter().filter(|row| !evaluated.graded.unchanged.contains(row.secret)) {
             let mut secret = self.secret(row, worst.get(&Some(row.secret)).copied());
-            secret.roots.extend((root.role != Role::Named).then(|| root.name.clone()));
+            if root.role != Role::Named {
+                secret.roots.push(root.name.clone());
+            }
             let Some(known) = self.listed.get_mut(row.secret) else {
                 self.listed.insert(row.secret, secret);
                 continue;
@@ -60,8 +62,10 @@ impl<'a> MergedSecrets<'a> {
 
     /// Records that `finding` is ignored. Its Secret is then not reported as fine.
     pub fn mark_ignored(&mut self, finding: &Finding) {
-        let secret = finding.secret.as_ref().and_then(|name| self.listed.get_mut(name));
-        if let Some(secret) = secret.filter(|_| finding.severity != Severity::Note) {
+        if finding.severity != Severity::Note
+            && let Some(name) = &finding.secret
+            && let Some(secret) = self.listed.get_mut(name)
+        {
             secret.result = secret.result.min(Outcome::Ignored);
         }
     }
