@@ -123,8 +123,11 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
             reason: reason.to_string(),
             counts_for_ready: false,
             faults: workloads.iter().map(ToString::to_string).collect(),
-            remedy: Some(Remedy { step, command, is_in_messages: false })
-                .filter(|remedy| !remedy.step.is_empty()),
+            remedy: if step.is_empty() {
+                None
+            } else {
+                Some(Remedy { step, command, is_in_messages: false })
+            },
         };
         let (managed, plain): (Vec<_>, Vec<_>) = workloads
             .iter()
@@ -147,11 +150,14 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
 }
 
 fn command(namespace: &str, reason: PodsReason, workloads: &[&WorkloadStatus]) -> Option<String> {
-    let verb = match reason {
-        reason if NEED_RESTART.contains(&reason) => "rollout restart",
-        PodsReason::RestartRunning => "rollout status",
-        PodsReason::RolloutStuck => "describe",
-        _ => return None,
+    let verb = if NEED_RESTART.contains(&reason) {
+        "rollout restart"
+    } else if reason == PodsReason::RestartRunning {
+        "rollout status"
+    } else if reason == PodsReason::RolloutStuck {
+        "describe"
+    } else {
+        return None;
     };
     let names: Vec<_> = workloads
         .iter()

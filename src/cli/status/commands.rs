@@ -14,8 +14,8 @@ pub(super) fn command(reason: &str, object: &Value) -> Option<String> {
     let namespace = object.pointer("/metadata/namespace").and_then(Value::as_str).unwrap_or("default");
     let secret = quote(contract.secret_name.unwrap_or("NAME"));
     let producer = contract.external_secret.and_then(|reference| reference.name).map(quote);
-    let (here, annotation) =
-        (format!("kubectl --namespace {}", quote(namespace)), quote(contract.rotated_at()));
+    let here = format!("kubectl --namespace {}", quote(namespace));
+    let annotation = quote(contract.rotated_at());
     Some(match (ContractReason::from_word(reason)?, producer) {
         (R::SecretNotFound, None) => format!("{here} get secrets"),
         (R::ExternalSecretNotFound, _) => format!("{here} get externalsecrets"),

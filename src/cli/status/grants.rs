@@ -22,7 +22,7 @@ fn notes(tenant: &Value) -> Vec<String> {
     // An outdated status may be about another database than the one in the spec.
     let is_current =
         status.observed_generation == tenant.pointer("/metadata/generation").and_then(Value::as_i64);
-    if let Some(access) = status.granted_access.filter(|_| is_current) {
+    if is_current && let Some(access) = status.granted_access {
         let database = text_at(tenant, "/spec/delivery/database");
         notes.push(format!("Guest in the database {database:?}: {access}"));
     }

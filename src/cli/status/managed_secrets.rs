@@ -28,11 +28,8 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
     let mut tenants = HashMap::new();
     let mut makers = HashMap::new();
     for Subject { object: contract, report, .. } in subjects {
-        let (Some(namespace), Some(secret)) =
-            (&report.namespace, EffectiveContract::of_object(contract).secret_name)
-        else {
-            continue;
-        };
+        let Some(namespace) = &report.namespace else { continue };
+        let Some(secret) = EffectiveContract::of_object(contract).secret_name else { continue };
         let creates_secret = |object: &&Value| {
             let makers = Maker::of_object(object, &ObjectRef::new(object, namespace, 0));
             text_at(object, "/status/secretName") == secret
@@ -73,9 +70,10 @@ fn is_name_taken(tenant: &Value) -> bool {
 /// Names the Secret of `tenant`, if a contract has the name of that Tenant as its `secret`.
 fn mistaken_for(tenant: &Value, secret: &str) -> Option<String> {
     let delivered = text_at(tenant, "/status/secretName");
-    let is_mistaken = text_at(tenant, "/metadata/name") == secret && !delivered.is_empty();
-    is_mistaken
-        .then(|| format!("PostgreSQLTenant \"{secret}\" delivers Secret \"{delivered}\": is that meant?"))
+    if text_at(tenant, "/metadata/name") != secret || delivered.is_empty() {
+        return None;
+    }
+    Some(format!("PostgreSQLTenant \"{secret}\" delivers Secret \"{delivered}\": is that meant?"))
 }
 
 fn list_makers(server: &Server, namespace: &str) -> Vec<Value> {
@@ -119,8 +117,8 @@ fn of_maker(reason: &str, maker: &Value) -> Option<Remedy> {
         }
         _ => return None,
     };
-    let [namespace, name] =
-        ["/metadata/namespace", "/metadata/name"].map(|field| quote(text_at(maker, field)));
+    let namespace = quote(text_at(maker, "/metadata/namespace"));
+    let name = quote(text_at(maker, "/metadata/name"));
     let command = format!("kubectl --namespace {namespace} describe {} {name}", kind.to_ascii_lowercase());
     Some(Remedy { step, command: Some(command), is_in_messages: false })
 }

@@ -90,9 +90,10 @@ struct Target {
 
 /// Parses the arguments as kubectl does: `KIND/NAME …` or `KIND[,KIND …] [NAME …]`.
 fn targets(words: &[String]) -> Result<Vec<Target>, String> {
-    let (Some(first), true) = (words.first(), words.iter().all(|word| !word.contains('/'))) else {
+    if words.iter().any(|word| word.contains('/')) {
         return words.iter().map(|word| target(word)).collect();
-    };
+    }
+    let Some(first) = words.first() else { return Ok(Vec::new()) };
     let names: Vec<Option<String>> =
         if words.len() == 1 { vec![None] } else { words.iter().skip(1).cloned().map(Some).collect() };
     let mut targets = Vec::new();
@@ -129,10 +130,16 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         return Err(Failure::new(what, "say in which namespace it is, with --namespace"));
     }
     let server = Server::connect(&flags.cluster)?;
-    let given = || flags.namespace.as_deref().unwrap_or_else(|| server.namespace());
-    let namespace = (!flags.all_namespaces).then(given);
+    let namespace = if flags.all_namespaces {
+        None
+    } else {
+        Some(flags.namespace.as_deref().unwrap_or_else(|| server.namespace()))
+    };
     let is_namespaced = targets.is_empty() || targets.iter().any(|target| target.kind.namespaced());
-    if let Some(name) = namespace.filter(|name| is_namespaced && server.lacks_namespace(name)) {
+    if is_namespaced
+        && let Some(name) = namespace
+        && server.lacks_namespace(name)
+    {
         let what = format!("there is no namespace {name}");
         return Err(Failure::new(what, "kubectl get namespaces lists the existing ones"));
     }
@@ -231,7 +238,7 @@ fn text_with_events(server: &Server, namespace: Option<&str>, subjects: &[Subjec
 /// Reads the named object, or lists all objects of the kind if the target has no name.
 fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Result<Vec<Subject>, Failure> {
     let kind = target.kind;
-    let in_kind = namespace.filter(|_| kind.namespaced());
+    let in_kind = if kind.namespaced() { namespace } else { None };
     let Some(name) = &target.name else {
         let objects =
             server.list(kind, in_kind).map_err(|failure| unreadable(kind, "list", namespace, failure))?;

@@ -22,10 +22,11 @@ use crate::rules::facts::ReadFailure;
 ///
 /// Fails if none of the kinds can be listed.
 pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subject>, bool), Failure> {
-    let place = |kind: Kind| namespace.filter(|_| kind.namespaced());
+    let place = |kind: Kind| if kind.namespaced() { namespace } else { None };
     let listed = Kind::ALL.map(|kind| (kind, server.list(kind, place(kind))));
     let [_, _, databases, tenants] = listed.each_ref().map(|(_, found)| found.as_deref().unwrap_or_default());
-    let (used, has_tenants) = (used(namespace, tenants, databases), !tenants.is_empty());
+    let used = used(namespace, tenants, databases);
+    let has_tenants = !tenants.is_empty();
     let has_nothing = listed.iter().all(|(_, found)| found.is_err());
     let lacks_contracts = matches!(listed, [(_, Err(ReadFailure::Status(403))), .., (_, Ok(_))]);
     let mut subjects = Vec::new();

@@ -59,7 +59,8 @@ fn meant_word(key: &str, is_label: bool, known: &[&'static str]) -> Option<&'sta
 
 fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -> Option<Mistake> {
     let word = meant_word(key, is_label, [REQUESTS, DATABASE_ONLY].as_flattened())?;
-    let (meant, is_request) = (format!("{}/{word}", names::DATABASE_GROUP), REQUESTS.contains(&word));
+    let meant = format!("{}/{word}", names::DATABASE_GROUP);
+    let is_request = REQUESTS.contains(&word);
     let annotated = object.pointer("/metadata/annotations").and_then(|all| all.get(&meant));
     let remedy = if !is_request && kind == Kind::PostgreSQLTenant {
         format!("remove it; an administrator sets the annotation {meant} on the PostgreSQLDatabase")
@@ -71,14 +72,18 @@ fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -
         // Nothing to report: the object has the correctly spelled annotation, with this value.
         return None;
     };
-    let (field, name) = (if is_label { "label" } else { "annotation" }, text_at(object, "/metadata/name"));
+    let field = if is_label { "label" } else { "annotation" };
+    let name = text_at(object, "/metadata/name");
     Some(Mistake { is_request, text: format!("the {field} {key} on {kind} {name} has no effect: {remedy}") })
 }
 
 /// Adds notes about ineffective annotations and pending password changes to the reports of Tenants and Databases.
 pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
     let database_of = |tenant: &Value| {
-        let name = Some(text_at(tenant, "/status/databaseRef/name")).filter(|name| !name.is_empty())?;
+        let name = text_at(tenant, "/status/databaseRef/name");
+        if name.is_empty() {
+            return None;
+        }
         let is_it = |one: &&Subject| one.kind == Kind::PostgreSQLDatabase && one.report.name == name;
         let listed = subjects.iter().find(is_it).map(|one| one.object.clone());
         // Ignore errors: most teams lack the permission to read their cluster-scoped Database.
@@ -100,8 +105,8 @@ pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
 fn add_for_secrets(server: &Server, subjects: &mut [Subject]) {
     let mut tenants = BTreeMap::new();
     for tenant in subjects.iter_mut().filter(|subject| subject.kind == Kind::PostgreSQLTenant) {
-        let [namespace, secret] =
-            ["/metadata/namespace", "/status/binding/name"].map(|field| text_at(&tenant.object, field));
+        let namespace = text_at(&tenant.object, "/metadata/namespace");
+        let secret = text_at(&tenant.object, "/status/binding/name");
         if !secret.is_empty() {
             let name = SecretName::new(namespace, secret);
             tenants.insert(name, tenant);
@@ -175,17 +180,18 @@ fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
         .iter()
         .any(|condition| condition.reason == PasswordChangeReason::RevocationPending.as_str());
     let previous = status.login.and_then(|login| login.previous_username);
-    match (pending.revoke, pending.rotate, previous) {
+    if let Some(value) = pending.revoke {
         // Warn only if the Tenant has a Database. Without one, it has no old password to revoke.
-        (Some(value), ..) if !is_reported && status.binding.is_some() => {
+        if !is_reported && status.binding.is_some() {
             notes.push(format!("the revocation {value:?} {NOT_REVOKED}"));
         }
-        (None, Some(value), Some(previous)) if tenant.pointer("/spec/rotation").is_some() => {
-            notes.push(format!(
-                "the rotation {value:?} waits for the running overlap, which ends when the login {previous:?} is closed"
-            ));
-        }
-        _ => {}
+    } else if let Some(value) = pending.rotate
+        && let Some(previous) = previous
+        && tenant.pointer("/spec/rotation").is_some()
+    {
+        notes.push(format!(
+            "the rotation {value:?} waits for the running overlap, which ends when the login {previous:?} is closed"
+        ));
     }
     notes.extend(database.into_iter().flat_map(of_database));
     notes

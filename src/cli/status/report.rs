@@ -118,11 +118,12 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
             Kind::SecretContract => has_findings || message_has_remedy(&condition.reason),
             _ => of_message.is_some() || !step_adds_to_message(kind, &condition.reason),
         };
-        let step = common_step(&status.workload_findings).filter(|_| has_findings).unwrap_or(step);
         let has_external_secret = EffectiveContract::of_object(object).external_secret.is_some();
         let is_missing = condition.reason == ContractReason::SecretNotFound.as_str();
         let step = if has_external_secret && is_missing {
             "check the ExternalSecret that should create it"
+        } else if has_findings {
+            common_step(&status.workload_findings).unwrap_or(step)
         } else {
             step
         };
@@ -136,7 +137,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
             reason: condition.reason.clone(),
             counts_for_ready,
             faults,
-            remedy: (!step.is_empty()).then_some(Remedy { step, command, is_in_messages }),
+            remedy: if step.is_empty() { None } else { Some(Remedy { step, command, is_in_messages }) },
         }
     };
     let namespace = object.pointer("/metadata/namespace").and_then(Value::as_str).unwrap_or("default");
@@ -244,7 +245,8 @@ fn of_spec(kind: Kind, object: &Value, message: &str) -> Option<Vec<String>> {
     let findings = shape(kind, &spec_of(object), &Installation::default());
     let faults: Vec<String> = findings.errors().map(Finding::line).collect();
     let all = faults.join("; ");
-    (faults.len() > 1 && (message == all || message == all + ".")).then_some(faults)
+    let lists_all = message == all || message == all + ".";
+    if faults.len() > 1 && lists_all { Some(faults) } else { None }
 }
 
 /// Returns one line for each error behind a contract's condition. The lines come from status fields such as `missingKeys`.
@@ -257,10 +259,14 @@ fn listed(condition: &Condition, status: &SecretContractStatus) -> Option<Vec<St
             (missing.chain(broken).collect(), status.missing_key_count + status.violation_count)
         }
         ContractCondition::WorkloadsConfigured => {
-            let (found, count) = (&status.workload_findings, status.workload_finding_count);
-            let messages: Vec<String> = found.iter().map(|one| one.message.clone()).collect();
+            let count = status.workload_finding_count;
+            let messages: Vec<String> =
+                status.workload_findings.iter().map(|one| one.message.clone()).collect();
             let alone = message_of_findings(messages.clone(), usize::try_from(count).unwrap_or_default());
-            (condition.message == alone).then_some((messages, count))?
+            if condition.message != alone {
+                return None;
+            }
+            (messages, count)
         }
         _ => return None,
     };

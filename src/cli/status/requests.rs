@@ -71,9 +71,10 @@ impl Reading {
     fn refusal(&self, request: Request) -> Option<&'static str> {
         if self.is_import {
             Some("the password of an imported database is never changed; remove the annotation")
+        } else if request == Request::Rotate && !self.can_rotate {
+            Some("the Tenant has no spec.rotation; add that, or remove the annotation")
         } else {
-            (request == Request::Rotate && !self.can_rotate)
-                .then_some("the Tenant has no spec.rotation; add that, or remove the annotation")
+            None
         }
     }
 }
@@ -169,8 +170,14 @@ impl Tracker {
                 .iter()
                 .any(|one| one.uid == reading.uid && one.request == request && one.value == *value)
             {
-                let (uid, title, value) = (reading.uid.clone(), reading.title.clone(), value.clone());
-                self.0.push(Awaited { uid, title, request, value, is_recorded: false, missed: 0 });
+                self.0.push(Awaited {
+                    uid: reading.uid.clone(),
+                    title: reading.title.clone(),
+                    request,
+                    value: value.clone(),
+                    is_recorded: false,
+                    missed: 0,
+                });
             }
         }
     }

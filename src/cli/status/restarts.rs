@@ -26,7 +26,10 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
         for problem in &mut report.problems {
             let needs_restart = problem.condition == PodsCondition::PodsCurrent.as_str()
                 && NEED_RESTART.iter().any(|reason| reason.as_str() == problem.reason);
-            let Some(remedy) = problem.remedy.as_mut().filter(|_| needs_restart) else { continue };
+            if !needs_restart {
+                continue;
+            }
+            let Some(remedy) = &mut problem.remedy else { continue };
             if may_be_faulty {
                 remedy.step = CORRECT_FIRST;
                 remedy.command = None;

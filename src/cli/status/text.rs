@@ -48,7 +48,8 @@ pub(super) fn of(report: &Report, details: &[(&str, String)], style: Style) -> S
         // Print no heading for the Ready condition: the first line of the report already shows it.
         if problem.condition != READY {
             let beside = if problem.counts_for_ready { "" } else { "; it does not count for Ready" };
-            let (condition, reason) = (printable(&problem.condition), printable(&problem.reason));
+            let condition = printable(&problem.condition);
+            let reason = printable(&problem.reason);
             let heading = format!("{condition} is {} ({reason}){beside}", problem.status);
             text.push_str(&fault(&heading, CONDITION_INDENT, style.width));
             indentation = ERROR_INDENT;

@@ -135,7 +135,7 @@ fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String>
     if report.is_deleted && !report.is_ready() {
         Some(format!("{title} is being deleted"))
     } else if !report.is_ready() {
-        let reason = report.reason.as_deref().filter(|_| !report.is_outdated);
+        let reason = if report.is_outdated { None } else { report.reason.as_deref() };
         Some(format!("{title} is not Ready ({})", reason.unwrap_or("not evaluated yet")))
     } else if pods.map_or_else(|| names_workloads(object), |pods| pods.status != ConditionStatus::True) {
         Some(format!("PodsCurrent of {title} is not True"))
