@@ -49,7 +49,7 @@ pub(super) fn reopen(flags: &ReopenFlags) -> Result<Code, Failure> {
 
 /// Runs `covenant hand-back`.
 pub(super) fn hand_back(flags: &HandBackFlags) -> Result<Code, Failure> {
-    let target = (!flags.all).then(|| database(&flags.target)).transpose()?;
+    let target = if flags.all { None } else { Some(database(&flags.target)?) };
     let server = Server::connect_for_writing(&flags.common.cluster)?;
     match target {
         Some(target) => run_one(&server, "hand-back", &target, &flags.common, HandBack::plan),
@@ -62,7 +62,8 @@ fn database(words: &[String]) -> Result<Target, Failure> {
 }
 
 fn hand_back_all(server: &Server, flags: &CommonFlags) -> Result<Code, Failure> {
-    let (mut tasks, mut has_refusal) = (Vec::new(), false);
+    let mut tasks = Vec::new();
+    let mut has_refusal = false;
     for objects in api::all_databases(server)? {
         match hand_back::select(&objects) {
             Selection::Chosen(plan) => tasks.push(Task::new(plan, objects)),

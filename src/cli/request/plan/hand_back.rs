@@ -39,25 +39,34 @@ pub(crate) enum Selection {
 
 pub(crate) fn select(objects: &Objects) -> Selection {
     let database = &objects.object;
-    match (HandBack::plan(objects), objects.found_peer()) {
-        (Ok(plan), _) => Selection::Chosen(plan),
-        _ if tenant_uid(database).is_empty() || is_deleting(database) => Selection::Unconcerned,
-        (_, Some(tenant)) if uid(tenant) == tenant_uid(database) => Selection::Unconcerned,
-        (Err(why), Some(tenant)) if !has_secret(tenant) || asks_for(tenant, database) => {
-            Selection::Refused(why)
-        }
-        (Err(why), _) if require_released(database).is_err() => Selection::Refused(why),
-        (Err(why), _) => Selection::Skipped(why),
+    let why = match HandBack::plan(objects) {
+        Ok(plan) => return Selection::Chosen(plan),
+        Err(why) => why,
+    };
+    if tenant_uid(database).is_empty() || is_deleting(database) {
+        return Selection::Unconcerned;
     }
+    if let Some(tenant) = objects.found_peer() {
+        if uid(tenant) == tenant_uid(database) {
+            return Selection::Unconcerned;
+        }
+        if !has_secret(tenant) || asks_for(tenant, database) {
+            return Selection::Refused(why);
+        }
+    }
+    if require_released(database).is_err() { Selection::Refused(why) } else { Selection::Skipped(why) }
 }
 
 impl HandBack {
     /// Plans the request, or says why it cannot apply. A hand-back that has begun is waited for again.
     pub(crate) fn plan(objects: &Objects) -> Result<Self, String> {
-        let (database, title) = (&objects.object, objects.peer_title());
+        let database = &objects.object;
+        let title = objects.peer_title();
         let status: PostgreSQLDatabaseStatus = stored(database);
         let plan = |tenant| Self { tenant_uid: uid(tenant).to_owned(), is_annotated: false, removals: 0 };
-        if let Some(tenant) = objects.served_tenant().filter(|_| status.hand_back_pending == Some(true)) {
+        if status.hand_back_pending == Some(true)
+            && let Some(tenant) = objects.served_tenant()
+        {
             return Ok(plan(tenant));
         }
         require_released(database)?;
@@ -78,10 +87,11 @@ impl HandBack {
                  this Database"
             ));
         }
-        match text_at(tenant, "/status/databaseRef/name") {
-            name if name.is_empty() || name == objects.target.name => Ok(plan(tenant)),
-            name => Err(format!("{title} is bound to the Database {name}")),
+        let bound_to = text_at(tenant, "/status/databaseRef/name");
+        if !bound_to.is_empty() && bound_to != objects.target.name {
+            return Err(format!("{title} is bound to the Database {bound_to}"));
         }
+        Ok(plan(tenant))
     }
 
     /// The progress while the Database does not name the new Tenant.

@@ -109,9 +109,12 @@ impl Objects {
 
     /// The message for an object that was deleted during the wait.
     pub(crate) fn deletion(&self) -> String {
-        let advice = match self.peer_target().filter(|_| self.is_on_tenant()) {
-            Some(database) => format!("Its Database says what is left: {}", database.command("status")),
-            None => "Its last Events say what is left: kubectl get events --namespace default".to_owned(),
+        let advice = if self.is_on_tenant()
+            && let Some(database) = self.peer_target()
+        {
+            format!("Its Database says what is left: {}", database.command("status"))
+        } else {
+            "Its last Events say what is left: kubectl get events --namespace default".to_owned()
         };
         format!("it was deleted before the request was confirmed. {advice}")
     }

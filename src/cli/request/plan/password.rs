@@ -65,11 +65,13 @@ impl NewPassword {
 
     fn awaited_password(&self, object: &Value) -> String {
         // The Ready message includes the note about a pending change. Being Released delays nothing.
-        let cause = unmet(object, Ready)
+        let mut cause = unmet(object, Ready)
             .filter(|ready| ready.reason != DatabaseReason::Released.as_str())
             .or_else(|| condition(object, PasswordChangePending))
-            .or_else(|| unmet(object, ServerReachable))
-            .or_else(|| unmet(object, RotationComplete).filter(|_| self.has_overlap));
+            .or_else(|| unmet(object, ServerReachable));
+        if cause.is_none() && self.has_overlap {
+            cause = unmet(object, RotationComplete);
+        }
         with_cause("the new password", cause)
     }
 
@@ -196,11 +198,13 @@ fn check(request: Request, objects: &Objects) -> Result<(), String> {
     if !objects.is_on_tenant() {
         return Ok(());
     }
-    let Some(database) = objects.peer_target().filter(|_| phase(object) != TenantPhase::Lost.as_str()) else {
-        return Err(format!(
-            "it is not bound to a Database. To see why: {}",
-            objects.target.command("status")
-        ));
+    let is_lost = phase(object) == TenantPhase::Lost.as_str();
+    let database = match objects.peer_target() {
+        Some(database) if !is_lost => database,
+        _ => {
+            let status = objects.target.command("status");
+            return Err(format!("it is not bound to a Database. To see why: {status}"));
+        }
     };
     if request == Request::Rotate && object.pointer("/spec/rotation").is_none() {
         return Err(format!(
@@ -235,5 +239,8 @@ fn awaited_secret(tenant: &Value, database: Option<&Value>) -> Option<String> {
         }
         is_usable &= !of_database.answered().is_pending(&status.answered_of_database());
     }
-    (!is_usable).then(|| with_cause("a working password in the Tenant's Secret", not_ready))
+    if is_usable {
+        return None;
+    }
+    Some(with_cause("a working password in the Tenant's Secret", not_ready))
 }
