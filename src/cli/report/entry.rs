@@ -267,8 +267,11 @@ impl Entry {
 
     /// Like [`hints`](Self::hints), but also names the finding's own line if it is shown at another.
     pub fn hints_in_diff(&self, finding: &Finding) -> impl Iterator<Item = String> {
-        let own = || format!("this affects {}:{}", self.file_of(finding), self.line_of(finding));
-        finding.changed_at.is_some().then(own).into_iter().chain(self.hints(finding))
+        let mut hints = Vec::new();
+        if finding.changed_at.is_some() {
+            hints.push(format!("this affects {}:{}", self.file_of(finding), self.line_of(finding)));
+        }
+        hints.into_iter().chain(self.hints(finding))
     }
 
     /// The file of `part`, or the entry's own file if `part` has none.
@@ -286,9 +289,11 @@ impl Entry {
 
     /// Formats `roots` for a message, such as `in the roots overlays/dev, overlays/prod`. `None` if `roots` is empty.
     pub fn in_roots(&self) -> Option<String> {
+        if self.roots.is_empty() {
+            return None;
+        }
         let noun = if self.roots.len() == 1 { "root" } else { "roots" };
-        (!self.roots.is_empty())
-            .then(|| format!("in the {noun} {}", first_of(self.roots.iter().cloned(), ROOTS)))
+        Some(format!("in the {noun} {}", first_of(self.roots.iter().cloned(), ROOTS)))
     }
 
     /// The extra lines to print below a finding: its hint, then the overlays in which it occurs.

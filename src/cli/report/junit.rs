@@ -24,17 +24,20 @@ pub fn render(command: &str, entries: &[Entry]) -> String {
 }
 
 fn origin(entry: &Entry) -> &str {
-    match entry.kind {
-        _ if entry.has_position() => source::display_name(&entry.file),
-        Some(_) => "cluster",
-        None => "scan",
+    if entry.has_position() {
+        source::display_name(&entry.file)
+    } else if entry.kind.is_some() {
+        "cluster"
+    } else {
+        "scan"
     }
 }
 
 fn counts(entries: &[Entry]) -> String {
     let failed = entries.iter().filter(|entry| entry.with_severity(Severity::Error).next().is_some());
     let errors = failed.clone().filter(|entry| entry.is_unreadable()).count();
-    let (tests, failures) = (entries.len(), failed.count() - errors);
+    let tests = entries.len();
+    let failures = failed.count() - errors;
     format!("tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\" skipped=\"0\" time=\"0\"")
 }
 
@@ -54,7 +57,8 @@ fn case_names(suite: &[Entry]) -> Vec<String> {
     let mut names = Vec::new();
     for entry in suite {
         let mut name = name(entry);
-        if let Some(roots) = entry.in_roots().filter(|_| uses.get(&name) != Some(&1)) {
+        let is_unique = uses.get(&name) == Some(&1);
+        if !is_unique && let Some(roots) = entry.in_roots() {
             name = format!("{name} {roots}");
         }
         let number = taken.entry(name.clone()).or_default();
@@ -69,13 +73,16 @@ fn case(entry: &Entry, name: &str) -> String {
         entry.findings.iter().partition(|finding| finding.severity == Severity::Error);
     let line = errors.first().map_or(entry.line, |first| entry.line_of(first));
     let file = errors.first().map_or(entry.file.as_str(), |first| entry.file_of(first));
-    let position = entry.has_position().then(|| format!(" file=\"{}\" line=\"{line}\"", escaped(file)));
+    let position = if entry.has_position() {
+        format!(" file=\"{}\" line=\"{line}\"", escaped(file))
+    } else {
+        String::new()
+    };
     let mut xml = format!(
-        "    <testcase classname=\"{}\" name=\"{}\"{} time=\"0\"",
+        "    <testcase classname=\"{}\" name=\"{}\"{position} time=\"0\"",
         // Use the file as the class name, so that objects with the same name in different files stay distinct.
         escaped(origin(entry)),
         escaped(name),
-        position.unwrap_or_default(),
     );
     if entry.findings.is_empty() {
         return xml + "/>\n";
@@ -101,7 +108,8 @@ fn case(entry: &Entry, name: &str) -> String {
 fn details(entry: &Entry, findings: &[&Finding]) -> String {
     let mut lines = Vec::new();
     for finding in findings {
-        let (severity, reason) = (finding.severity.as_str(), finding.reason);
+        let severity = finding.severity.as_str();
+        let reason = finding.reason;
         let position = finding.parts.first().map(|first| entry.prefix(first)).unwrap_or_default();
         lines.push(format!("{position}{severity}: {reason}: {}", finding.sentence()));
         lines.extend(entry.hints(finding).map(|hint| format!("  {hint}")));
