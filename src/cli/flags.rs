@@ -33,14 +33,15 @@ fn request_timeout(text: &str) -> Result<Duration, String> {
 /// Combines the `-f` paths and the positional paths. If there are none, returns `-` (standard input), or fails if standard
 /// input is a terminal.
 pub fn input_paths(files: &[PathBuf], paths: &[PathBuf], command: &str) -> Result<Vec<PathBuf>, Failure> {
-    match [files, paths].concat() {
-        all if !all.is_empty() => Ok(all),
-        _ if io::stdin().is_terminal() => {
-            let what = format!("nothing to {command}: no PATH is given and nothing is piped in");
-            Err(Failure::new(what, "name a file or folder, or pipe manifests in; see --help"))
-        }
-        _ => Ok(vec![PathBuf::from("-")]),
+    let all = [files, paths].concat();
+    if !all.is_empty() {
+        return Ok(all);
     }
+    if io::stdin().is_terminal() {
+        let what = format!("nothing to {command}: no PATH is given and nothing is piped in");
+        return Err(Failure::new(what, "name a file or folder, or pipe manifests in; see --help"));
+    }
+    Ok(vec![PathBuf::from("-")])
 }
 
 /// Parses the value of `--namespace`.

@@ -47,15 +47,25 @@ impl Effect {
         use ProblemKind::{
             Chart, ChartInput, Plugin, Remote, Render, ReplacedNamespaces, Replacements, Syntax,
         };
-        match (problem.kind, root) {
-            (ChartInput | Render, _) if is_strict => Self::Unreadable,
-            (kind, _) if kind.is_of_chart() => Self::NotRendered,
-            (Remote | Chart | Plugin | Replacements | ReplacedNamespaces, _) => Self::NotFollowed,
-            _ if is_strict => Self::Unreadable,
-            (_, None) => Self::Skipped,
-            (Syntax, _) => Self::Unreadable,
-            (_, Some(root)) if root.is_broken => Self::Broken,
-            _ => Self::NotFollowed,
+        if is_strict && matches!(problem.kind, ChartInput | Render) {
+            return Self::Unreadable;
+        }
+        if problem.kind.is_of_chart() {
+            return Self::NotRendered;
+        }
+        if matches!(problem.kind, Remote | Chart | Plugin | Replacements | ReplacedNamespaces) {
+            return Self::NotFollowed;
+        }
+        if is_strict {
+            return Self::Unreadable;
+        }
+        let Some(root) = root else { return Self::Skipped };
+        if problem.kind == Syntax {
+            Self::Unreadable
+        } else if root.is_broken {
+            Self::Broken
+        } else {
+            Self::NotFollowed
         }
     }
 }
@@ -173,11 +183,17 @@ pub fn at_first_cause(note: Finding) -> Entry {
 pub fn unused_excludes<'a>(mut folders: impl Iterator<Item = &'a [String]>, config: &Config) -> Vec<Entry> {
     let mut unused = folders.next().unwrap_or_default().to_vec();
     folders.for_each(|also_unused| unused.retain(|pattern| also_unused.contains(pattern)));
-    let note = |pattern: &String| match config.exclude.iter().find(|entry| entry.text == *pattern) {
-        Some(entry) => config.is_whole.then(|| unused_setting("exclude", pattern, Some(&entry.place))),
-        None => Some(unused_setting("--exclude", pattern, None)),
-    };
-    unused.iter().filter_map(note).collect()
+    let mut notes = Vec::new();
+    for pattern in &unused {
+        let Some(entry) = config.exclude.iter().find(|entry| entry.text == *pattern) else {
+            notes.push(unused_setting("--exclude", pattern, None));
+            continue;
+        };
+        if config.is_whole {
+            notes.push(unused_setting("exclude", pattern, Some(&entry.place)));
+        }
+    }
+    notes
 }
 
 /// The note for a pattern that matches nothing. `place` is its position in `.covenant.yaml`, or `None` for a flag.

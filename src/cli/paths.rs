@@ -48,7 +48,10 @@ impl Named {
     ) -> Result<Self, Failure> {
         // Treat a folder that cannot be opened as a file. Reading it then reports the error.
         let is_folder = path.as_os_str() != "-" && path.read_dir().is_ok();
-        let Some(location) = is_folder.then(|| Location::of(path).ok()).flatten() else {
+        if !is_folder {
+            return Ok(Self::File(path.to_owned()));
+        }
+        let Ok(location) = Location::of(path) else {
             return Ok(Self::File(path.to_owned()));
         };
         let flags = exclude.iter().map(|pattern| (pattern, None, "--exclude".to_owned()));

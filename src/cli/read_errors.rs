@@ -8,8 +8,10 @@ use crate::rules::facts::ReadFailure;
 
 /// A message suffix such as ` in namespace shop`.
 pub(super) fn place(is_namespaced: bool, namespace: Option<&str>) -> String {
+    if !is_namespaced {
+        return String::new();
+    }
     match namespace {
-        _ if !is_namespaced => String::new(),
         Some(namespace) => format!(" in namespace {namespace}"),
         None => " in any namespace".to_owned(),
     }

@@ -69,13 +69,12 @@ pub fn parse(object: &Object) -> Result<SecretFacts, Vec<Finding>> {
     }
     let secret = Some(&object.value);
     let metadata = raw::object(secret, "metadata");
+    let type_ = string(secret, "type");
     Ok(SecretFacts {
         name: string(metadata, "name"),
         uid: string(metadata, "uid"),
         resource_version: string(metadata, "resourceVersion"),
-        type_: Some(string(secret, "type"))
-            .filter(|type_| !type_.is_empty())
-            .unwrap_or_else(|| SecretFacts::DEFAULT_TYPE.to_owned()),
+        type_: if type_.is_empty() { SecretFacts::DEFAULT_TYPE.to_owned() } else { type_ },
         annotations,
         terminating: raw::field(metadata, "deletionTimestamp").is_some(),
         immutable: raw::flag(secret, "immutable") == Some(true),
@@ -179,15 +178,22 @@ fn owner(reference: &Value) -> OwnerReference {
 
 /// The error for an invalid value of `key` in the map at `path`. `is` completes the sentence "the value … is".
 fn invalid_value(object: &Object, path: &[&str], key: &str, is: &str) -> Finding {
-    let (map_name, path) = (path.join("."), [path, &[key]].concat());
-    let remedy = match object.at(&path) {
-        _ if map_name == "data" => "encode it as base64, or put the text itself under stringData",
-        Some(Value::Array(_) | Value::Object(_)) => "write it as a single string, for example after |",
-        _ => "quote it",
+    let map_name = path.join(".");
+    let path = [path, &[key]].concat();
+    let remedy = if map_name == "data" {
+        "encode it as base64, or put the text itself under stringData"
+    } else if matches!(object.at(&path), Some(Value::Array(_) | Value::Object(_))) {
+        "write it as a single string, for example after |"
+    } else {
+        "quote it"
     };
     let problem = format!("the value of {} in {map_name} is {is}", quote_bounded(key));
-    let key = Some(key.to_owned()).filter(|_| map_name != "metadata.annotations");
-    Finding { key, ..Finding::unreadable_at(&object.place_of(&path), &problem, remedy) }
+    let mut finding = Finding::unreadable_at(&object.place_of(&path), &problem, remedy);
+    // The name of an annotation is not one of the Secret's keys.
+    if map_name != "metadata.annotations" {
+        finding.key = Some(key.to_owned());
+    }
+    finding
 }
 
 /// Returns the string entries of the map at `path`, if it exists. A null value counts as an empty string, as in the API

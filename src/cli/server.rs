@@ -54,11 +54,14 @@ pub struct Server {
 impl ClusterFlags {
     /// Connects to the cluster if `--server` is given.
     pub fn connect_if(&self, server: bool) -> Result<Option<Server>, Failure> {
-        if !server && (self.context.is_some() || self.kubeconfig.is_some()) {
+        if server {
+            return Server::connect(self).map(Some);
+        }
+        if self.context.is_some() || self.kubeconfig.is_some() {
             let what = "--context and --kubeconfig select the cluster for --server, which is not given";
             return Err(Failure::new(what, "add --server, or leave them out"));
         }
-        server.then(|| Server::connect(self)).transpose()
+        Ok(None)
     }
 }
 
@@ -78,7 +81,8 @@ impl Server {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime =
             runtime.map_err(|error| Failure::new(format!("cannot start threads: {error}"), "try again"))?;
-        let (kubeconfig, context) = (cluster.kubeconfig.as_deref(), cluster.context.as_deref());
+        let kubeconfig = cluster.kubeconfig.as_deref();
+        let context = cluster.context.as_deref();
         let client = runtime
             .block_on(client::of_person_fenced(kubeconfig, context, "covenant", fence))
             .map_err(Failure::unusable)?;
@@ -316,7 +320,10 @@ fn parse(json: &RawValue, depth: usize) -> Value {
 
 /// The URL path of a collection, or `None` if the namespace is not a valid path segment.
 fn collection(api_version: &str, plural: &str, namespace: Option<&str>) -> Option<String> {
+    if namespace.is_some_and(|namespace| !objects::is_segment(namespace)) {
+        return None;
+    }
     let root = if api_version.contains('/') { "apis" } else { "api" };
     let place = namespace.map(|namespace| format!("namespaces/{namespace}/")).unwrap_or_default();
-    namespace.is_none_or(objects::is_segment).then(|| format!("/{root}/{api_version}/{place}{plural}"))
+    Some(format!("/{root}/{api_version}/{place}{plural}"))
 }

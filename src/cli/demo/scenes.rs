@@ -20,7 +20,8 @@ const COMMAND_LIMIT: Duration = Duration::from_mins(5);
 /// Writes the files and program links that the demo's commands need. Returns the `export` lines that a shell must run before
 /// those commands.
 pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) -> io::Result<String> {
-    let (authority, programs) = (manifests.join("postgresql-server.crt"), plane.folder().join("bin"));
+    let authority = manifests.join("postgresql-server.crt");
+    let programs = plane.folder().join("bin");
     fs::write(&authority, &database.authority)?;
     fs::write(manifests.join("postgresql-server.yaml"), register(database))?;
     fs::write(manifests.join("shop.yaml"), include_str!("shop.yaml"))?;
@@ -69,7 +70,8 @@ pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usi
 /// Returns the YAML that registers `server` with Covenant: the administrator's Secret and a PostgreSQLInstance.
 fn register(server: &PostgreSql) -> String {
     let PostgreSql { port, authority, administrator, administrator_password, .. } = server;
-    let (namespace, authority) = (names::NAMESPACE, authority.trim_end().replace('\n', "\n    "));
+    let namespace = names::NAMESPACE;
+    let authority = authority.trim_end().replace('\n', "\n    ");
     format!(
         "apiVersion: v1
 kind: Secret

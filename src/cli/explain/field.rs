@@ -70,7 +70,7 @@ fn list(category: &str, is_meant: impl Fn(&str, &JSONSchemaProps) -> bool) -> Op
             format!("{path}  ({category})\n\n{}", paragraphs(&text, 4, width))
         })
         .collect();
-    (!texts.is_empty()).then(|| texts.join("\n"))
+    if texts.is_empty() { None } else { Some(texts.join("\n")) }
 }
 
 /// Every field below the one at `path`, with its own path.
@@ -107,11 +107,14 @@ fn unknown(kind: Kind, walked: &[String], name: &str, holder: &JSONSchemaProps) 
     let place = std::iter::once(kind.as_str()).chain(walked.iter().map(String::as_str));
     let place = place.collect::<Vec<_>>().join(".");
     let fields: Vec<&str> = holder.properties.iter().flatten().map(|(name, _)| name.as_str()).collect();
-    let remedy = match (misplaced_field(name), nearest(name, fields.iter().copied())) {
-        (Some(remedy), _) => remedy.to_owned(),
-        (_, Some(near)) => format!("do you mean {place}.{near}?"),
-        _ if fields.is_empty() => "it has no fields".to_owned(),
-        _ => format!("it has {}", fields.join(", ")),
+    let remedy = if let Some(remedy) = misplaced_field(name) {
+        remedy.to_owned()
+    } else if let Some(near) = nearest(name, fields.iter().copied()) {
+        format!("do you mean {place}.{near}?")
+    } else if fields.is_empty() {
+        "it has no fields".to_owned()
+    } else {
+        format!("it has {}", fields.join(", "))
     };
     Failure::new(format!("{place} has no field {name:?}"), remedy)
 }

@@ -26,7 +26,9 @@ pub fn explain(topic: Option<&str>) -> Result<String, Failure> {
     let topic = topic.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(topic);
     let (first, path) = topic.split_once('.').map_or((topic, None), |(first, path)| (first, Some(path)));
     // A name such as `database.ayatori.ddupan.top/revoke` begins like a kind, too.
-    if let Some(kind) = kind(first).ok().filter(|_| !topic.contains('/')) {
+    if !topic.contains('/')
+        && let Ok(kind) = kind(first)
+    {
         return field::explain(kind, path.unwrap_or_default());
     }
     let known = words::all();
