@@ -10,6 +10,16 @@ pub fn text_at<'a>(value: &'a Value, pointer: &str) -> &'a str {
     value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
 }
 
+/// The value of the annotation `name`, even if it is empty.
+pub fn annotation<'a>(object: &'a Value, name: &str) -> Option<&'a Value> {
+    object.pointer("/metadata/annotations")?.get(name)
+}
+
+/// Whether the object's deletion has begun.
+pub fn is_deleting(object: &Value) -> bool {
+    !text_at(object, "/metadata/deletionTimestamp").is_empty()
+}
+
 /// Parses `status.conditions` of any object. Empty if the field is missing or malformed.
 pub fn conditions(object: &Value) -> Vec<Condition> {
     object.pointer("/status/conditions").and_then(|list| Vec::deserialize(list).ok()).unwrap_or_default()

@@ -13,7 +13,7 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::texts::LOGINS_CLOSED;
 use crate::api::{Kind, names};
-use crate::cli::json::{conditions, text_at};
+use crate::cli::json::{annotation, conditions, is_deleting, text_at};
 use crate::cli::server::Server;
 use crate::format::shell::quote;
 use crate::rules::facts::{Lookup, SecretFacts};
@@ -61,10 +61,9 @@ fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -
     let word = meant_word(key, is_label, [REQUESTS, DATABASE_ONLY].as_flattened())?;
     let meant = format!("{}/{word}", names::DATABASE_GROUP);
     let is_request = REQUESTS.contains(&word);
-    let annotated = object.pointer("/metadata/annotations").and_then(|all| all.get(&meant));
     let remedy = if !is_request && kind == Kind::PostgreSQLTenant {
         format!("remove it; an administrator sets the annotation {meant} on the PostgreSQLDatabase")
-    } else if annotated.and_then(Value::as_str) != Some(value) {
+    } else if annotation(object, &meant).and_then(Value::as_str) != Some(value) {
         format!("remove it, and set the annotation {meant}")
     } else if is_request && value.is_empty() {
         "it is empty; give it a value, or remove it".to_owned()
@@ -142,9 +141,8 @@ fn of_database(database: &Value) -> Vec<String> {
     if !is_closed && let Some(value) = status.requests(database).unanswered(&status.answered()).revoke {
         notes.push(format!("the revocation {value:?} on PostgreSQLDatabase {name} {NOT_REVOKED}"));
     }
-    let annotations = database.pointer("/metadata/annotations");
-    let is_abandoned = annotations.is_some_and(|all| all.get(names::ABANDON_ANNOTATION).is_some());
-    if is_abandoned && database.pointer("/metadata/deletionTimestamp").is_none() {
+    let is_abandoned = annotation(database, names::ABANDON_ANNOTATION).is_some();
+    if is_abandoned && !is_deleting(database) {
         notes.push(format!(
             "PostgreSQLDatabase {name} has the annotation abandon, so no deletion drops its data, whatever the policy"
         ));
@@ -158,7 +156,7 @@ fn how_to_drop(database: &Value) -> Option<String> {
     if status.phase.as_deref() != Some(DatabasePhase::Released.as_str())
         || status.hand_back_pending == Some(true)
         || status.was_released_unverified()
-        || database.pointer("/metadata/deletionTimestamp").is_some()
+        || is_deleting(database)
     {
         return None;
     }

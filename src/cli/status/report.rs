@@ -13,7 +13,7 @@ use crate::api::conditions::{
 };
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
 use crate::api::texts::DROP_PENDING;
-use crate::cli::json::conditions;
+use crate::cli::json::{conditions, is_deleting};
 use crate::cli::words;
 use crate::rules::finding::Finding;
 use crate::rules::secret_contract::state::{counts, has_note, message_of_findings};
@@ -83,7 +83,7 @@ impl Report {
                 .collect(),
             stored,
             is_outdated,
-            is_deleted: !object.pointer("/metadata/deletionTimestamp").is_none_or(Value::is_null),
+            is_deleted: is_deleting(object),
         }
     }
 

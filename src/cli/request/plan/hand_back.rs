@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::objects::{
-    Objects, Peer, has_annotation, is_deleting, phase, readiness_note, require_released, tenant_uid, uid,
-    unmet, with_cause,
+    Objects, Peer, has_hand_back_request, phase, readiness_note, require_released, tenant_uid, uid, unmet,
+    with_cause,
 };
 use super::request::{Plan, Progress};
 use crate::api::conditions::DatabaseCondition::Ready;
@@ -12,7 +12,7 @@ use crate::api::names::{HAND_BACK_ANNOTATION, TENANT_DATABASE_PREFIX};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
-use crate::cli::json::text_at;
+use crate::cli::json::{is_deleting, text_at};
 use crate::status::stored;
 
 /// How often the annotation may vanish. The controller removes a request that it declines, which looks the same as a
@@ -96,7 +96,7 @@ impl HandBack {
 
     /// The progress while the Database does not name the new Tenant.
     fn before_binding(&mut self, objects: &Objects) -> Progress {
-        let is_annotated = has_annotation(&objects.object, HAND_BACK_ANNOTATION);
+        let is_annotated = has_hand_back_request(&objects.object);
         self.removals += u32::from(self.is_annotated && !is_annotated);
         self.is_annotated = is_annotated;
         if is_annotated {

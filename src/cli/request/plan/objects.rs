@@ -6,10 +6,11 @@ use serde_json::Value;
 
 use crate::api::Kind;
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition};
+use crate::api::names::HAND_BACK_ANNOTATION;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::effective::Source;
 use crate::api::texts::STOP_A_DROP;
-use crate::cli::json::{conditions, text_at};
+use crate::cli::json::{annotation, conditions, is_deleting, text_at};
 use crate::cli::kinds::short_name;
 use crate::format::shell::quote;
 
@@ -133,17 +134,13 @@ pub(super) fn phase(object: &Value) -> &str {
     text_at(object, "/status/phase")
 }
 
-pub(super) fn is_deleting(object: &Value) -> bool {
-    !text_at(object, "/metadata/deletionTimestamp").is_empty()
-}
-
 pub(super) fn is_import(database: &Value) -> bool {
     text_at(database, "/spec/source") == Source::Import.as_str()
 }
 
-pub(super) fn has_annotation(object: &Value, name: &str) -> bool {
-    let value = object.pointer("/metadata/annotations").and_then(|annotations| annotations.get(name));
-    value.is_some_and(|value| value != "")
+/// Whether the Database has the `hand-back` annotation. An empty value is not a request.
+pub(super) fn has_hand_back_request(database: &Value) -> bool {
+    annotation(database, HAND_BACK_ANNOTATION).is_some_and(|value| value != "")
 }
 
 /// Fails for a Database that is being deleted, and says how to keep its data.

@@ -2,9 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::objects::{
-    Objects, Peer, condition, is_deleting, is_import, phase, readiness_note, unmet, with_cause,
-};
+use super::objects::{Objects, Peer, condition, is_import, phase, readiness_note, unmet, with_cause};
 use super::proof::{Proof, Stage, Values};
 use super::request::{Plan, Progress};
 use crate::api::conditions::DatabaseCondition::{
@@ -16,7 +14,7 @@ use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::postgresql_tenant::rotation::Requests;
-use crate::cli::json::text_at;
+use crate::cli::json::{is_deleting, text_at};
 use crate::status::stored;
 
 /// The reasons of a Tenant whose Secret may not log in.

@@ -3,13 +3,12 @@
 use serde_json::{Value, json};
 
 use super::objects::{
-    Objects, Target, current_ready, has_annotation, is_import, phase, require_released, require_undeleted,
-    tenant_uid, with_cause,
+    Objects, Target, current_ready, has_hand_back_request, is_import, phase, require_released,
+    require_undeleted, tenant_uid, with_cause,
 };
 use super::request::{Plan, Progress};
 use super::waiting::{require_alone, titles, waiting_for};
 use crate::api::conditions::ConditionStatus;
-use crate::api::names::HAND_BACK_ANNOTATION;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::FormerPassword;
 use crate::cli::json::text_at;
@@ -95,7 +94,7 @@ impl Reopen {
 
 fn check_undisturbed(database: &Value) -> Result<(), String> {
     require_undeleted(database)?;
-    if has_annotation(database, HAND_BACK_ANNOTATION) {
+    if has_hand_back_request(database) {
         Err("it is being handed back".to_owned())
     } else {
         Ok(())
