@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::yaml::{Unreadable, line_breaks};
 use crate::api::Message;
+use crate::format::text::{InvalidText, decode};
 
 /// The maximum size of an input file, in bytes: 100 MiB.
 pub const MAX_BYTES: usize = 100 << 20;
@@ -57,8 +58,13 @@ pub(crate) fn text(read: io::Result<Vec<u8>>) -> Result<String, Unreadable> {
         let summary = format!("is larger than {} MiB", MAX_BYTES >> 20).into();
         return Err(after("", Message { summary, remedy: "split it".into() }));
     }
-    let text =
-        decoded(bytes).map_err(|valid| after(&valid, Message::new("is not UTF-8 text", "convert it")))?;
+    let text = decode(bytes).map_err(|error| {
+        let problem = Message::new("is not UTF-8 text", "convert it");
+        match error {
+            InvalidText::Utf8(valid) => after(&valid, problem),
+            InvalidText::Utf16 => after("", problem),
+        }
+    })?;
     match text.split_once('\0') {
         Some((before, _)) => Err(after(before, Message::new("is not text: it holds a zero byte", ""))),
         None => Ok(text),
@@ -75,26 +81,6 @@ pub(crate) fn describe(error: &io::Error) -> Message {
             let text = text.split(" (os error").next().unwrap_or_default();
             Message { summary: format!("cannot be read: {text}").into(), remedy: "".into() }
         }
-    }
-}
-
-/// Decodes UTF-8, or UTF-16 with a byte-order mark as Windows writes it. The error holds the valid UTF-8 prefix.
-fn decoded(bytes: Vec<u8>) -> Result<String, String> {
-    let utf16 = |text: &[u8], unit: fn([u8; 2]) -> u16| {
-        let (units, rest) = text.as_chunks();
-        let units: Vec<u16> = units.iter().copied().map(unit).collect();
-        String::from_utf16(&units).ok().filter(|_| rest.is_empty()).ok_or_else(String::new)
-    };
-    match bytes.as_slice() {
-        [0xff, 0xfe, text @ ..] => utf16(text, u16::from_le_bytes),
-        [0xfe, 0xff, text @ ..] => utf16(text, u16::from_be_bytes),
-        _ => match String::from_utf8(bytes) {
-            Ok(text) => Ok(text.strip_prefix('\u{feff}').map(str::to_owned).unwrap_or(text)),
-            Err(error) => {
-                let valid = error.utf8_error().valid_up_to();
-                Err(String::from_utf8_lossy(error.as_bytes().get(..valid).unwrap_or_default()).into_owned())
-            }
-        },
     }
 }
 

@@ -9,30 +9,19 @@ use kube::config::{Kubeconfig, KubeconfigError};
 use serde_json::{Value, json};
 use serde_saphyr::DuplicateKeyPolicy;
 
+use crate::format::text::{InvalidText, decode};
+
 /// Reads the file at `path`, and merges its YAML documents.
 pub(super) fn read(path: &Path) -> Result<Kubeconfig, KubeconfigError> {
-    let text = fs::read(path).and_then(decode);
-    let text = text.map_err(|error| KubeconfigError::ReadConfig(error, path.to_owned()))?;
+    let text = read_text(path).map_err(|error| KubeconfigError::ReadConfig(error, path.to_owned()))?;
     parse(&text, path.parent().unwrap_or(path))
 }
 
-/// Decodes UTF-8, or UTF-16 with a byte order mark, which PowerShell writes.
-fn decode(bytes: Vec<u8>) -> io::Result<String> {
-    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
-        let (pairs, rest) = bytes.as_chunks();
-        let text = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
-        match text {
-            Ok(text) if rest.is_empty() => Ok(text),
-            _ => Err(io::Error::other("invalid UTF-16")),
-        }
-    };
-    match bytes.as_slice() {
-        [0xFF, 0xFE, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xFE, 0xFF, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        [0xEF, 0xBB, 0xBF, rest @ ..] | rest => {
-            String::from_utf8(rest.to_vec()).map_err(|_| io::Error::other("invalid UTF-8"))
-        }
-    }
+fn read_text(path: &Path) -> io::Result<String> {
+    decode(fs::read(path)?).map_err(|error| match error {
+        InvalidText::Utf8(_) => io::Error::other("invalid UTF-8"),
+        InvalidText::Utf16 => io::Error::other("invalid UTF-16"),
+    })
 }
 
 fn parse(text: &str, folder: &Path) -> Result<Kubeconfig, KubeconfigError> {
