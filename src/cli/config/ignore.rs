@@ -38,6 +38,9 @@ pub(super) fn finding(text: &str) -> Result<ScanReason, String> {
 
 /// Parses the field `secret`: a pattern as in `made-elsewhere`, but without keys.
 pub(super) fn secrets(text: &str) -> Result<Declaration, &'static str> {
-    let pattern = text.parse().ok().filter(|_| !text.contains(':'));
-    pattern.ok_or("must be one [NAMESPACE/]NAME of lower-case letters, digits, '-', '.' and '*'")
+    const INVALID: &str = "must be one [NAMESPACE/]NAME of lower-case letters, digits, '-', '.' and '*'";
+    if text.contains(':') {
+        return Err(INVALID);
+    }
+    text.parse().map_err(|_| INVALID)
 }

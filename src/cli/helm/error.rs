@@ -67,8 +67,10 @@ impl RenderError {
         }
         let text = String::from_utf8_lossy(&output.stderr);
         // Warnings may precede the error.
-        let error = text.split_once("\nError: ").filter(|_| !text.starts_with("Error: "));
-        let error = error.map_or(&*text, |(_, error)| error);
+        let error = match text.split_once("\nError: ") {
+            Some((_, error)) if !text.starts_with("Error: ") => error,
+            _ => &*text,
+        };
         let cause = PHRASES.iter().find(|(phrase, _)| error.contains(phrase));
         Self { cause: cause.map_or(Cause::Other, |(_, cause)| *cause), template: first_template(error) }
     }

@@ -54,7 +54,10 @@ impl Kustomizations {
         let path = candidates.find(|path| path.is_file())?;
         let command = format!("kubectl kustomize {}", argument(path.parent()?));
         let patches = self.0.entry(path.clone()).or_insert_with(|| patches(&path));
-        patches.contains(file).then(|| Message {
+        if !patches.contains(file) {
+            return None;
+        }
+        Some(Message {
             summary: format!("patches of {} are not checked by themselves", path.display()).into(),
             remedy: format!("check what kustomize builds: {command} | covenant check -").into(),
         })

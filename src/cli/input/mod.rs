@@ -91,7 +91,8 @@ impl Input {
             if count == 1
                 && may_hold_objects
                 && tree.is_ok()
-                && let Some(warning) = yaml::portability_warning(text).filter(|_| !are_others)
+                && !are_others
+                && let Some(warning) = yaml::portability_warning(text)
             {
                 tell(format_args!("warning: {}: {warning}", source::display_name(&file)));
             }

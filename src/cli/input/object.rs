@@ -83,12 +83,14 @@ impl Object {
 
     /// `metadata.name`, if there is one.
     pub fn name(&self) -> Option<&str> {
-        Some(text_at(&self.value, "/metadata/name")).filter(|name| !name.is_empty())
+        let name = text_at(&self.value, "/metadata/name");
+        if name.is_empty() { None } else { Some(name) }
     }
 
     /// `metadata.namespace`, if there is one.
     pub fn namespace(&self) -> Option<&str> {
-        Some(text_at(&self.value, "/metadata/namespace")).filter(|namespace| !namespace.is_empty())
+        let namespace = text_at(&self.value, "/metadata/namespace");
+        if namespace.is_empty() { None } else { Some(namespace) }
     }
 
     /// The value at `path`, if it exists.
@@ -115,9 +117,10 @@ impl Object {
 /// name, key, value).
 pub(crate) fn malformed_keys(object: &Node) -> impl Iterator<Item = (&'static str, &str, &Node)> {
     let is_secret = object.text_at(&["kind"]) == "Secret" && object.text_at(&["apiVersion"]) == "v1";
-    let maps = ["data", "stringData"].into_iter().filter(move |_| is_secret);
-    let entries =
-        maps.flat_map(|map| object.entries_at(&[map]).iter().map(move |(key, value)| (map, &**key, value)));
+    let maps: &[&str] = if is_secret { &["data", "stringData"] } else { &[] };
+    let entries = maps
+        .iter()
+        .flat_map(|&map| object.entries_at(&[map]).iter().map(move |(key, value)| (map, &**key, value)));
     entries.filter(|(_, key, value)| {
         // Allow keys with `${…}` or `{{…}}`, which a tool will substitute, and kustomize directives such as `$patch`.
         let is_replaced = key.starts_with('$') || key.contains("${") || key.contains("{{");
@@ -207,7 +210,8 @@ pub(crate) fn split(tree: Tree, visit: &mut impl FnMut(Part)) {
 
 fn unpack(tree: Tree, depth: usize, visit: &mut impl FnMut(Part)) {
     let list = &tree.node;
-    let (api_version, kind) = (list.text_at(&["apiVersion"]), list.text_at(&["kind"]));
+    let api_version = list.text_at(&["apiVersion"]);
+    let kind = list.text_at(&["kind"]);
     let items = match (kind.strip_suffix("List"), list.get("items")) {
         (Some(_), Some(items)) if !items.is_list() && !items.is_null() => {
             return visit(Part::Broken(items.line, NO_ITEMS));

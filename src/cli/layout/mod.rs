@@ -116,9 +116,13 @@ fn filled(prose: &str, taken: usize, indentation: usize, width: usize) -> String
     let mut words = prose.split(' ').enumerate().peekable();
     while let Some((place, word)) = words.next() {
         let length = visible_length(word);
+        let mut needed = length;
         // Keep a number on the same line as what it counts.
-        let noun = words.peek().filter(|_| word.parse::<usize>().is_ok());
-        let needed = length + noun.map_or(0, |(_, noun)| 1 + visible_length(noun));
+        if word.parse::<usize>().is_ok()
+            && let Some((_, noun)) = words.peek()
+        {
+            needed += 1 + visible_length(noun);
+        }
         if place > 0 {
             let is_too_long = column + 1 + needed > width && column > indentation;
             if is_too_long && !word.is_empty() && may_begin_line(word) {

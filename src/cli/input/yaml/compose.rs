@@ -233,7 +233,8 @@ impl<'p, 'a> Composer<'p, 'a> {
             if let Event::Alias(id) = event {
                 let key =
                     self.alias(id, &span, depth)?.scalar().ok_or_else(|| self.at(&span, problem::KEY))?;
-                let (line, found) = (self.line(&span), self.next()?);
+                let line = self.line(&span);
+                let found = self.next()?;
                 entries.push(((key.into(), self.node(found, depth + 1)?.on_line(line)), false));
                 continue;
             }
@@ -251,7 +252,7 @@ impl<'p, 'a> Composer<'p, 'a> {
             }
             let key = resolve::key(&text, style, tag.as_deref(), self.dialect)
                 .ok_or_else(|| self.at(&span, problem::KEY))?;
-            if let Some(lookalike) = problem::lookalike_before(&key).filter(|_| plain) {
+            if plain && let Some(lookalike) = problem::lookalike_before(&key) {
                 return Err(self.at(&span, lookalike));
             }
             if anchor != 0 {
@@ -306,5 +307,8 @@ impl<'p, 'a> Composer<'p, 'a> {
 /// precedence.
 fn merge(source: &Node) -> Option<Vec<Entry>> {
     let maps = if source.is_list() { source.items() } else { std::slice::from_ref(source) };
-    maps.iter().all(Node::is_map).then(|| maps.iter().rev().flat_map(Node::entries).cloned().collect())
+    if !maps.iter().all(Node::is_map) {
+        return None;
+    }
+    Some(maps.iter().rev().flat_map(Node::entries).cloned().collect())
 }

@@ -89,7 +89,8 @@ pub(crate) fn trees_as(
 
 /// Returns a warning if `text` is YAML that starts with `{`. kubectl 1.32 and older reject such a file as invalid JSON.
 pub fn portability_warning(text: &str) -> Option<Message> {
-    (text.trim_start().starts_with('{') && json_values(text).is_none()).then_some(problem::YAML_LIKE_JSON)
+    let only_looks_like_json = text.trim_start().starts_with('{') && json_values(text).is_none();
+    only_looks_like_json.then_some(problem::YAML_LIKE_JSON)
 }
 
 /// Returns an error for a `---` that follows a lone CR. YAML treats it as a document separator, but kubectl does not.
@@ -110,7 +111,9 @@ fn json_values(text: &str) -> Option<Result<Vec<(u32, &str)>, Unreadable>> {
         return None;
     }
     let mut values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
-    let (mut parts, mut line, mut start) = (Vec::new(), 1, 0);
+    let mut parts = Vec::new();
+    let mut line = 1;
+    let mut start = 0;
     while let Some(value) = values.next() {
         if let Err(error) = value {
             return json_mistake(text, &error, parts.len()).map(Err);
@@ -147,8 +150,10 @@ fn json_mistake(text: &str, error: &serde_json::Error, complete: usize) -> Optio
 fn json(line: u32, text: &str, origin: Option<Arc<Origin>>) -> Result<Tree, Unreadable> {
     let read = compose::trees(text, line, Dialect::Kubectl, || origin.clone()).next();
     read.unwrap_or(Err(Unreadable { line, problem: problem::SYNTAX })).or_else(|error| {
-        let value =
-            serde_json::from_str(text).ok().filter(|_| error.problem != problem::DEPTH).ok_or(error)?;
+        if error.problem == problem::DEPTH {
+            return Err(error);
+        }
+        let value = serde_json::from_str(text).map_err(|_| error)?;
         Ok(Tree { node: Node::written(origin, line, 0).with_value(value), repeated: Vec::new() })
     })
 }

@@ -119,7 +119,8 @@ pub fn repeated_keys(keys: &[RepeatedKey]) -> Message {
 impl Unreadable {
     /// Converts a parser error in `text`, which starts on `first_line` of its file.
     pub(super) fn scan(error: &ScanError, text: &str, first_line: u32) -> Self {
-        let (line, problem) = (error.marker().line(), problem_of(error.kind()));
+        let line = error.marker().line();
+        let problem = problem_of(error.kind());
         // For a tab error, the parser reports the line where the preceding scalar started. Move on to the line with the tab.
         let line = if problem == TAB { line + lines_to_tab(text, line) } else { line };
         Self { line: line_of(line, first_line), problem }
@@ -137,8 +138,12 @@ impl Unreadable {
         let before = usize::try_from(first - first_line).unwrap_or(usize::MAX);
         let lines: Vec<(u32, &str)> = (first..=self.line).zip(text.lines().skip(before)).collect();
         for (line, text) in lines.into_iter().rev() {
-            let tool_leftover = tool_leftover(text).filter(|_| line == self.line);
-            if let Some(problem) = tool_leftover.or_else(|| typo(text)) {
+            if line == self.line
+                && let Some(problem) = tool_leftover(text)
+            {
+                return Self { line, problem };
+            }
+            if let Some(problem) = typo(text) {
                 return Self { line, problem };
             }
             // Stop at the start of the current list item. Earlier lines cannot have caused the error.

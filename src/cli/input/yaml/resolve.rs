@@ -27,7 +27,10 @@ pub(super) fn resolve(
     tag: Option<&Tag>,
     dialect: Dialect,
 ) -> Result<Value, Message> {
-    let guess_as = |fits: fn(&Value) -> bool| Some(guess(text)?).filter(fits).ok_or(problem::TAG);
+    let guess_as = |fits: fn(&Value) -> bool| {
+        let value = guess(text)?;
+        if fits(&value) { Ok(value) } else { Err(problem::TAG) }
+    };
     match tag.and_then(|tag| tag.suffix_in_namespace("tag:yaml.org,2002:")).as_deref() {
         None if tag.is_none() && style == ScalarStyle::Plain => match guess(text)? {
             Value::Bool(flag)
@@ -113,9 +116,9 @@ fn integer(text: &str) -> Option<Number> {
     match i64::try_from(magnitude) {
         Ok(value) if negative => Some(Number::from(-value)),
         Ok(value) => Some(Number::from(value)),
-        Err(_) if negative => (magnitude == i64::MIN.unsigned_abs()).then(|| Number::from(i64::MIN)),
+        Err(_) if negative && magnitude == i64::MIN.unsigned_abs() => Some(Number::from(i64::MIN)),
         // The API server stores integers as int64, and larger ones as floats.
-        Err(_) if !text.starts_with('+') => approximate(magnitude),
+        Err(_) if !text.starts_with(['+', '-']) => approximate(magnitude),
         Err(_) => None,
     }
 }
