@@ -17,7 +17,9 @@ impl Pattern {
 
     /// Compiles a glob with `*`, `?`, `**`, `[a-z]` and `{a,b}`. Only `**` matches a `/`.
     pub fn glob(glob: &str) -> Option<Self> {
-        let (mut expression, mut rest, mut braces) = (String::new(), glob, 0_usize);
+        let mut expression = String::new();
+        let mut rest = glob;
+        let mut braces = 0_usize;
         while let Some(character) = rest.chars().next() {
             let class = rest.strip_prefix('[').and_then(|rest| rest.split_once(']')).map(|(class, _)| class);
             let (length, part) = match (character, class) {

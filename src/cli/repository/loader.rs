@@ -57,7 +57,8 @@ impl Parsed {
 
     /// Returns the file's objects and errors. A `List` is split into its items.
     pub fn objects(&self) -> (Vec<Resource>, Vec<Problem>) {
-        let (mut objects, mut problems) = (Vec::new(), self.problems.clone());
+        let mut objects = Vec::new();
+        let mut problems = self.problems.clone();
         for document in &self.documents {
             object::split(document.clone(), &mut |part| match part {
                 Part::Object(tree) => objects.push(Resource::new(tree)),

@@ -134,7 +134,9 @@ impl<'a> Paths<'a> {
     /// Finds the manifests and kustomizations in and below `top`. Skips the paths for which `admit(path, is_folder)` is
     /// false. Each folder is entered only once, so a cycle of symbolic links is harmless.
     pub fn walk(&mut self, top: &str, mut admit: impl FnMut(&str, bool) -> bool) -> Vec<Found> {
-        let (mut found, mut seen, mut pending) = (Vec::new(), HashSet::new(), vec![top.to_owned()]);
+        let mut found = Vec::new();
+        let mut seen = HashSet::new();
+        let mut pending = vec![top.to_owned()];
         while let Some(folder) = pending.pop() {
             if !seen.insert(folder.clone()) {
                 continue;

@@ -35,8 +35,9 @@ pub fn read_loose(loader: &mut Loader<'_>, file: &str) -> Plain {
 }
 
 pub fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
-    let chart = chart_of(loader, file);
-    if let Some(chart) = chart.filter(|_| loader.text(file).is_ok_and(|text| text.contains("{{"))) {
+    if let Some(chart) = chart_of(loader, file)
+        && loader.text(file).is_ok_and(|text| text.contains("{{"))
+    {
         return Plain::ChartTemplate(chart.to_owned());
     }
     let Some(parsed) = loader.parse_found(file) else { return Plain::Other };

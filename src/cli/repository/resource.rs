@@ -125,10 +125,13 @@ impl Resource {
     }
 
     pub fn id(&self) -> Id<'_> {
-        let namespace = match self.namespace() {
-            _ if self.is_cluster_scoped() => "",
-            "" => "default",
-            namespace => namespace,
+        let namespace = if self.is_cluster_scoped() {
+            ""
+        } else {
+            match self.namespace() {
+                "" => "default",
+                namespace => namespace,
+            }
         };
         Id { kind: self.kind(), namespace, name: self.name() }
     }

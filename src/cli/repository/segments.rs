@@ -15,7 +15,10 @@ pub fn joined_lexically(folder: &str, written: &str) -> Option<String> {
 }
 
 pub fn parent(path: &str) -> Option<&str> {
-    (!path.is_empty()).then(|| path.rsplit_once('/').map_or("", |(parent, _)| parent))
+    if path.is_empty() {
+        return None;
+    }
+    Some(path.rsplit_once('/').map_or("", |(parent, _)| parent))
 }
 
 pub fn file_name(path: &str) -> &str {

@@ -88,9 +88,11 @@ fn tops(
     builder: &mut Builder<'_>,
     mut all: Vec<Rc<Kustomization>>,
 ) -> (Vec<Rc<Kustomization>>, HashSet<String>) {
-    let (own, scanned) = (all.len(), builder.loader.paths.location.folder.as_str());
+    let own = all.len();
+    let scanned = builder.loader.paths.location.folder.as_str();
     let mut indexes: BTreeMap<String, usize> = all.iter().map(|own| own.folder.clone()).zip(0..).collect();
-    let (mut includes, mut named) = (Vec::<Vec<usize>>::new(), HashSet::new());
+    let mut includes = Vec::<Vec<usize>>::new();
+    let mut named = HashSet::new();
     // `all` grows during the loop: included kustomizations from outside the scanned folder are appended.
     while let Some(kustomization) = all.get(includes.len()).cloned() {
         named.insert(kustomization.file.clone());
@@ -110,7 +112,8 @@ fn tops(
         }
         includes.push(bases);
     }
-    let (mut tops, mut reached) = (Vec::new(), HashSet::new());
+    let mut tops = Vec::new();
+    let mut reached = HashSet::new();
     for index in sources_first(&includes) {
         if !reached.contains(&index) && index < own {
             tops.extend(all.get(index).filter(|top| !top.is_component() || top.folder == scanned).cloned());

@@ -24,7 +24,7 @@ pub fn assign(roots: &mut [Root], left_out: &[Resource]) {
     let mut by_folder: HashMap<&Path, Vec<&Resource>> = HashMap::new();
     for object in left_out {
         if let Some(folder) = file_of(object).filter(|file| !built.contains(file)).and_then(folder_of) {
-            let folder = folder.parent().filter(|_| !in_use.contains(folder)).unwrap_or(folder);
+            let folder = if in_use.contains(folder) { folder } else { folder.parent().unwrap_or(folder) };
             by_folder.entry(folder).or_default().push(object);
         }
     }

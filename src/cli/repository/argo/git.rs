@@ -73,10 +73,16 @@ pub fn matches(loader: &mut Loader<'_>, generator: &Node, result: &mut Expanded)
 
 /// Returns the paths that an item matches, without those that an item with `exclude` matches.
 fn selected(items: &[Node], mut find: impl FnMut(&str) -> Vec<String>) -> Vec<String> {
-    let (mut included, mut excluded) = (BTreeSet::new(), BTreeSet::new());
+    let mut included = BTreeSet::new();
+    let mut excluded = BTreeSet::new();
     for item in items {
         let is_excluded = item.get("exclude").is_some_and(Node::is_true);
-        if is_excluded { &mut excluded } else { &mut included }.extend(find(item.text_at(&["path"])));
+        let found = find(item.text_at(&["path"]));
+        if is_excluded {
+            excluded.extend(found);
+        } else {
+            included.extend(found);
+        }
     }
     included.difference(&excluded).cloned().collect()
 }
@@ -118,7 +124,10 @@ fn files(paths: &mut Paths<'_>, glob: &str) -> Vec<String> {
     let Ok((start, FileKind::Folder)) = paths.resolve(top, fixed) else { return Vec::new() };
     let mut found = Vec::new();
     paths.walk(&start, |path, is_folder| {
-        if let Some(path) = below(path, top).filter(|path| !is_folder && pattern.matches(path)) {
+        if !is_folder
+            && let Some(path) = below(path, top)
+            && pattern.matches(path)
+        {
             found.push(path.to_owned());
         }
         is_folder

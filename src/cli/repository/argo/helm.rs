@@ -90,12 +90,22 @@ fn locate(
 ) -> Option<(String, Node)> {
     let top = reader.loader.paths.location.source_root();
     let written = with_build_environment(entry.text()?, application);
-    let (folder, path) = match (referenced_file(application, &written), written.strip_prefix('/')) {
-        (Some((origin, path)), _) => reader.origins.is_local(&origin).then_some((top, path))?,
-        (None, Some(path)) => chart.map(|_| (top, path))?,
-        (None, None) => (chart?, written.as_str()),
+    let (folder, path) = if let Some((origin, path)) = referenced_file(application, &written) {
+        if !reader.origins.is_local(&origin) {
+            return None;
+        }
+        (top, path)
+    } else {
+        let chart = chart?;
+        match written.strip_prefix('/') {
+            Some(path) => (top, path),
+            None => (chart, written.as_str()),
+        }
     };
-    (!path.contains(['$', '{', '*'])).then(|| (folder.to_owned(), entry.with_text(path)))
+    if path.contains(['$', '{', '*']) {
+        return None;
+    }
+    Some((folder.to_owned(), entry.with_text(path)))
 }
 
 /// Substitutes the variables that Argo CD sets for a build, such as `$ARGOCD_APP_NAME`. One whose value is not in the files

@@ -106,8 +106,10 @@ pub fn read(reader: &mut Reader<'_, '_>, application: &Resource) -> Option<Node>
     reader.skip_unknown(Some(spec), "spec", SPEC);
     let rewritten: Vec<_> =
         sources(spec).iter().map(|source| read_source(reader, application, source)).collect();
+    if sources(spec).iter().all(|source| source.get("helm").is_none()) {
+        return None;
+    }
     let (field, value) = match rewritten.as_slice() {
-        _ if sources(spec).iter().all(|source| source.get("helm").is_none()) => return None,
         [source] if spec.items_at(&["sources"]).is_empty() => ("source", source.clone()),
         _ => ("sources", spec.nearest(["sources"]).with_items(rewritten)),
     };
@@ -121,9 +123,10 @@ pub fn has_inline_values(application: &Node) -> bool {
 
 /// Adds one source to the deployment. Returns the source as the scan rules should see it.
 fn read_source(reader: &mut Reader<'_, '_>, application: &Resource, written: &Node) -> Node {
-    let path = git_path(written);
-    let folder = path.and_then(|path| reader.folder(&origin(written), path.text_at(&[]), path));
-    let (Some(path), Some(folder)) = (path, folder) else { return read_remote(reader, application, written) };
+    let Some(path) = git_path(written) else { return read_remote(reader, application, written) };
+    let Some(folder) = reader.folder(&origin(written), path.text_at(&[]), path) else {
+        return read_remote(reader, application, written);
+    };
     let source = with_overrides(reader, written, &folder, application.name());
     reader.skip_unknown(Some(&source), "source", SOURCE);
     reader.skip_unknown(source.get("directory"), "source.directory", DIRECTORY);
@@ -163,10 +166,11 @@ fn with_overrides(reader: &mut Reader<'_, '_>, source: &Node, folder: &str, appl
         let Ok((file, FileKind::File)) = reader.loader.paths.resolve(folder, &name) else { continue };
         let parsed = reader.loader.parse(&file);
         reader.holder.mark_read(reader.loader.paths.location.display(&file));
-        let merged = match parsed.documents.first() {
-            _ if !parsed.problems.is_empty() => None,
-            Some(overrides) => merge(&source, &overrides.node, None).ok().flatten(),
-            None => continue,
+        let merged = if parsed.problems.is_empty() {
+            let Some(overrides) = parsed.documents.first() else { continue };
+            merge(&source, &overrides.node, None).ok().flatten()
+        } else {
+            None
         };
         if let Some(merged) = merged {
             source = merged;
@@ -199,9 +203,10 @@ fn method(reader: &mut Reader<'_, '_>, application: &Resource, source: &Node, fo
 fn edits(reader: &mut Reader<'_, '_>, settings: &Node, folder: &str) -> Node {
     let edits = reader.edits(settings, &EDITS, folder);
     let is_set = |option| settings.get(option).is_some_and(Node::is_true);
-    let Some(labels) = edits.get("commonLabels").filter(|_| is_set("labelWithoutSelector")) else {
+    if !is_set("labelWithoutSelector") {
         return edits;
-    };
+    }
+    let Some(labels) = edits.get("commonLabels") else { return edits };
     let entry = labels.with_value(json!({"includeTemplates": is_set("labelIncludeTemplates")}));
     edits.without("commonLabels").with("labels", labels.with_items([entry.with("pairs", labels.clone())]))
 }

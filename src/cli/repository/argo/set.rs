@@ -242,7 +242,8 @@ impl Expansion<'_, '_> {
         if !row.is_partial || !path.contains("{{") || !has_fixed_name(&path) {
             return Ok(vec![row]);
         }
-        let (mut complete, mut pending) = (Vec::new(), vec![row.clone()]);
+        let mut complete = Vec::new();
+        let mut pending = vec![row.clone()];
         while let Some(row) = pending.pop() {
             self.spend(row.weight() + template.len())?;
             let path = self.syntax.fill(template, &row);
@@ -290,7 +291,7 @@ fn have_same(keys: &[&str], left: &Parameters, right: &Parameters) -> Option<boo
             return Some(false);
         }
     }
-    is_certain.then_some(true)
+    if is_certain { Some(true) } else { None }
 }
 
 /// Splits `text` into the text before the first placeholder, the inside of the placeholder, and the rest.

@@ -18,7 +18,10 @@ pub fn origin(source: &Node) -> Origin {
 
 /// The `path` of a source that takes a folder from Git.
 pub fn git_path(source: &Node) -> Option<&Node> {
-    stated(source, &["path"]).filter(|_| stated(source, &["chart"]).is_none())
+    if stated(source, &["chart"]).is_some() {
+        return None;
+    }
+    stated(source, &["path"])
 }
 
 /// Splits a path such as `$values/web/values.yaml` into the repository of the source with that `ref`, and the path there.

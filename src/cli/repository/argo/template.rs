@@ -82,7 +82,8 @@ pub enum Syntax {
 impl Syntax {
     /// Replaces the placeholders in `text`.
     pub fn fill(self, text: &str, parameters: &Parameters) -> String {
-        let (mut result, mut rest) = (String::new(), text);
+        let mut result = String::new();
+        let mut rest = text;
         while let Some((before, after)) = rest.split_once("{{") {
             let Some((action, after)) = after.split_once("}}") else { break };
             if result.len() > MAX_LENGTH || self == Self::Go && is_statement(action) {
@@ -140,7 +141,8 @@ fn is_statement(action: &str) -> bool {
 
 /// Splits a Go pipeline into words. A string keeps its quotes. Returns `None` for a string with an escape or without an end.
 fn words(pipeline: &str) -> Option<Vec<&str>> {
-    let (mut words, mut rest) = (Vec::new(), pipeline);
+    let mut words = Vec::new();
+    let mut rest = pipeline;
     while let Some(first) = rest.chars().next() {
         let length = match first {
             '"' | '`' => rest.get(1..)?.find(first)? + 2,
@@ -156,8 +158,10 @@ fn words(pipeline: &str) -> Option<Vec<&str>> {
 
 /// Returns the text of a string or a whole number.
 fn literal(word: &str) -> Option<&str> {
-    let quoted = ['"', '`'].iter().find_map(|quote| word.strip_prefix(*quote)?.strip_suffix(*quote));
-    quoted.or_else(|| word.parse::<u32>().is_ok().then_some(word))
+    if word.parse::<u32>().is_ok() {
+        return Some(word);
+    }
+    ['"', '`'].iter().find_map(|quote| word.strip_prefix(*quote)?.strip_suffix(*quote))
 }
 
 /// Returns the dotted name of the parameter that `command` reads, as in `.path.basename` or `index .path.segments 1`.
@@ -178,10 +182,11 @@ fn lookup(command: &[&str]) -> Option<String> {
 /// Evaluates one command of a pipeline. `piped` is the result of the command before it. A parameter that is not set is empty.
 fn run(command: &[&str], piped: Option<String>, parameters: &Parameters) -> Option<String> {
     if let Some(name) = lookup(command) {
-        return parameters
-            .get(&name)
-            .map(str::to_owned)
-            .or_else(|| parameters.lacks(&name).then(String::new));
+        return match parameters.get(&name) {
+            Some(value) => Some(value.to_owned()),
+            None if parameters.lacks(&name) => Some(String::new()),
+            None => None,
+        };
     }
     let (function, written) = command.split_first()?;
     if let Some(text) = literal(function) {

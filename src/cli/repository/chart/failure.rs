@@ -62,10 +62,12 @@ impl Prepared<'_> {
 
     fn remedy(&self, loader: &Loader<'_>, cause: Cause, guess: Option<Guess>) -> String {
         let folder = argument(Path::new(&loader.paths.location.display(&self.chart.folder)));
+        if guess == Some(Guess::Dependency) {
+            return format!("run helm dependency build {folder}");
+        }
         let repeat =
             format!("Helm's message may quote a value; to see it, run {}", self.command(loader, &folder));
         match cause {
-            _ if guess == Some(Guess::Dependency) => format!("run helm dependency build {folder}"),
             Cause::NotRun(_) => {
                 "check the chart's size (at most 100 MiB) and the free space in TMPDIR".to_owned()
             }

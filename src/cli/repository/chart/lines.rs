@@ -175,8 +175,11 @@ impl Search<'_> {
             // An Application's values are YAML in a string. Parsed, they can point at the values that they were made from.
             ("helm", "values") => {
                 let parsed = Parsed::inline(value);
-                let values = only(&parsed.documents).filter(|_| parsed.problems.is_empty());
-                self.locate(values.map_or(value, |tree| &tree.node), key, None)
+                let values = match only(&parsed.documents) {
+                    Some(tree) if parsed.problems.is_empty() => &tree.node,
+                    _ => value,
+                };
+                self.locate(values, key, None)
             }
             ("", "name") => self.locate(value, key, None),
             _ => self.locate(value, key, anchor),
@@ -223,5 +226,9 @@ fn is_in_word(letter: char) -> bool {
 
 fn only<T>(items: impl IntoIterator<Item = T>) -> Option<T> {
     let mut items = items.into_iter();
-    items.next().filter(|_| items.next().is_none())
+    let first = items.next()?;
+    if items.next().is_some() {
+        return None;
+    }
+    Some(first)
 }

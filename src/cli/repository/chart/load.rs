@@ -117,19 +117,20 @@ fn dependencies(loader: &mut Loader<'_>, chart: &Chart, depth: usize) -> Vec<Dep
     let is_built = declared.iter().any(|entry| committed(entry).is_none());
     let mut dependencies = Vec::new();
     for entry in &declared {
-        let path = entry.text_at(&["repository"]).strip_prefix("file://").filter(|_| is_built);
-        let source =
-            match (path.map(|path| guard::resolve(&mut loader.paths, &chart.folder, path)), committed(entry))
-            {
-                (Some(Ok((folder, _))), _) if is_chart(&mut loader.paths, &folder) => {
-                    Source::Folder(nested_chart(loader, &folder, depth + 1))
-                }
-                (_, Some(dependency)) => dependency.source.clone(),
-                _ => {
-                    let file = downloaded.iter().find(|file| version::is_archive_of(file, entry, &locked));
-                    file.cloned().map_or(Source::Absent, Source::Archive)
-                }
-            };
+        let local = match entry.text_at(&["repository"]).strip_prefix("file://") {
+            Some(path) if is_built => guard::resolve(&mut loader.paths, &chart.folder, path).ok(),
+            _ => None,
+        };
+        let source = if let Some((folder, _)) = local
+            && is_chart(&mut loader.paths, &folder)
+        {
+            Source::Folder(nested_chart(loader, &folder, depth + 1))
+        } else if let Some(dependency) = committed(entry) {
+            dependency.source.clone()
+        } else {
+            let file = downloaded.iter().find(|file| version::is_archive_of(file, entry, &locked));
+            file.cloned().map_or(Source::Absent, Source::Archive)
+        };
         dependencies.push(Dependency {
             name: entry.text_at(&["name"]).to_owned(),
             entry: entry.clone(),
@@ -155,8 +156,11 @@ fn vendored(loader: &mut Loader<'_>, chart: &str, depth: usize) -> Vec<Dependenc
     };
     let mut found = Vec::new();
     for (name, _) in loader.paths.list(&folder) {
-        match guard::resolve(&mut loader.paths, &folder, &name) {
-            _ if name.starts_with(['.', '_']) => {}
+        let resolved = guard::resolve(&mut loader.paths, &folder, &name);
+        if name.starts_with(['.', '_']) {
+            continue;
+        }
+        match resolved {
             Ok((file, FileKind::File)) => found.extend(archive(file)),
             Ok((folder, FileKind::Folder)) if is_chart(&mut loader.paths, &folder) => {
                 let subchart = nested_chart(loader, &folder, depth + 1);

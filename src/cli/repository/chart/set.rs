@@ -22,13 +22,17 @@ pub fn apply(values: &Node, name: &str, value: Node) -> Option<Node> {
 /// strings.
 pub fn typed(value: &Node, is_string: bool) -> Node {
     let Some(text) = value.scalar() else { return value.clone() };
-    let scalar = |text: &str| match text.to_ascii_lowercase().as_str() {
-        _ if is_string => Value::from(text),
-        "true" => Value::Bool(true),
-        "false" => Value::Bool(false),
-        "null" => Value::Null,
-        digits if digits.starts_with('0') && digits != "0" => Value::from(text),
-        digits => digits.parse::<i64>().map_or_else(|_| Value::from(text), Value::from),
+    let scalar = |text: &str| {
+        if is_string {
+            return Value::from(text);
+        }
+        match text.to_ascii_lowercase().as_str() {
+            "true" => Value::Bool(true),
+            "false" => Value::Bool(false),
+            "null" => Value::Null,
+            digits if digits.starts_with('0') && digits != "0" => Value::from(text),
+            digits => digits.parse::<i64>().map_or_else(|_| Value::from(text), Value::from),
+        }
     };
     value.with_value(match text.strip_prefix('{').and_then(|rest| rest.strip_suffix('}')) {
         Some(items) if !items.starts_with('{') => items.split(',').map(scalar).collect(),
@@ -52,7 +56,10 @@ fn steps(name: &str) -> Option<Vec<Step>> {
         }
     }
     let has_empty_key = steps.iter().any(|step| matches!(step, Step::Key(key) if key.is_empty()));
-    (!has_empty_key && steps.len() <= MAX_STEPS).then_some(steps)
+    if has_empty_key || steps.len() > MAX_STEPS {
+        return None;
+    }
+    Some(steps)
 }
 
 fn with(old: Option<&Node>, steps: &[Step], value: Node) -> Node {

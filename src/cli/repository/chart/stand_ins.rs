@@ -91,18 +91,22 @@ impl StandIns {
         let has_template = is_for_helm(text);
         let mut result = String::new();
         let mut rest = text;
-        while let Some((before, inside)) =
-            rest.split_once("{{").filter(|_| self.expressions.len() <= MAX_EXPRESSIONS)
+        while self.expressions.len() <= MAX_EXPRESSIONS
+            && let Some((before, inside)) = rest.split_once("{{")
         {
             let (words, after) = syntax::words(inside);
             let expression = rest.get(before.len()..rest.len() - after.len())?;
             result.push_str(before);
-            match words.as_slice() {
+            let continues_template = has_template && matches!(words.as_slice(), ["else" | "end"]);
+            if let [word] = words.as_slice()
+                && word.starts_with('`')
+            {
                 // This is how a Go template passes an expression on.
-                [word] if word.starts_with('`') => result.push_str(word.trim_matches('`')),
-                ["else" | "end"] if has_template => result.push_str(expression),
-                _ if is_for_helm(expression) => result.push_str(expression),
-                _ => result.push_str(&stand_in(self.index_of(expression))),
+                result.push_str(word.trim_matches('`'));
+            } else if continues_template || is_for_helm(expression) {
+                result.push_str(expression);
+            } else {
+                result.push_str(&stand_in(self.index_of(expression)));
             }
             rest = after;
         }

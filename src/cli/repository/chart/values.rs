@@ -59,7 +59,11 @@ impl Overrides {
             let number = value.to_value().as_i64()?;
             let is_in_effect = set::apply(&self.values, name, value.clone())? == self.values;
             // Helm would split the name at these characters.
-            (is_in_effect && !name.contains([',', '='])).then(|| (name.clone(), number))
+            let has_separator = name.contains([',', '=']);
+            if !is_in_effect || has_separator {
+                return None;
+            }
+            Some((name.clone(), number))
         };
         self.parameters.iter().filter_map(integer).collect()
     }

@@ -26,11 +26,14 @@ pub fn is_archive_of(file: &str, declared: &Node, locked: &[Node]) -> bool {
 
 /// Compares the leading parts of a version that `constraint` fixes. A range such as `>=1.2` fixes none.
 fn allows(constraint: &str, version: &str) -> bool {
-    let fixed = match constraint.chars().next() {
-        _ if constraint.contains(['<', '>', '!', '|', ',', ' ']) => 0,
-        Some('^') if !constraint.starts_with("^0.") => 1,
-        Some('^' | '~') => 2,
-        _ => usize::MAX,
+    let fixed = if constraint.contains(['<', '>', '!', '|', ',', ' ']) {
+        0
+    } else if constraint.starts_with('~') || constraint.starts_with("^0.") {
+        2
+    } else if constraint.starts_with('^') {
+        1
+    } else {
+        usize::MAX
     };
     let wanted = constraint.trim_start_matches(['^', '~', '=', 'v']).split(['.', '+']).take(fixed);
     let mut pairs = wanted.zip(version.trim_start_matches('v').split(['.', '+']));

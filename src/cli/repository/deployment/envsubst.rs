@@ -22,7 +22,8 @@ pub fn substitute<'a>(text: &str, lookup: &dyn Fn(&str) -> Variable<'a>) -> Stri
 }
 
 fn substitute_at<'a>(text: &str, lookup: &dyn Fn(&str) -> Variable<'a>, depth: usize) -> String {
-    let (mut result, mut rest) = (String::new(), text);
+    let mut result = String::new();
+    let mut rest = text;
     while let Some((before, after)) = rest.split_once('$') {
         if result.len() > MAX_LENGTH {
             break;
@@ -45,13 +46,14 @@ fn substitute_at<'a>(text: &str, lookup: &dyn Fn(&str) -> Variable<'a>, depth: u
 
 /// Splits `text` at the first `separator` that is not in a nested expression. A slash can be escaped with a backslash.
 fn split_outside_braces(text: &str, separator: char) -> Option<(&str, &str)> {
-    let (mut depth, mut previous) = (0_usize, ' ');
+    let mut depth = 0_usize;
+    let mut previous = ' ';
     for (index, character) in text.char_indices() {
+        let is_escaped = previous == '\\' && character == '/';
+        if character == separator && depth == 0 && !is_escaped {
+            return Some((text.get(..index)?, text.get(index + 1..)?));
+        }
         match (previous, character) {
-            ('\\', '/') => {}
-            _ if character == separator && depth == 0 => {
-                return Some((text.get(..index)?, text.get(index + 1..)?));
-            }
             ('$', '{') => depth += 1,
             (_, '}') => depth = depth.saturating_sub(1),
             _ => {}
@@ -72,8 +74,10 @@ fn evaluate<'a>(expression: &str, lookup: &dyn Fn(&str) -> Variable<'a>, depth: 
     }
     let end = expression.find(|character: char| !character.is_ascii_alphanumeric() && character != '_');
     let (name, operation) = expression.split_at_checked(end.unwrap_or(expression.len()))?;
-    let argument =
-        |text: &str| Some(substitute_at(text, lookup, depth + 1)).filter(|text| !text.contains("${"));
+    let argument = |text: &str| {
+        let substituted = substitute_at(text, lookup, depth + 1);
+        if substituted.contains("${") { None } else { Some(substituted) }
+    };
     let default = [":=", ":-", "="].iter().find_map(|operator| operation.strip_prefix(operator));
     match (lookup(name), default) {
         (Variable::Set("") | Variable::Unset, Some(default)) => argument(default),
@@ -130,7 +134,10 @@ fn substring<'a>(value: &'a str, range: &str) -> Option<&'a str> {
         None => (range, value.len()),
     };
     // A sign makes another operator, as in `${name:+text}`.
-    let start: usize = start.parse().ok().filter(|_| !start.starts_with('+'))?;
+    if start.starts_with('+') {
+        return None;
+    }
+    let start: usize = start.parse().ok()?;
     value.get(start.min(value.len())..start.saturating_add(length).min(value.len()))
 }
 

@@ -45,7 +45,7 @@ impl Ignore {
                 || folders.iter().any(|folder| rule.pattern.matches(folder, true))
         };
         let rule = lists.flat_map(|rules| rules.iter().rev()).find(matches)?;
-        (!rule.is_negated).then(|| rule.place.clone())
+        if rule.is_negated { None } else { Some(rule.place.clone()) }
     }
 }
 

@@ -66,7 +66,7 @@ impl Origins {
         };
         let Some(spec) = spec.filter(|spec| spec.get("url").is_some()) else { return };
         let is_git = object.kind() == "GitRepository" || spec.text_at(&["kind"]) == "GitRepository";
-        let url = repository_name(spec.text_at(&["url"])).filter(|_| is_git);
+        let url = if is_git { repository_name(spec.text_at(&["url"])) } else { None };
         self.urls.entry(name.to_owned()).or_default().insert(url);
         let ignore = spec.get("ignore").cloned();
         let known = self.ignores.entry(name.to_owned()).or_insert_with(|| ignore.clone());
@@ -77,8 +77,9 @@ impl Origins {
 
     /// Returns the repository that a Flux `sourceRef` refers to.
     pub fn of_reference(&self, reference: &Node) -> Origin {
-        let (kind, name) = (reference.text_at(&["kind"]), reference.text_at(&["name"]));
-        if (kind, name) == ("GitRepository", BOOTSTRAP) {
+        let kind = reference.text_at(&["kind"]);
+        let name = reference.text_at(&["name"]);
+        if kind == "GitRepository" && name == BOOTSTRAP {
             return Origin::Bootstrap;
         }
         let urls = self.urls.get(name).filter(|urls| kind == "GitRepository" && urls.len() == 1);
@@ -94,8 +95,10 @@ impl Origins {
 
     /// Returns the `spec.ignore` of the GitRepository that a `sourceRef` refers to, if all with that name agree on it.
     pub fn ignore_of(&self, reference: &Node) -> Option<Node> {
-        let ignore = self.ignores.get(reference.text_at(&["name"]))?;
-        ignore.clone().filter(|_| reference.text_at(&["kind"]) == "GitRepository")
+        if reference.text_at(&["kind"]) != "GitRepository" {
+            return None;
+        }
+        self.ignores.get(reference.text_at(&["name"]))?.clone()
     }
 
     /// Records whether a path that an object names in `origin` exists here.
@@ -115,9 +118,11 @@ impl Origins {
         let count =
             |origin| self.evidence.get(origin).map_or((0, 0), |it| (it.found.len(), it.missing.len()));
         let (found, missing) = count(origin);
+        if found == 0 {
+            return false;
+        }
         let fits_worse = missing >= found && self.most_found > found;
         match origin {
-            _ if found == 0 => false,
             Origin::Bootstrap => true,
             // A repository that was renamed has two URLs. The other URL then names more of it than the bootstrap does.
             Origin::OtherUrl(_) => !fits_worse && found > count(&Origin::Bootstrap).0,
@@ -132,8 +137,11 @@ impl Origins {
 
 fn resolve(paths: &mut Paths<'_>, origin: &Origin, path: &str) -> Located {
     let top = paths.location.source_root();
-    match paths.resolve(top, path.trim_start_matches('/')) {
-        _ if path.contains("${") || path.contains("{{") => Located::Elsewhere,
+    let resolved = paths.resolve(top, path.trim_start_matches('/'));
+    if path.contains("${") || path.contains("{{") {
+        return Located::Elsewhere;
+    }
+    match resolved {
         // Every repository and every branch has a top-level folder, so that folder proves nothing.
         Ok((folder, _)) if folder == top && *origin != Origin::Bootstrap => Located::Elsewhere,
         Ok((path, kind)) => Located::Found(path, kind),

@@ -58,7 +58,10 @@ impl Variables {
         }
         variables.set(post_build.entries_at(&["substitute"]));
         let has_none = variables.is_complete && variables.values.is_empty();
-        (!has_none || post_build.text_at(&["substituteStrategy"]) == "Always").then_some(variables)
+        if has_none && post_build.text_at(&["substituteStrategy"]) != "Always" {
+            return None;
+        }
+        Some(variables)
     }
 
     fn set(&mut self, entries: &[yaml::Entry]) {
@@ -110,8 +113,11 @@ impl Variables {
                 return Err(Stop::at(cause, OBJECT_TOO_LARGE));
             }
             let undefined = undefined.into_inner();
-            object.substitution = (!undefined.is_empty())
-                .then(|| Rc::new(Substitution { undefined, secret_keys: Rc::clone(&self.secret_keys) }));
+            object.substitution = if undefined.is_empty() {
+                None
+            } else {
+                Some(Rc::new(Substitution { undefined, secret_keys: Rc::clone(&self.secret_keys) }))
+            };
             if let Some(node) = changed {
                 check_size(&node, cause)?;
                 object.node = node;

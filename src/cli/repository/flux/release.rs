@@ -167,7 +167,10 @@ fn values_from(reference: &Node, owner: &Resource, siblings: &[Resource]) -> Val
             let text = content.scalar().unwrap_or_default();
             let is_literal = reference.get("literal").is_some_and(Node::is_true);
             let quoted = ['"', '\''].iter().find_map(|quote| text.strip_prefix(*quote)?.strip_suffix(*quote));
-            let value = content.with_text(quoted.filter(|_| !is_literal).unwrap_or(&text));
+            let value = match quoted {
+                Some(inside) if !is_literal => content.with_text(inside),
+                _ => content.with_text(&text),
+            };
             Values::Set { name, value, is_string: is_literal || quoted.is_some() }
         }
     }

@@ -61,7 +61,10 @@ pub fn update(object: &Node, path: &str, create: bool, change: &mut Change<'_>) 
     const MAX_STEPS: usize = 32;
     let path = path.replace(r"\/", "\0");
     let steps: Vec<_> = path.trim_start_matches('/').split('/').map(|step| step.replace('\0', "/")).collect();
-    (steps.len() <= MAX_STEPS).then(|| descend(object, &steps, create, change)).flatten()
+    if steps.len() > MAX_STEPS {
+        return None;
+    }
+    descend(object, &steps, create, change)
 }
 
 fn descend(node: &Node, steps: &[String], create: bool, change: &mut Change<'_>) -> Option<Node> {
@@ -70,6 +73,12 @@ fn descend(node: &Node, steps: &[String], create: bool, change: &mut Change<'_>)
     }
     let Some((step, rest)) = steps.split_first() else { return change(node) };
     let key = step.trim_end_matches("[]");
-    let missing = (create && key == step && node.scalar().is_none()).then(|| node.with_entries([]));
-    Some(node.with(key, descend(node.get(key).or(missing.as_ref())?, rest, create, change)?))
+    let updated = match node.get(key) {
+        Some(child) => descend(child, rest, create, change)?,
+        None if create && key == step && node.scalar().is_none() => {
+            descend(&node.with_entries([]), rest, create, change)?
+        }
+        None => return None,
+    };
+    Some(node.with(key, updated))
 }

@@ -62,7 +62,8 @@ impl Builder<'_> {
         folder: &str,
         generator: &'a Node,
     ) -> Result<Option<Vec<Pair<'a>>>, Stop> {
-        let (mut pairs, mut is_complete) = (Vec::new(), true);
+        let mut pairs = Vec::new();
+        let mut is_complete = true;
         let mut unknown_keys = None;
         for entry in generator.items_at(&["envs"]).iter().chain(generator.get("env")) {
             if self.is_kept_out(build, folder, entry) {
@@ -196,7 +197,8 @@ fn object(kind: &str, generator: &Node, pairs: &[Pair<'_>], options: [Option<&No
     if is_set("immutable") {
         node = node.with("immutable", generator.with_value(json!(true)));
     }
-    let (mut data, mut binary) = (Vec::new(), Vec::new());
+    let mut data = Vec::new();
+    let mut binary = Vec::new();
     for Pair { key, value, entry, file } in pairs {
         match (kind, str::from_utf8(value)) {
             ("Secret", _) => data.push((key.as_str().into(), entry.with_text(&encoded(value)))),
@@ -230,7 +232,8 @@ pub(super) fn add_or_merge(
     generator: &Node,
 ) -> Result<(), Stop> {
     let old = build.resources.iter_mut().find(|old| old.is_named_by(new.api_version(), new.id()));
-    let (summary, remedy) = match (old, matches!(behavior, "merge" | "replace")) {
+    let expects_old = matches!(behavior, "merge" | "replace");
+    let (summary, remedy) = match (old, expects_old) {
         (None, false) => return build.append([new], generator),
         (Some(old), true) => {
             let mut node = new.node.clone();
@@ -239,9 +242,13 @@ pub(super) fn add_or_merge(
                     node = node.with_field(&["metadata", field], generator.nearest([field]).with_text(value));
                 }
             }
-            let maps: [&[&str]; 4] =
-                [&["metadata", "labels"], &["metadata", "annotations"], &["data"], &["binaryData"]];
-            for path in maps.into_iter().take(if behavior == "merge" { 4 } else { 2 }) {
+            // Both behaviors keep the old labels and annotations. Only `merge` also keeps the old data.
+            let mut kept_maps: Vec<&[&str]> = vec![&["metadata", "labels"], &["metadata", "annotations"]];
+            if behavior == "merge" {
+                kept_maps.push(&["data"]);
+                kept_maps.push(&["binaryData"]);
+            }
+            for path in kept_maps {
                 node = with_entries(
                     &node,
                     path,

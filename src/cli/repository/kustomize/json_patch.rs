@@ -30,7 +30,9 @@ pub fn apply<'a>(object: &Node, operations: &'a [Node], steps: &mut Steps) -> Re
         steps.spend(editor.copied, operation)?;
         check_size(&object, operation)?;
     }
-    if let Some(metadata) = object.get("metadata").filter(|_| object.entries_at(&ANNOTATIONS).is_empty()) {
+    if object.entries_at(&ANNOTATIONS).is_empty()
+        && let Some(metadata) = object.get("metadata")
+    {
         object = object.with("metadata", metadata.without("annotations"));
     }
     Ok(Ok(object))
@@ -58,7 +60,8 @@ impl Editor {
             "replace" => self.edit(object, &path, Change::Replace(value())),
             "remove" => self.edit(object, &path, Change::Remove),
             "test" => {
-                let (found, wanted) = (lookup(object, &path), value());
+                let found = lookup(object, &path);
+                let wanted = value();
                 self.copied += wanted.weight() / 64;
                 let is_equal = found.map_or(wanted.is_null(), |found| *found == wanted);
                 if is_equal { Ok(object.clone()) } else { Err(TEST_FAILED) }

@@ -60,7 +60,9 @@ fn value<'a>(
         Err(Mismatch(patch))
     } else if patch.is_map() {
         map(old, patch, kind)
-    } else if let Some(key) = kind.and_then(|kind| merge_key(kind, field)).filter(|_| patch.is_list()) {
+    } else if patch.is_list()
+        && let Some(key) = kind.and_then(|kind| merge_key(kind, field))
+    {
         list(old, patch, kind, key)
     } else {
         Ok(Some(patch.clone()))
@@ -102,7 +104,8 @@ fn list<'a>(
     let key_of = |item: &Node| item.get(key).and_then(Node::scalar);
     let by_key: HashMap<_, _> =
         old_items.iter().rev().filter_map(|item| Some((key_of(item)?, item))).collect();
-    let (mut items, mut patched) = (Vec::new(), HashSet::new());
+    let mut items = Vec::new();
+    let mut patched = HashSet::new();
     for change in patch.items().iter().filter(|item| !is_directive(item)) {
         let name = key_of(change);
         // If several items of the patch have the same key, use only the first.

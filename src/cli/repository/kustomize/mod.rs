@@ -77,11 +77,10 @@ pub struct Builder<'a> {
 
 impl<'a> Builder<'a> {
     pub fn new(loader: Loader<'a>) -> Self {
-        let (kustomizations, built) = (HashMap::new(), HashMap::new());
         Self {
             loader,
-            kustomizations,
-            built,
+            kustomizations: HashMap::new(),
+            built: HashMap::new(),
             namespace: None,
             stack: Vec::new(),
             patterns: select::Patterns::default(),
@@ -120,7 +119,8 @@ impl<'a> Builder<'a> {
             build.problems.insert(Problem { kind: ProblemKind::Invalid, place, message: NO_FIELDS });
         }
         let build = Rc::new(build);
-        self.built.insert(if build.inherits_namespace { for_namespace } else { shared }, Rc::clone(&build));
+        let key = if build.inherits_namespace { for_namespace } else { shared };
+        self.built.insert(key, Rc::clone(&build));
         build
     }
 
@@ -201,7 +201,9 @@ impl<'a> Builder<'a> {
                         build.report(ProblemKind::Invalid, &object.node, NO_OBJECT);
                     }
                     // A Secret with a repeated key is reported later, as unreadable input.
-                    if let Some(first) = object.repeated.first().filter(|_| object.kind() != "Secret") {
+                    if object.kind() != "Secret"
+                        && let Some(first) = object.repeated.first()
+                    {
                         let place = Place { line: first.line, ..Place::of(&object.node) };
                         let message = repeated_keys(&object.repeated);
                         build.problems.insert(Problem { kind: ProblemKind::Invalid, place, message });

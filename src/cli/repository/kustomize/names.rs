@@ -151,8 +151,8 @@ fn update_references(build: &mut Build) -> Result<(), Stop> {
             }
             build.steps.spend(1 + compared, &referrer.node)?;
         }
-        if let Some(values) =
-            referrer.node.get("valuesInline").filter(|_| referrer.api_version() == "builtin")
+        if referrer.api_version() == "builtin"
+            && let Some(values) = referrer.node.get("valuesInline")
         {
             build.steps.spend(values.weight() / 64, values)?;
             if let Some(values) = renamed_in_values(values, &index, referrer) {
@@ -193,9 +193,11 @@ fn referent<'a>(candidates: &[&'a Resource], referrer: &Resource) -> Option<&'a 
 /// Guesses whether two objects were renamed by the same overlays. Compares the ends of their lists of name prefixes and
 /// suffixes. With `allow_empty`, an empty list matches any list.
 fn has_same_affixes(left: &History, right: &History, allow_empty: bool) -> bool {
-    let same = |left: &[Rc<str>], right: &[Rc<str>]| match (left.is_empty(), right.is_empty()) {
-        (false, false) => left.ends_with(right) || right.ends_with(left),
-        (left, right) => allow_empty || left == right,
+    let same = |left: &[Rc<str>], right: &[Rc<str>]| {
+        if left.is_empty() != right.is_empty() {
+            return allow_empty;
+        }
+        left.ends_with(right) || right.ends_with(left)
     };
     same(&left.prefixes, &right.prefixes) && same(&left.suffixes, &right.suffixes)
 }

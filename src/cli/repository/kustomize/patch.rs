@@ -120,7 +120,8 @@ fn apply_json(build: &mut Build, operations: &Node, target: &Target) -> Result<(
 
 /// Applies a strategic merge patch that has no `target`. The patch's own kind and name must match exactly one object.
 fn apply_by_name(build: &mut Build, patch: &Resource, entry: &Node) -> Result<(), Stop> {
-    let (api_version, id) = (patch.api_version(), patch.id());
+    let api_version = patch.api_version();
+    let id = patch.id();
     let is_named = |object: &Resource| object.is_named_by(api_version, id);
     let how_many = match build.resources.iter().filter(|object| is_named(object)).count() {
         1 => return apply_merge(build, patch, entry, is_named),
@@ -141,7 +142,8 @@ fn apply_merge(
 ) -> Result<(), Stop> {
     build.visit_all(1, entry)?;
     let allows = |option| entry.field(&["options", option]).is_some_and(Node::is_true);
-    let (may_rename, may_change_kind) = (allows("allowNameChange"), allows("allowKindChange"));
+    let may_rename = allows("allowNameChange");
+    let may_change_kind = allows("allowKindChange");
     // Remove apiVersion, kind, namespace and name from the patch, so that it cannot change them. The options
     // `allowKindChange` and `allowNameChange` make exceptions.
     let mut changes = patch.node.without("apiVersion");
@@ -152,13 +154,15 @@ fn apply_merge(
         let metadata = metadata.without("namespace");
         changes = changes.with("metadata", if may_rename { metadata } else { metadata.without("name") });
     }
-    let (mut kept, mut failure) = (Vec::with_capacity(build.resources.len()), None);
+    let mut kept = Vec::with_capacity(build.resources.len());
+    let mut failure = None;
     for mut object in std::mem::take(&mut build.resources) {
         if selects(&object) {
             // Charge the merge against the work limit. The object's size counts less than the patch's, because a merge
             // usually copies few of the object's nodes.
             build.steps.spend(changes.weight() / 64 + object.node.weight() / 1024, entry)?;
-            match merge(&object.node, &changes, object.is_built_in().then(|| object.kind())) {
+            let built_in_kind = object.is_built_in().then(|| object.kind());
+            match merge(&object.node, &changes, built_in_kind) {
                 Ok(None) => continue,
                 // Kustomize ignores `$patch: replace` on the object itself.
                 Ok(Some(_)) if changes.text_at(&["$patch"]) == "replace" => {}

@@ -53,7 +53,11 @@ impl Requirement {
         let (key, values, is_negated) = if let Some((head, set)) = term.split_once('(') {
             let (key, operator) = head.trim().rsplit_once(' ')?;
             let values = set.trim().strip_suffix(')')?;
-            matches!(operator, "in" | "notin").then_some((key, Some(values), operator == "notin"))?
+            match operator {
+                "in" => (key, Some(values), false),
+                "notin" => (key, Some(values), true),
+                _ => return None,
+            }
         } else if let Some((key, value)) = term.split_once("!=") {
             (key, Some(value), true)
         } else if let Some((key, value)) = term.split_once("==").or_else(|| term.split_once('=')) {
@@ -62,10 +66,11 @@ impl Requirement {
             term.trim().strip_prefix('!').map_or((term, None, false), |key| (key, None, true))
         };
         let values = values.map(|values| values.split(',').map(|value| value.trim().to_owned()).collect());
-        let is_key = |key: &&str| {
-            !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || "-_./".contains(c))
-        };
-        Some(Self { key: Some(key.trim()).filter(is_key)?.to_owned(), values, is_negated })
+        let key = key.trim();
+        if key.is_empty() || !key.chars().all(|c| c.is_ascii_alphanumeric() || "-_./".contains(c)) {
+            return None;
+        }
+        Some(Self { key: key.to_owned(), values, is_negated })
     }
 
     fn matches(&self, resource: &Resource, map: &str) -> bool {

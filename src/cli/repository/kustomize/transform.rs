@@ -50,10 +50,12 @@ pub fn apply(build: &mut Build, fields: &Node) -> Result<(), Stop> {
     }
     for entry in fields.items_at(&["labels"]) {
         let is_set = |option| entry.get(option).is_some_and(Node::is_true);
-        let reach = match (is_set("includeSelectors"), is_set("includeTemplates")) {
-            (true, _) => Reach::Selectors,
-            (false, true) => Reach::Templates,
-            (false, false) => Reach::Metadata,
+        let reach = if is_set("includeSelectors") {
+            Reach::Selectors
+        } else if is_set("includeTemplates") {
+            Reach::Templates
+        } else {
+            Reach::Metadata
         };
         add_pairs(build, entry.get("pairs"), "labels", reach)?;
     }
@@ -86,7 +88,11 @@ fn add_affix(resource: &mut Resource, affix: &Rc<str>, is_prefix: bool, fields: 
         }
     }
     let history = Rc::make_mut(&mut resource.history);
-    if is_prefix { &mut history.prefixes } else { &mut history.suffixes }.push(Rc::clone(affix));
+    if is_prefix {
+        history.prefixes.push(Rc::clone(affix));
+    } else {
+        history.suffixes.push(Rc::clone(affix));
+    }
 }
 
 /// Adds `pairs` to the `labels` or `annotations` of every object.

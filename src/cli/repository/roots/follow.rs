@@ -110,7 +110,9 @@ impl Finder<'_> {
     fn link(&mut self, parent: usize, child: usize, deployment: &Deployment) {
         if let Some(parent) = self.units.get_mut(parent) {
             parent.deploys.push(child);
-            parent.replaceable.extend(deployment.is_replaceable.then_some(child));
+            if deployment.is_replaceable {
+                parent.replaceable.push(child);
+            }
         }
         if let Some(child) = self.units.get_mut(child) {
             child.deployed_by.push((deployment.by.clone(), parent));

@@ -151,7 +151,9 @@ impl Finder<'_> {
     ///
     /// Returns the files as (path, flag). The flag is true if the file is in or below a kustomization's folder.
     fn add_manifests(&mut self, files: Vec<Found>) -> Vec<(String, bool)> {
-        let (mut loose, mut charts, mut seen) = (Vec::new(), BTreeSet::new(), HashSet::new());
+        let mut loose = Vec::new();
+        let mut charts = BTreeSet::new();
+        let mut seen = HashSet::new();
         for Found { folder, file } in files.into_iter().filter(|found| seen.insert(found.file.clone())) {
             let is_left_out = is_in_kustomization(&mut self.builder, &folder);
             match plain::read_loose(&mut self.builder.loader, &file) {
@@ -179,7 +181,9 @@ impl Finder<'_> {
     /// without environments comes first, because it may name the namespace of a chart with environments.
     fn add_undeployed_charts(&mut self, charts: Vec<String>) {
         let loader = &mut self.builder.loader;
-        let (mut bootstrap, mut with_environments, mut others) = (Vec::new(), Vec::new(), Vec::new());
+        let mut bootstrap = Vec::new();
+        let mut with_environments = Vec::new();
+        let mut others = Vec::new();
         for folder in charts {
             if loader.charts.used.contains_key(&folder) {
                 continue;

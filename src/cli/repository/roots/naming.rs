@@ -45,12 +45,16 @@ pub fn named(mut drafts: Vec<Draft>) -> Vec<Root> {
                 for (Draft { root, by, reached_from, is_release, is_in_variant }, number) in
                     same.iter_mut().zip(1..)
                 {
-                    root.id = match (by.is_empty(), is_ambiguous || *is_in_variant, number) {
-                        (true, _, 1) => root.folder.clone(),
-                        (true, ..) => format!("{} ({number})", root.folder),
-                        (false, false, _) => format!("{} ({by})", root.folder),
-                        (false, true, 1) => format!("{} ({by} in {reached_from})", root.folder),
-                        (false, true, _) => format!("{} ({by} in {reached_from}, {number})", root.folder),
+                    let folder = &root.folder;
+                    let needs_origin = is_ambiguous || *is_in_variant;
+                    root.id = if by.is_empty() {
+                        if number == 1 { folder.clone() } else { format!("{folder} ({number})") }
+                    } else if !needs_origin {
+                        format!("{folder} ({by})")
+                    } else if number == 1 {
+                        format!("{folder} ({by} in {reached_from})")
+                    } else {
+                        format!("{folder} ({by} in {reached_from}, {number})")
                     };
                     root.name.clone_from(if is_only_one && !*is_release { &root.folder } else { &root.id });
                 }

@@ -26,10 +26,12 @@ impl Finder<'_> {
         let Output { files, kustomizations, ignored, .. } = &unit.output;
         let paths = files.iter().chain(kustomizations).chain(ignored.keys());
         let mut replaced: Vec<_> = paths.filter_map(|path| self.candidates.get(path).copied()).collect();
+        // The values that a chart needs to deploy another often come from outside the repository.
+        if unit.has_failed_render() {
+            return replaced;
+        }
         for variants in charts.iter().filter_map(|chart| self.variants.get(chart)) {
             match unit.variant {
-                // The values that a chart needs to deploy another often come from outside the repository.
-                _ if unit.has_failed_render() => {}
                 // A chart that deploys itself does so for one environment.
                 Some(own) if variants.contains(&own) => replaced.push(own),
                 _ => replaced.extend(variants),
@@ -58,7 +60,8 @@ impl Finder<'_> {
         let covers: Vec<_> = self.units.iter().map(|unit| self.replaced_by(unit)).collect();
         let edges =
             self.units.iter().zip(&covers).map(|(unit, replaced)| [&unit.deploys[..], replaced].concat());
-        let (mut live, mut replaced) = (BTreeMap::new(), HashSet::new());
+        let mut live = BTreeMap::new();
+        let mut replaced = HashSet::new();
         for start in sources_first(&edges.collect::<Vec<_>>()) {
             let Some(unit) = self.units.get(start) else { continue };
             if matches!(unit.origin, Origin::Deployed { .. }) || replaced.contains(&start) {
@@ -117,9 +120,10 @@ impl Finder<'_> {
             self.live_units().into_iter().map(|(index, start)| (index, self.entry_name(start))).collect();
         self.excuse_defaults();
         let mut drafts = Vec::new();
-        let (mut plain_folders, mut kustomized) =
-            (BTreeMap::<String, (Output, Lineage)>::new(), HashSet::new());
-        let (mut deployed_files, mut left_out) = (HashSet::new(), Vec::new());
+        let mut plain_folders = BTreeMap::<String, (Output, Lineage)>::new();
+        let mut kustomized = HashSet::new();
+        let mut deployed_files = HashSet::new();
+        let mut left_out = Vec::new();
         for (index, unit) in std::mem::take(&mut self.units).into_iter().enumerate() {
             let Some(reached_from) = live.get(&index).cloned() else { continue };
             let Unit { origin, folder, mut output, variant, unfollowed, deploys, replaceable, deployed_by } =
@@ -159,7 +163,11 @@ impl Finder<'_> {
                 }
                 Origin::Deployed { by, charts, .. } => {
                     let files = std::mem::take(&mut output.files);
-                    if output.is_kustomized { &mut kustomized } else { &mut deployed_files }.extend(files);
+                    if output.is_kustomized {
+                        kustomized.extend(files);
+                    } else {
+                        deployed_files.extend(files);
+                    }
                     let ignored = std::mem::take(&mut output.ignored).into_iter();
                     let unscanned = ignored.filter(|(path, _)| self.candidates.contains_key(path));
                     self.repository.problems.extend(unscanned.map(|(_, problem)| problem));

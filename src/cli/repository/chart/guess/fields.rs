@@ -36,7 +36,8 @@ impl Field<'_> {
 
     /// The guess in the text of this field. A line in flow style has other fields too.
     fn content(&self) -> Option<Guess> {
-        self.line.content.filter(|_| self.name.contains(PRINTED) || self.value.contains(PRINTED))
+        let has_action = self.name.contains(PRINTED) || self.value.contains(PRINTED);
+        if has_action { self.line.content } else { None }
     }
 
     /// Whether this line can have printed `value`.
@@ -89,17 +90,21 @@ impl<'a> Fields<'a> {
     pub fn guess_about_names(&self, rendered: &[Node]) -> Option<Guess> {
         // A guessed value leaves its placeholder in the name.
         let renames = |field: &Field<'_>| field.content().filter(|guess| *guess != Guess::Value);
-        self.0.iter().find_map(|field| match (field.parent, field.name) {
-            ("", "kind") if is_maker_kind(field.value) => {
+        self.0.iter().find_map(|field| {
+            if field.parent.is_empty() && field.name == "kind" && is_maker_kind(field.value) {
                 let written =
                     self.0.iter().filter(|it| (it.parent, it.name, it.value) == ("", "kind", field.value));
                 let printed = rendered.iter().filter(|it| it.text_at(&["kind"]) == field.value);
-                field.line.condition.filter(|_| printed.count() < written.count())
+                return if printed.count() < written.count() { field.line.condition } else { None };
             }
-            _ if rendered.is_empty() => None,
-            ("metadata" | "target", "name") if is_maker_kind(field.kind) => renames(field),
-            ("secretKeyRef" | "secretRef" | "secret", "name") | (_, "secretName") => renames(field),
-            _ => None,
+            if rendered.is_empty() {
+                return None;
+            }
+            match (field.parent, field.name) {
+                ("metadata" | "target", "name") if is_maker_kind(field.kind) => renames(field),
+                ("secretKeyRef" | "secretRef" | "secret", "name") | (_, "secretName") => renames(field),
+                _ => None,
+            }
         })
     }
 
@@ -164,27 +169,35 @@ fn adds_key(field: &Field<'_>, parent: &str, list: &Node) -> Option<Guess> {
     if field.name == parent {
         return field.content();
     }
-    let is_listed = match field.name {
-        "secretKey" if !list.is_map() => {
-            list.items().iter().any(|it| it.text_at(&["secretKey"]) == field.value)
-        }
-        _ if field.parent != parent => return None,
-        // A guess in the value does not change the key.
-        name if name.contains(PRINTED) => return field.line.condition.or(field.line.name),
-        name => field.line.condition.is_none() || list.is_list() || list.get(name).is_some(),
-    };
-    field.guess().filter(|_| !is_listed)
+    if field.name == "secretKey" && !list.is_map() {
+        let is_listed = list.items().iter().any(|it| it.text_at(&["secretKey"]) == field.value);
+        return if is_listed { None } else { field.guess() };
+    }
+    if field.parent != parent {
+        return None;
+    }
+    // A guess in the value does not change the key.
+    if field.name.contains(PRINTED) {
+        return field.line.condition.or(field.line.name);
+    }
+    let is_listed = field.line.condition.is_none() || list.is_list() || list.get(field.name).is_some();
+    if is_listed { None } else { field.guess() }
 }
 
 /// The text after the opening brace, if `value` is a map in flow style or a list of them.
 fn flow_map(value: &str) -> Option<&str> {
     let value = value.trim_start_matches([' ', '[']);
-    value.strip_prefix('{').filter(|_| !value.starts_with(PRINTED))
+    if value.starts_with(PRINTED) {
+        return None;
+    }
+    value.strip_prefix('{')
 }
 
 /// Removes the brackets that end maps and lists in flow style, but not those of [`PRINTED`].
 fn without_closing_brackets(mut value: &str) -> &str {
-    while let Some(rest) = value.strip_suffix(['}', ']', ' ', '\r']).filter(|_| !value.ends_with(PRINTED)) {
+    while !value.ends_with(PRINTED)
+        && let Some(rest) = value.strip_suffix(['}', ']', ' ', '\r'])
+    {
         value = rest;
     }
     value

@@ -57,7 +57,7 @@ impl Trace<'_> {
                 line.condition = condition;
             }
             // A block that opens within the line decides only a part of it.
-            let inline = condition.filter(|_| line.condition.is_none());
+            let inline = if line.condition.is_none() { condition } else { None };
             line.content = line.content.or(content).or(inline);
             if !line.has_colon {
                 line.name = line.content;

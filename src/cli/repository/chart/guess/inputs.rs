@@ -70,7 +70,8 @@ impl Inputs<'_> {
             "Capabilities" => {
                 self.guesses_capability(fields.next(), strings.next()).then_some(Guess::Capability)
             }
-            "Subcharts" => (!self.absent.is_empty()).then_some(Guess::Dependency),
+            "Subcharts" if self.absent.is_empty() => None,
+            "Subcharts" => Some(Guess::Dependency),
             _ => {
                 let mut path: Vec<_> = fields.collect();
                 if path.is_empty() {

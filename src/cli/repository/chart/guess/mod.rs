@@ -38,9 +38,9 @@ pub fn behind_failure(
     place: Option<(&str, u32)>,
 ) -> Option<Guess> {
     match cause {
-        Cause::TemplateSyntax => return None,
-        Cause::KubeVersion => return inputs.release.kube_version.is_none().then_some(Guess::Capability),
-        Cause::MissingTemplate => return (!inputs.absent.is_empty()).then_some(Guess::Dependency),
+        Cause::KubeVersion if inputs.release.kube_version.is_none() => return Some(Guess::Capability),
+        Cause::MissingTemplate if !inputs.absent.is_empty() => return Some(Guess::Dependency),
+        Cause::TemplateSyntax | Cause::KubeVersion | Cause::MissingTemplate => return None,
         _ => {}
     }
     let (file, line) = place?;
