@@ -156,11 +156,10 @@ fn vendored(loader: &mut Loader<'_>, chart: &str, depth: usize) -> Vec<Dependenc
     };
     let mut found = Vec::new();
     for (name, _) in loader.paths.list(&folder) {
-        let resolved = guard::resolve(&mut loader.paths, &folder, &name);
         if name.starts_with(['.', '_']) {
             continue;
         }
-        match resolved {
+        match guard::resolve(&mut loader.paths, &folder, &name) {
             Ok((file, FileKind::File)) => found.extend(archive(file)),
             Ok((folder, FileKind::Folder)) if is_chart(&mut loader.paths, &folder) => {
                 let subchart = nested_chart(loader, &folder, depth + 1);

@@ -136,12 +136,11 @@ impl Origins {
 }
 
 fn resolve(paths: &mut Paths<'_>, origin: &Origin, path: &str) -> Located {
-    let top = paths.location.source_root();
-    let resolved = paths.resolve(top, path.trim_start_matches('/'));
     if path.contains("${") || path.contains("{{") {
         return Located::Elsewhere;
     }
-    match resolved {
+    let top = paths.location.source_root();
+    match paths.resolve(top, path.trim_start_matches('/')) {
         // Every repository and every branch has a top-level folder, so that folder proves nothing.
         Ok((folder, _)) if folder == top && *origin != Origin::Bootstrap => Located::Elsewhere,
         Ok((path, kind)) => Located::Found(path, kind),
