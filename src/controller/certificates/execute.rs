@@ -44,12 +44,14 @@ impl Process {
             (Step::Idle, _) => Outcome::Done,
             (Step::SendCanary, _) => self.send_canary().await,
             (Step::ApplyConfiguration(wanted, _), _) => {
-                let (name, patch) = (names::WEBHOOK_CONFIGURATION, json!(wanted));
+                let name = names::WEBHOOK_CONFIGURATION;
+                let patch = json!(wanted);
                 // Use a merge patch, because server-side apply cannot remove fields that another client added.
                 written(objects::merge(&self.client, WEBHOOK_CONFIGURATIONS, name, &patch).await.map(drop))
             }
             (Step::ApplyInjectionBundle(wanted), _) => {
-                let (path, name) = (MUTATING_WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION);
+                let path = MUTATING_WEBHOOK_CONFIGURATIONS;
+                let name = names::WEBHOOK_CONFIGURATION;
                 written(objects::merge(&self.client, path, name, &json!(wanted)).await.map(drop))
             }
             // This arm is never reached. The steps below need `stored`, and the planner chooses them only if both Secrets
@@ -57,12 +59,14 @@ impl Process {
             (_, None) => Outcome::Conflict,
             (Step::MakeAuthority(validity, former), Some(stored)) => {
                 let ca = make_ca(*validity)?;
-                let (pem, key) = (ca.cert_pem(), ca.key_pem());
+                let pem = ca.cert_pem();
+                let key = ca.key_pem();
                 self.store_ca(&stored.ca, pem.as_bytes(), key.pem().as_bytes(), former).await
             }
             (Step::AnnounceAuthority(validity), Some(stored)) => {
                 let ca = make_ca(*validity)?;
-                let (pem, key) = (ca.cert_pem(), ca.key_pem());
+                let pem = ca.cert_pem();
+                let key = ca.key_pem();
                 let changes =
                     [(NEXT_CERTIFICATE, Some(pem.as_bytes())), (NEXT_KEY, Some(key.pem().as_bytes()))];
                 written(stored_secret::replace(&self.client, &stored.ca, &changes).await)
@@ -124,7 +128,8 @@ impl Process {
         let request = LeafRequest::serving(name, validity.not_before, validity.not_after)
             .dns_name(name)
             .dns_name(&format!("{name}.cluster.local"));
-        let (pair, issuer) = (ca.issue(request)?, ca.cert_pem());
+        let pair = ca.issue(request)?;
+        let issuer = ca.cert_pem();
         let changes = [
             (CERTIFICATE, Some(pair.cert_pem.as_bytes())),
             (KEY, Some(pair.key_pem.pem().as_bytes())),

@@ -50,8 +50,11 @@ pub fn plan(observed: &Observed) -> Decision {
 /// `caBundle` fields are left unchanged.
 fn repair(observed: &Observed, found: &Configuration, bundle: Option<&str>) -> Option<Step> {
     let wanted = found.wanted(&observed.shipped, bundle, &observed.memory);
+    if wanted == *found {
+        return None;
+    }
     let changes = found.changes(observed.memory.last_correct.as_ref(), &wanted);
-    (wanted != *found).then_some(Step::ApplyConfiguration(wanted, changes))
+    Some(Step::ApplyConfiguration(wanted, changes))
 }
 
 /// Returns a step that updates the `caBundle` of the MutatingWebhookConfiguration, or `None` if no update is needed. The
@@ -95,22 +98,26 @@ impl StoredCertificates<'_> {
     fn current_leaf(&self) -> Option<(&Leaf, &Certificate)> {
         let leaf = self.leaf?;
         let issuer = leaf.issuer.as_ref().filter(|issuer| issuer.is_valid_at(self.now()))?;
-        (leaf.not_before <= self.now() && self.now() <= leaf.not_after).then_some((leaf, issuer))
+        let is_valid = leaf.not_before <= self.now() && self.now() <= leaf.not_after;
+        is_valid.then_some((leaf, issuer))
     }
 
     /// Lists the older CAs that must stay trusted when `signer` is the signing CA. A webhook replica may still serve a
     /// certificate that an older CA issued.
     fn former(&self, signer: Option<&Certificate>) -> Former {
         let recorded = self.ca.former_until.filter(|until| self.now() <= *until);
-        let stored = self.ca.trusted.iter().filter(|_| recorded.is_some());
+        let stored: &[Certificate] = if recorded.is_some() { &self.ca.trusted } else { &[] };
         let mut authorities: Vec<Certificate> = Vec::new();
-        for one in stored.chain(self.current_leaf().map(|(_, issuer)| issuer)) {
+        for one in stored.iter().chain(self.current_leaf().map(|(_, issuer)| issuer)) {
             if one.is_valid_at(self.now()) && signer != Some(one) && !authorities.contains(one) {
                 authorities.push(one.clone());
             }
         }
+        if authorities.is_empty() {
+            return Former { authorities, until: None };
+        }
         let served = self.current_leaf().filter(|(_, issuer)| authorities.contains(issuer));
-        let until = recorded.max(served.map(|(leaf, _)| leaf.not_after)).filter(|_| !authorities.is_empty());
+        let until = recorded.max(served.map(|(leaf, _)| leaf.not_after));
         Former { authorities, until }
     }
 
@@ -131,7 +138,8 @@ impl StoredCertificates<'_> {
     /// webhook. Only then returns `step`.
     fn once_propagated(&self, step: Step) -> Option<Step> {
         let (configuration, bundle) = self.observed.configuration.as_ref().zip(self.bundle())?;
-        let (memory, enough) = (&self.observed.memory, self.observed.lifetimes.seen_after);
+        let memory = &self.observed.memory;
+        let enough = self.observed.lifetimes.seen_after;
         let is_published = configuration.has_bundle(&bundle)
             && configuration.can_send_canary()
             && self.observed.injection != Injection::Unread

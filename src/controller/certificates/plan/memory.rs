@@ -39,7 +39,8 @@ impl Memory {
     /// Resets the timer that gives API servers time to load a new `caBundle`. Call this before updating the `caBundle` of
     /// the MutatingWebhookConfiguration, because `observe` does not see changes to that object.
     pub fn restart_wait(&mut self, uptime: SignedDuration) {
-        (self.since, self.held_for) = (uptime, SignedDuration::ZERO);
+        self.since = uptime;
+        self.held_for = SignedDuration::ZERO;
     }
 
     /// Records that a canary (test request) reached the webhook with the last observed configuration.
