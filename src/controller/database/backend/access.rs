@@ -55,7 +55,8 @@ impl Access {
     }
 
     fn of(instance: &Instance, secret: &StoredSecret, description: &str) -> Result<Self, Unusable> {
-        let (endpoint, keys) = (&instance.spec.endpoint, &instance.spec.admin_credential_ref);
+        let endpoint = &instance.spec.endpoint;
+        let keys = &instance.spec.admin_credential_ref;
         let mut missing = Vec::new();
         let mut text = |key: &str| {
             let value = secret.value(key).and_then(|value| std::str::from_utf8(value).ok());
@@ -65,7 +66,8 @@ impl Access {
             }
             value.unwrap_or_default().to_owned()
         };
-        let (user, password) = (text(&keys.username_key), Password::new(text(&keys.password_key)));
+        let user = text(&keys.username_key);
+        let password = Password::new(text(&keys.password_key));
         let authorities = match &keys.ca_key {
             Some(key) => Some(text(key)),
             None => secret.value(DEFAULT_CA_KEY).map(|value| String::from_utf8_lossy(value).into_owned()),
@@ -74,9 +76,14 @@ impl Access {
             return Err(not_found(format!("{description} has no text in {}", missing.join(" and "))));
         }
         let is_pinned = endpoint.address_policy.as_deref() != Some(AddressPolicy::Resolve.as_str());
-        let address = is_pinned.then(|| endpoint.hostaddr.parse()).transpose().map_err(|_| {
-            not_found(format!("spec.endpoint.hostaddr {:?} is not an IP address", endpoint.hostaddr))
-        })?;
+        let address = if is_pinned {
+            let parsed = endpoint.hostaddr.parse().map_err(|_| {
+                not_found(format!("spec.endpoint.hostaddr {:?} is not an IP address", endpoint.hostaddr))
+            })?;
+            Some(parsed)
+        } else {
+            None
+        };
         // Fall back to `verify-full`, the strictest mode, if `sslMode` has an unknown value.
         let mut weaker = [SslMode::Disable, SslMode::Require, SslMode::VerifyCa].into_iter();
         let ssl_mode = weaker.find(|mode| mode.as_str() == endpoint.ssl_mode).unwrap_or(SslMode::VerifyFull);

@@ -61,7 +61,8 @@ impl Worker<'_> {
 /// The message for a database that was imported, and is not the same any more.
 fn loss(database: &Database, ownership: &Ownership) -> Option<String> {
     database.status.identity.as_ref()?;
-    let (name, object) = (&database.database, &database.metadata.name);
+    let name = &database.database;
+    let object = &database.metadata.name;
     match (&ownership.database.found, &ownership.database.verdict) {
         (None, _) => Some(format!(
             "the imported database {name:?} does not exist any more. If an administrator restores it under the same name and \

@@ -16,7 +16,8 @@ const ALLOWED_PORT: i32 = 5432;
 impl PostgresBackend {
     /// See [`Backend::inspect`](super::Backend::inspect).
     pub(super) async fn inspect_server(&self, instance: &Instance) -> Report<Inspection> {
-        let (pool, mut changes) = (self.pool(instance), Vec::new());
+        let pool = self.pool(instance);
+        let mut changes = Vec::new();
         let (access, result) = match Access::read(&self.client, &self.namespace, instance).await.map(Arc::new)
         {
             Ok(access) => {
@@ -42,7 +43,8 @@ impl PostgresBackend {
         info: &ServerInfo,
         session: &Session,
     ) -> Vec<Change> {
-        let (name, mut changes) = (&instance.metadata.name, Vec::new());
+        let name = &instance.metadata.name;
+        let mut changes = Vec::new();
         let is_recorded_server =
             instance.status.system_identifier.as_deref().unwrap_or_default() == info.server;
         if !is_recorded_server || !self.fence.is_open() {

@@ -33,7 +33,7 @@ impl Worker<'_> {
         let provision = duties.cause(Duty::Provision);
         let lost = provision.filter(|cause| matches!(cause, Cause::Failed(DatabaseReason::DatabaseLost, _)));
         // A re-opened Database must not become Available with the grants of its former Tenant.
-        let grants = duties.cause(Duty::EndGrants).filter(|_| self.database.tenant_ref.is_none());
+        let grants = if self.database.tenant_ref.is_none() { duties.cause(Duty::EndGrants) } else { None };
         match lost.or(duties.cause(Duty::Revoke)).or(provision).or(grants) {
             Some(cause) => blocked(cause),
             None => {
@@ -44,7 +44,10 @@ impl Worker<'_> {
 
     /// The result of the login, brought up to date with the steps that followed it.
     fn verification(&self, duties: &Duties, mut state: RunState) -> Option<Verification> {
-        let verification = state.verification.take().filter(|_| state.results.has_logged_in)?;
+        if !state.results.has_logged_in {
+            return None;
+        }
+        let verification = state.verification.take()?;
         let stored = state.stored()?;
         let credential = &stored.credential;
         if state.results.handover_blocker.is_none() {

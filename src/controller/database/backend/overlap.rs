@@ -28,7 +28,8 @@ impl Worker<'_> {
         credential: &Credential,
         ownership: &Ownership,
     ) -> Result<Vec<String>, Stop> {
-        let (owner, shared) = (&self.database.login_role, self.shared_database());
+        let owner = &self.database.login_role;
+        let shared = self.shared_database();
         let database = shared.unwrap_or(&self.database.database);
         let twin = twin_name(owner);
         if ownership.twin.found.is_none() {
@@ -60,12 +61,15 @@ impl Worker<'_> {
     ) -> Result<Stored, Stop> {
         let before = &stored.credential;
         let password = before.next.clone().ok_or(Stop::Outdated)?;
-        let (owner, role) = (&self.database.login_role, self.other_login(before));
+        let owner = &self.database.login_role;
+        let role = self.other_login(before);
         let mut changes = vec![
             LoginChange::SetPassword { role: &role, password: password.expose() },
             LoginChange::Open(&role),
         ];
-        changes.extend((role != *owner).then_some(LoginChange::ActAsOwner(owner)));
+        if role != *owner {
+            changes.push(LoginChange::ActAsOwner(owner));
+        }
         self.change_logins(connection, stored, &changes).await?;
         self.changed(ChangeKind::LoginOpened, format!("Opened role {role:?} with a new password"));
         if let Some(cause) = self.try_login(connection, &role, &password, ownership).await? {

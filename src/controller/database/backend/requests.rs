@@ -32,7 +32,8 @@ impl Worker<'_> {
     }
 
     async fn check_delivery(&self, endpoint: &Endpoint) -> Result<(), Stop> {
-        let (backend, Some(tenant)) = (self.backend, self.tenant) else { return Ok(()) };
+        let Some(tenant) = self.tenant else { return Ok(()) };
+        let backend = self.backend;
         backend.credentials.check_delivery().await?;
         let waits = |cause: String| {
             let text = format!(

@@ -65,11 +65,14 @@ impl Worker<'_> {
         ownership: &Ownership,
         opens_owner: bool,
     ) -> Result<Stored, Stop> {
-        let (owner, before) = (self.database.login_role.as_str(), stored.credential.clone());
+        let owner = self.database.login_role.as_str();
+        let before = stored.credential.clone();
         let twin = ownership.twin.ours().map(|_| twin_name(owner));
         let password = before.next.clone().ok_or(Stop::Outdated)?;
         let mut changes = vec![LoginChange::SetPassword { role: owner, password: password.expose() }];
-        changes.extend(opens_owner.then_some(LoginChange::Open(owner)));
+        if opens_owner {
+            changes.push(LoginChange::Open(owner));
+        }
         changes.extend(twin.as_deref().map(LoginChange::Close));
         let session = connection.administrator().await?;
         if let Err(error) = commit_if(session, &changes, Box::pin(self.check_current(Some(stored)))).await? {
@@ -81,7 +84,8 @@ impl Worker<'_> {
         // Store the new password as the current one without testing it first: the old password no longer works, so there is
         // nothing to fall back to. The login is verified in the next step.
         let rotation = before.rotation.after_reset();
-        let (username, changed_at) = (owner.to_owned(), clock::now());
+        let username = owner.to_owned();
+        let changed_at = clock::now();
         let write =
             self.store(stored, Credential { username, password, next: None, rotation, changed_at, ..before });
         connection.lend_if_slow(self.database.tenant_namespace(), write).await

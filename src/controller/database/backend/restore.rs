@@ -25,7 +25,8 @@ impl Worker<'_> {
         connection: &mut Connection<'_>,
         inquiry: Inquiry,
     ) -> Result<Predecessor, Stop> {
-        let (store, Inquiry { uid, tries_login }) = (&self.backend.credentials, inquiry);
+        let store = &self.backend.credentials;
+        let Inquiry { uid, tries_login } = inquiry;
         let stored = store.read(&uid).await?;
         let existing = self.database_with(&uid, stored.as_ref()).await?;
         let Some(stored) = stored else { return Ok(Predecessor { uid, existing, credential: None }) };
@@ -61,9 +62,8 @@ impl Worker<'_> {
 
     /// Stores a copy of the credential that this Database inherits, if there is one, and returns it.
     pub(super) async fn inherit_credential(&self, ownership: &Ownership) -> Result<Option<Stored>, Stop> {
-        let (store, Some(uid)) = (&self.backend.credentials, &ownership.inherits_from) else {
-            return Ok(None);
-        };
+        let Some(uid) = &ownership.inherits_from else { return Ok(None) };
+        let store = &self.backend.credentials;
         let former = store.read(uid).await?.ok_or(Stop::Outdated)?;
         self.check_leadership()?;
         Ok(Some(store.create(&self.owner(), &former.credential).await?))

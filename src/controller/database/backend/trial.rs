@@ -86,11 +86,12 @@ impl Worker<'_> {
         trial: &Trial,
     ) -> Result<Option<String>, Stop> {
         let rotation = &credential.rotation;
-        let overlap = rotation.overlap.as_ref().filter(|_| !rotation.is_previous_unused);
-        let (Some(cause), Some(overlap), Some(database)) = (trial.failure(), overlap, self.shared_database())
-        else {
+        if rotation.is_previous_unused {
             return Ok(None);
-        };
+        }
+        let Some(cause) = trial.failure() else { return Ok(None) };
+        let Some(overlap) = &rotation.overlap else { return Ok(None) };
+        let Some(database) = self.shared_database() else { return Ok(None) };
         let may_connect = connection.administrator().await?.may_connect(&overlap.previous, database).await?;
         Ok(may_connect.then(|| cause.to_owned()))
     }
