@@ -79,7 +79,10 @@ impl Rotation {
     pub(super) fn to_record(&self) -> (Option<String>, Option<String>) {
         let mut rest = self.clone();
         let request = rest.database.rotate.take();
-        (request, (rest != Self::default()).then(|| json!(rest).to_string()))
+        if rest == Self::default() {
+            return (request, None);
+        }
+        (request, Some(json!(rest).to_string()))
     }
 
     /// The inverse of [`Self::to_record`]; `None` if the JSON is invalid.

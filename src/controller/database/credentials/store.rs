@@ -124,10 +124,11 @@ impl CredentialStore {
         if let Some(secret) = secrets::get(&self.client, uid).await? {
             return secrets::stored(secret).map(Some);
         }
+        let Some(openbao) = &self.openbao else { return Ok(None) };
         // `uid` may come from the `former-uid` annotation, so check that it is safe to use in a URL path.
-        let Some(openbao) = self.openbao.as_ref().filter(|_| objects::is_segment(uid)) else {
+        if !objects::is_segment(uid) {
             return Ok(None);
-        };
+        }
         let (entry, credential) = openbao.read(uid).await?;
         Ok(credential.map(|credential| Stored { credential, origin: Origin::Entry(entry) }))
     }
