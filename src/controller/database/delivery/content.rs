@@ -98,12 +98,14 @@ impl<'a> Delivery<'a> {
     fn standard_content(&self) -> Content<'static> {
         let username = &self.credential.username;
         let Endpoint { host, address, port, ssl_mode, authorities } = self.endpoint;
-        let ca_in_use = authorities.as_ref().filter(|_| *ssl_mode != SslMode::Disable);
+        let ca_in_use = if *ssl_mode == SslMode::Disable { None } else { authorities.as_ref() };
         let uri_host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
         let database = self.spec.database.as_deref().unwrap_or(self.database);
         let mut server =
             format!("{uri_host}:{port}/{}?sslmode={}", escape(database).as_str(), ssl_mode.as_str());
-        if let (Some(_), Some(path)) = (ca_in_use, &self.spec.ca_path) {
+        if ca_in_use.is_some()
+            && let Some(path) = &self.spec.ca_path
+        {
             server = format!("{server}&sslrootcert={}", escape(path).replace("%2F", "/"));
         }
         let uri = vec![

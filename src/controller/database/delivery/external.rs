@@ -120,7 +120,8 @@ impl ExternalSecret<'_> {
             Ok(_) | Err(DeliveryError::Refused(_)) => return Ok(()),
             Err(error) => return Err(error),
         };
-        let (uid, version) = (metadata(&found, "uid"), metadata(&found, "resourceVersion"));
+        let uid = metadata(&found, "uid");
+        let version = metadata(&found, "resourceVersion");
         let deleted = objects::delete(client, &self.collection(), self.name, uid, version).await;
         deleted.map_err(|refusal| to_error(&self.to_string(), &refusal))
     }
@@ -259,7 +260,8 @@ fn updated(found: &Value, wanted: &Value) -> Value {
             .flatten()
             .collect()
     };
-    let (mut object, mut metadata) = (fields(""), fields("/metadata"));
+    let mut object = fields("");
+    let mut metadata = fields("/metadata");
     metadata.insert("labels".to_owned(), fields("/metadata/labels").into());
     let owners =
         |object| raw::items(Value::get(object, "metadata"), "ownerReferences").map(|item| item.value);

@@ -124,11 +124,14 @@ impl Delivery<'_> {
     /// Serializes the [`DeliveredMetadata`] as JSON. Returns `None` if `spec.delivery` has neither labels nor annotations.
     pub(super) fn record(&self) -> Option<String> {
         let DeliverySpec { labels, annotations, .. } = self.spec;
+        if labels.is_empty() && annotations.is_empty() {
+            return None;
+        }
         let record = DeliveredMetadata {
             labels: labels.keys().cloned().collect(),
             annotations: annotations.keys().cloned().collect(),
         };
-        (!labels.is_empty() || !annotations.is_empty()).then(|| json!(record).to_string())
+        Some(json!(record).to_string())
     }
 
     /// The labels that Covenant uses to find the Secrets and ExternalSecrets that it has created for Tenants.

@@ -45,11 +45,12 @@ async fn delete_all(client: &Client, path: &str, list: &[Value]) -> Withdrawn {
     for object in list.iter().filter(|object| object.pointer("/metadata/deletionTimestamp").is_none()) {
         let text = |field| raw::text(object.get("metadata"), field).unwrap_or_default();
         let deleted = objects::delete(client, path, text("name"), text("uid"), text("resourceVersion")).await;
-        let outcome = deleted.err().map(|error| match error.code() {
-            _ if error.message.contains("failed calling webhook") => {
+        let outcome = deleted.err().map(|error| {
+            if error.message.contains("failed calling webhook") {
                 Outcome::Refused { message: error.message }
+            } else {
+                Outcome::of(error.code(), &error.message, &error.causes, 0)
             }
-            code => Outcome::of(code, &error.message, &error.causes, 0),
         });
         deletions.push(outcome.as_ref().map_or("done", Outcome::label));
         match outcome {

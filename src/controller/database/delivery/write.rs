@@ -158,11 +158,9 @@ pub(super) fn to_error(place: &str, refusal: &RequestError) -> DeliveryError {
     if refusal.is_timeout() || refusal.message.contains("failed calling webhook") {
         return DeliveryError::Refused(format!("{place} cannot be written: {}", refusal.message));
     }
-    match refusal.code() {
-        Some(404 | 409) => DeliveryError::Unavailable(format!("{place} was changed meanwhile")),
-        _ if is_transient(refusal) => {
-            DeliveryError::Unavailable(format!("{place} cannot be written: {}", refusal.message))
-        }
-        _ => DeliveryError::Refused(format!("{place} cannot be written: {}", refusal.message)),
+    if matches!(refusal.code(), Some(404 | 409)) {
+        return DeliveryError::Unavailable(format!("{place} was changed meanwhile"));
     }
+    let message = format!("{place} cannot be written: {}", refusal.message);
+    if is_transient(refusal) { DeliveryError::Unavailable(message) } else { DeliveryError::Refused(message) }
 }
