@@ -59,14 +59,20 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
         );
     }
     let next = if database.is_import() { imported(server) } else { provisioned(cluster, server) };
-    match next {
-        State::Done => State::Done,
-        // The Database that this new, empty database was made for is gone, so there is nothing to write the start to.
-        _ if cause != DropCause::Deletion => next,
-        _ if database.is_abandoned => State::Blocked(Cause::Abandoned(progress(database, server))),
-        State::Runnable(_) if !database.has_recorded_drop() => State::Runnable(Action::StartDrop),
-        _ => next,
+    if next == State::Done {
+        return State::Done;
     }
+    // The Database that this new, empty database was made for is gone, so there is nothing to write the start to.
+    if cause != DropCause::Deletion {
+        return next;
+    }
+    if database.is_abandoned {
+        return State::Blocked(Cause::Abandoned(progress(database, server)));
+    }
+    if matches!(next, State::Runnable(_)) && !database.has_recorded_drop() {
+        return State::Runnable(Action::StartDrop);
+    }
+    next
 }
 
 const fn conflict(message: String) -> State {
@@ -79,21 +85,28 @@ fn provisioned(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     if let Some(message) = drop_conflict(&cluster.claimant(server.login()), server.ownership) {
         return conflict(message);
     }
-    let group = Access::ALL.iter().find(|access| server.ownership.group(**access).is_ours());
-    match next_drop(server.ownership) {
-        DropAction::Done if let Some(access) = group => State::Runnable(Action::DropGroup(*access)),
-        DropAction::Done if server.results.is_credential_removed => State::Done,
-        DropAction::Done if database.is_abandoned && matches!(server.stored, Ok(None)) => State::Done,
-        step @ (DropAction::Done | DropAction::CloseLogins) => State::Runnable(Action::Drop(step)),
-        // An earlier attempt may have closed the logins, but failed to end their sessions.
-        _ if !server.results.has_ended_access => State::Runnable(Action::EndSessions),
-        // A renamed role would no longer be recognized as a guest.
-        _ if let Some(cause) = server.results.failure(Duty::EndGrants) => State::Blocked(Cause::Failed(
-            DatabaseReason::DropBlocked,
-            format!("The grants must end first. {}", cause.message()),
-        )),
-        step => State::Runnable(Action::Drop(step)),
+    let step = next_drop(server.ownership);
+    if step == DropAction::Done {
+        if let Some(access) = Access::ALL.iter().find(|access| server.ownership.group(**access).is_ours()) {
+            return State::Runnable(Action::DropGroup(*access));
+        }
+        let is_credential_gone = server.results.is_credential_removed
+            || (database.is_abandoned && matches!(server.stored, Ok(None)));
+        return if is_credential_gone { State::Done } else { State::Runnable(Action::Drop(step)) };
     }
+    if step == DropAction::CloseLogins {
+        return State::Runnable(Action::Drop(step));
+    }
+    // An earlier attempt may have closed the logins, but failed to end their sessions.
+    if !server.results.has_ended_access {
+        return State::Runnable(Action::EndSessions);
+    }
+    // A renamed role would no longer be recognized as a guest.
+    if let Some(cause) = server.results.failure(Duty::EndGrants) {
+        let message = format!("The grants must end first. {}", cause.message());
+        return State::Blocked(Cause::Failed(DatabaseReason::DropBlocked, message));
+    }
+    State::Runnable(Action::Drop(step))
 }
 
 fn imported(server: &ServerView<'_>) -> State {
@@ -171,12 +184,13 @@ pub(crate) fn next_drop(ownership: &Ownership) -> DropAction {
 /// Covenant never drops a role without it. Skipping the role would be wrong too: the drop would report success, although
 /// the data still exists and the password still works.
 pub(crate) fn drop_conflict(claimant: &Claimant<'_>, ownership: &Ownership) -> Option<String> {
-    (ownership.owner.verdict == Verdict::Undecided(UndecidedReason::MarkerLost)).then(|| {
-        format!(
-            "The role {} has lost Covenant's comment, so neither it nor its database is closed or dropped. To proceed, an \
-             administrator of the server runs: {}",
-            identifier(claimant.owner),
-            ownership.marking(claimant)
-        )
-    })
+    if ownership.owner.verdict != Verdict::Undecided(UndecidedReason::MarkerLost) {
+        return None;
+    }
+    Some(format!(
+        "The role {} has lost Covenant's comment, so neither it nor its database is closed or dropped. To proceed, an \
+         administrator of the server runs: {}",
+        identifier(claimant.owner),
+        ownership.marking(claimant)
+    ))
 }

@@ -56,7 +56,8 @@ fn unread(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
 }
 
 fn compare<'a>(cluster: &ClusterView<'a>, server: &ServerView<'a>) -> Option<Comparison<'a>> {
-    let (ownership, results) = (server.ownership, &server.results.grants);
+    let ownership = server.ownership;
+    let results = &server.results.grants;
     Some(Comparison {
         database: cluster.database,
         is_in_use: cluster.tenant.is_some_and(|tenant| !tenant.metadata.is_deleting),
@@ -79,7 +80,8 @@ pub(super) fn end(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
 
 /// Prepares the groups, and admits the guests.
 pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
-    let (ownership, results) = (server.ownership, &server.results.grants);
+    let ownership = server.ownership;
+    let results = &server.results.grants;
     let Some(comparison) = compare(cluster, server) else { return unread(cluster, server) };
     // The groups are prepared before any guest consents, so that the owner can withhold a table in time.
     let awaits_preparation = !server.guests.guests.is_empty() && !comparison.is_prepared();
@@ -143,7 +145,10 @@ pub(super) fn report(
     server: &ServerView<'_>,
     duties: &Duties,
 ) -> Option<GrantReport> {
-    let comparison = compare(cluster, server).filter(|_| duties.next().is_none())?;
+    if duties.next().is_some() {
+        return None;
+    }
+    let comparison = compare(cluster, server)?;
     Some(comparison.report(duties.obstacle(Duty::EndGrants), duties.obstacle(Duty::Admit)))
 }
 

@@ -254,7 +254,10 @@ impl<'a> ClusterView<'a> {
         let Database { status, metadata, .. } = self.database;
         let uid = |release: &'a Release| Some(release.tenant_ref.as_ref()?.uid.as_str());
         let recorded = status.release.as_ref().or(status.last_release.as_ref()).and_then(uid);
-        recorded.or_else(|| self.is_free().then_some(metadata.uid.as_str()))
+        if recorded.is_none() && self.is_free() {
+            return Some(metadata.uid.as_str());
+        }
+        recorded
     }
 }
 

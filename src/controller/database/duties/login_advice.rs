@@ -66,5 +66,5 @@ fn alter(ownership: &Ownership, is_affected: fn(&CatalogRole) -> bool, options: 
     let affected = ownership.roles().filter(|role| role.ours().is_some_and(is_affected));
     let statements: Vec<_> =
         affected.map(|role| format!("ALTER ROLE {} {options};", identifier(&role.name))).collect();
-    (!statements.is_empty()).then(|| statements.join(" "))
+    if statements.is_empty() { None } else { Some(statements.join(" ")) }
 }

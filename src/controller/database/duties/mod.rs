@@ -185,13 +185,18 @@ impl Duties {
 
 /// Lists the duties of a Database.
 pub(crate) fn list(cluster: &ClusterView<'_>, server: Server<'_>) -> Duties {
-    let state = |duty| match server {
-        Server::Seen(server) => server.results.applied_to(duty, decide(duty, cluster, server)),
-        _ if cluster.database.is_import() && cluster.asks_for(duty) => State::Blocked(password::IMPORTED),
-        Server::Checked(last) => last.state(duty).clone(),
-        _ if !cluster.asks_for(duty) => State::Done,
-        Server::Due => State::Runnable(Action::Inspect),
-        Server::Unusable(cause) => State::Blocked(Cause::Server(cause.to_owned())),
+    let is_seen = matches!(server, Server::Seen(_));
+    let state = |duty| {
+        if !is_seen && cluster.database.is_import() && cluster.asks_for(duty) {
+            return State::Blocked(password::IMPORTED);
+        }
+        match server {
+            Server::Seen(server) => server.results.applied_to(duty, decide(duty, cluster, server)),
+            Server::Checked(last) => last.state(duty).clone(),
+            Server::Due | Server::Unusable(_) if !cluster.asks_for(duty) => State::Done,
+            Server::Due => State::Runnable(Action::Inspect),
+            Server::Unusable(cause) => State::Blocked(Cause::Server(cause.to_owned())),
+        }
     };
     let states = Duty::ALL.into_iter().map(|duty| (duty, state(duty)));
     let answered = match server {
@@ -223,21 +228,30 @@ pub(crate) fn list(cluster: &ClusterView<'_>, server: Server<'_>) -> Duties {
 }
 
 fn decide(duty: Duty, cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
-    match (duty, cluster.scope) {
-        (Duty::Drop, Scope::Drop(cause)) => drop::drop(cluster, server, cause),
-        // An empty database whose Database is gone has nobody to serve.
-        (Duty::Drop, _) | (_, Scope::Drop(DropCause::Creation { .. })) => State::Done,
-        // Covenant never changes the roles of an imported database.
-        _ if cluster.database.is_import() => State::Done,
-        (Duty::SetPassword, _) => password::set_password(cluster, server),
-        (Duty::Revoke, _) => password::revoke(cluster, server),
-        (Duty::EndGrants, _) => grants::end(cluster, server),
+    if duty == Duty::Drop
+        && let Scope::Drop(cause) = cluster.scope
+    {
+        return drop::drop(cluster, server, cause);
+    }
+    // An empty database whose Database is gone has nobody to serve.
+    if matches!(cluster.scope, Scope::Drop(DropCause::Creation { .. })) {
+        return State::Done;
+    }
+    // Covenant never changes the roles of an imported database.
+    if cluster.database.is_import() {
+        return State::Done;
+    }
+    let is_dropping = matches!(cluster.scope, Scope::Drop(_)) || cluster.database.has_started_drop();
+    match duty {
+        Duty::Drop => State::Done,
+        Duty::SetPassword => password::set_password(cluster, server),
+        Duty::Revoke => password::revoke(cluster, server),
+        Duty::EndGrants => grants::end(cluster, server),
         // A drop closes both logins.
-        (_, Scope::Drop(_)) => State::Done,
-        _ if cluster.database.has_started_drop() => State::Done,
-        (Duty::Provision, _) => provision::provision(cluster, server),
-        (Duty::Retire, _) => overlap::retire(cluster, server),
-        (Duty::Switch, _) => overlap::switch(cluster, server),
-        (Duty::Admit, _) => grants::admit(cluster, server),
+        Duty::Provision | Duty::Retire | Duty::Switch | Duty::Admit if is_dropping => State::Done,
+        Duty::Provision => provision::provision(cluster, server),
+        Duty::Retire => overlap::retire(cluster, server),
+        Duty::Switch => overlap::switch(cluster, server),
+        Duty::Admit => grants::admit(cluster, server),
     }
 }

@@ -88,14 +88,16 @@ pub(super) fn retire(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
             return waits(waiting);
         }
     }
-    match &results.secret {
-        None if cluster.tenant.is_some() => READ_SECRET,
-        Some(secret) if secret.username == previous => waits(Waiting::undelivered(delivered_at, cluster.now)),
-        _ if previous == cluster.database.login_role && is_last_login(server) => {
-            State::Runnable(Action::CloseLastLogin)
-        }
-        _ => State::Runnable(Action::Retire(Some(previous))),
+    if results.secret.is_none() && cluster.tenant.is_some() {
+        return READ_SECRET;
     }
+    if results.secret.as_ref().is_some_and(|secret| secret.username == previous) {
+        return waits(Waiting::undelivered(delivered_at, cluster.now));
+    }
+    if previous == cluster.database.login_role && is_last_login(server) {
+        return State::Runnable(Action::CloseLastLogin);
+    }
+    State::Runnable(Action::Retire(Some(previous)))
 }
 
 /// Whether the stored login's role is closed or gone, so that only the old one has LOGIN.
@@ -107,7 +109,10 @@ fn is_last_login(server: &ServerView<'_>) -> bool {
 
 /// When the Tenant was deleted. If no delivery was recorded before, none will follow, so `maxOverlap` counts from then.
 fn released_at(cluster: &ClusterView<'_>) -> Option<Timestamp> {
-    let release = cluster.database.status.release.as_ref().filter(|_| cluster.tenant.is_none())?;
+    if cluster.tenant.is_some() {
+        return None;
+    }
+    let release = cluster.database.status.release.as_ref()?;
     rfc3339::parse(release.released_at.as_deref()?)
 }
 
@@ -119,18 +124,18 @@ fn until(deadline: Timestamp) -> Waiting {
 
 /// Waits until the Tenant's Secret has the new login. `minOverlap` and `maxOverlap` count from then.
 fn record_delivery(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
-    let changed_at = server.login().map_or(cluster.now, |login| login.changed_at);
-    match &server.results.secret {
-        _ if cluster.tenant.is_none() => State::Done,
-        None => READ_SECRET,
-        Some(secret) if secret.is_current => {
-            State::Runnable(Action::RecordDelivery(delivery_time(secret, cluster.now)))
-        }
-        Some(_) if let Some(cause) = &server.results.handover_blocker => {
-            waits(Waiting::blocked(std::slice::from_ref(cause), cluster.now))
-        }
-        Some(_) => waits(Waiting::undelivered(changed_at, cluster.now)),
+    if cluster.tenant.is_none() {
+        return State::Done;
     }
+    let Some(secret) = &server.results.secret else { return READ_SECRET };
+    if secret.is_current {
+        return State::Runnable(Action::RecordDelivery(delivery_time(secret, cluster.now)));
+    }
+    if let Some(cause) = &server.results.handover_blocker {
+        return waits(Waiting::blocked(std::slice::from_ref(cause), cluster.now));
+    }
+    let changed_at = server.login().map_or(cluster.now, |login| login.changed_at);
+    waits(Waiting::undelivered(changed_at, cluster.now))
 }
 
 /// From when on a new Pod gets the login in `secret`. The API server stamps a write before the validating webhooks run, so
@@ -148,7 +153,10 @@ fn unexpected_login(cluster: &ClusterView<'_>, server: &ServerView<'_>, login: S
     let database = cluster.database;
     let name = other_login(&database.login_role, login.username);
     // While a new password is pending, the role may be about to get it.
-    let Some(role) = server.ownership.our_role(&name).filter(|_| !login.has_next) else { return State::Done };
+    if login.has_next {
+        return State::Done;
+    }
+    let Some(role) = server.ownership.our_role(&name) else { return State::Done };
     // The retired owner keeps LOGIN, for pg_cron and `pg_user`. The catalog does not show whether it has a password.
     let is_owner = name == database.login_role;
     if is_owner && login.rotation.has_closed_last_login {
@@ -176,25 +184,31 @@ fn unexpected_login(cluster: &ClusterView<'_>, server: &ServerView<'_>, login: S
     if !is_verified(cluster, server) {
         return if is_owner { AFTER_LOGIN } else { left_open(RotationReason::RotationBlocked) };
     }
-    match &server.results.secret {
-        None if role.can_login && cluster.tenant.is_some() => READ_SECRET,
-        Some(secret) if role.can_login && !secret.is_current && is_owner => {
-            left_open(RotationReason::DeliveryPending)
+    if role.can_login {
+        let secret = server.results.secret.as_ref();
+        if secret.is_none() && cluster.tenant.is_some() {
+            return READ_SECRET;
         }
-        Some(secret) if role.can_login && !secret.is_current => left_open(RotationReason::RotationBlocked),
-        _ if is_owner => State::Runnable(Action::ClearOwnerPassword),
-        _ => State::Runnable(Action::Retire(Some(name))),
+        if secret.is_some_and(|secret| !secret.is_current) {
+            let reason =
+                if is_owner { RotationReason::DeliveryPending } else { RotationReason::RotationBlocked };
+            return left_open(reason);
+        }
     }
+    State::Runnable(if is_owner { Action::ClearOwnerPassword } else { Action::Retire(Some(name)) })
 }
 
 /// Switches to the other login. Requests during an overlap wait for its end, and then cause a single rotation.
 pub(super) fn switch(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let Some(tenant) = cluster.tenant else { return State::Done };
     let blocked = |cause: String| waits(Waiting::blocked(&[cause], cluster.now));
-    if let Some(cause) = tenant.rotation.and_then(|_| name_blocker(&cluster.database.login_role)) {
+    if tenant.rotation.is_some()
+        && let Some(cause) = name_blocker(&cluster.database.login_role)
+    {
         return blocked(cause);
     }
-    let (login, rotation) = (server.login(), server.rotation(cluster));
+    let login = server.login();
+    let rotation = server.rotation(cluster);
     let requests = cluster.requests(&rotation, login);
     let is_scheduled =
         login.and_then(|login| requests.due_time(login.changed_at)).is_some_and(|due| due <= cluster.now);

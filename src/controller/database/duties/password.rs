@@ -50,18 +50,21 @@ fn owed(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<Reset> {
     }
     let rotation = server.rotation(cluster);
     let requests = cluster.requests(&rotation, server.login());
-    match server.pending() {
-        // A revocation overtakes a reset in progress, which a session with the leaked password may be blocking.
-        _ if requests.wants_revocation() => new(true),
-        Some(Method::Reset { ends_sessions, .. }) => {
-            Some(Reset { has_begun: true, ends_access: ends_sessions })
-        }
-        _ if database.status.login_was_open && !server.ownership.has_open_login() => new(true),
-        // Without a Tenant, end the sessions too. The former team could use one to set the old password again.
-        _ if requests.wants_reset() => new(cluster.tenant.is_none() || database.status.login_was_open),
-        _ if is_reopened(cluster, server, &rotation) => new(true),
-        _ => None,
+    // A revocation overtakes a reset in progress, which a session with the leaked password may be blocking.
+    if requests.wants_revocation() {
+        return new(true);
     }
+    if let Some(Method::Reset { ends_sessions, .. }) = server.pending() {
+        return Some(Reset { has_begun: true, ends_access: ends_sessions });
+    }
+    if database.status.login_was_open && !server.ownership.has_open_login() {
+        return new(true);
+    }
+    if requests.wants_reset() {
+        // Without a Tenant, end the sessions too. The former team could use one to set the old password again.
+        return new(cluster.tenant.is_none() || database.status.login_was_open);
+    }
+    if is_reopened(cluster, server, &rotation) { new(true) } else { None }
 }
 
 pub(super) fn is_owed(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
@@ -113,8 +116,8 @@ pub(super) fn revoke(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
     }
     // A role that is not ours may still accept a delivered password, but it is not Covenant's to change.
     let ownership = server.ownership;
-    let foreign_owner = Some(&ownership.owner).filter(|owner| owner.found.is_some() && !owner.is_ours());
-    let unclosed = foreign_owner.or_else(|| ownership.disputed_logins().next());
+    let is_owner_foreign = ownership.owner.found.is_some() && !ownership.owner.is_ours();
+    let unclosed = if is_owner_foreign { Some(&ownership.owner) } else { ownership.disputed_logins().next() };
     if !roles.is_empty() && unclosed.is_none() {
         return State::Done;
     }
@@ -128,7 +131,8 @@ pub(super) fn revoke(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
 
 /// Replaces the owner's password.
 pub(super) fn set_password(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
-    let (database, results) = (cluster.database, server.results);
+    let database = cluster.database;
+    let results = server.results;
     let Some(reset) = owed(cluster, server) else { return State::Done };
     // A new password would open the owner again.
     if database.has_started_drop() {
@@ -137,9 +141,12 @@ pub(super) fn set_password(cluster: &ClusterView<'_>, server: &ServerView<'_>) -
     if has_nothing_to_protect(cluster, server) {
         return State::Done;
     }
-    let Some(owner) = server.ownership.owner.ours().filter(|_| !may_be_restored(cluster, server)) else {
+    let Some(owner) = server.ownership.owner.ours() else {
         return State::Blocked(Cause::After(Duty::Provision));
     };
+    if may_be_restored(cluster, server) {
+        return State::Blocked(Cause::After(Duty::Provision));
+    }
     if let Err(cause) = server.stored {
         return State::Blocked(Cause::Failed(DatabaseReason::CredentialStoreFailed, cause.to_owned()));
     }
@@ -181,7 +188,7 @@ fn begun(cluster: &ClusterView<'_>, server: &ServerView<'_>, reset: Reset) -> Ro
     };
     // A Database with a twin needs one more reset when it becomes free. Recording the lock-out earlier would prevent that.
     let is_final = cluster.is_free() || !server.ownership.twin.is_ours();
-    let locked_out = cluster.former_tenant().filter(|_| is_final).map(str::to_owned);
+    let locked_out = if is_final { cluster.former_tenant().map(str::to_owned) } else { None };
     Rotation { method, locked_out: locked_out.or(answered.locked_out), ..answered }
 }
 
@@ -197,5 +204,9 @@ pub(super) fn answered(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Op
         return is_revoked.then(|| Requests { rotate: None, revoke: database.requests.revoke.clone() });
     }
     server.ownership.owner.ours()?;
-    server.login().filter(|_| !is_owed(cluster, server)).map(|login| login.rotation.database.clone())
+    let login = server.login()?;
+    if is_owed(cluster, server) {
+        return None;
+    }
+    Some(login.rotation.database.clone())
 }

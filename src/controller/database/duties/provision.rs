@@ -194,21 +194,36 @@ pub(crate) fn next_creation(
     if let Some(conflict) = intruders.find_map(|role| ownership.conflict(role, claimant)) {
         return Err(Blocker::Foreign(conflict));
     }
-    match (&ownership.owner.found, &ownership.database.found) {
-        (None, _) if claimant.has_existed() => Err(lost("role", claimant.owner)),
-        (_, None) if let Some(name) = &ownership.moved_to => Err(renamed(claimant.database, name)),
-        (_, None) if claimant.has_existed() => Err(lost("database", claimant.database)),
-        (_, Some(database)) if database.is_half_dropped => Err(lost("database", claimant.database)),
-        (None, _) if claimant.has_credential => Ok(Some(Creation::CreateRole)),
-        (None, _) => Ok(Some(Creation::StoreCredential)),
-        _ if !claimant.has_credential => Err(Blocker::CredentialLost),
-        (_, None) => Ok(Some(Creation::CreateDatabase)),
-        // Covenant restricts who may connect only until its first login. After that, the database's owner controls access.
-        (_, Some(database)) if !ownership.is_recorded_database && !database.is_open_to_its_owner() => {
-            Ok(Some(Creation::Open))
-        }
-        (_, Some(_)) => Ok(None),
+    let has_owner = ownership.owner.found.is_some();
+    if !has_owner && claimant.has_existed() {
+        return Err(lost("role", claimant.owner));
     }
+    let found = ownership.database.found.as_ref();
+    if found.is_none()
+        && let Some(name) = &ownership.moved_to
+    {
+        return Err(renamed(claimant.database, name));
+    }
+    let is_database_lost = match found {
+        Some(database) => database.is_half_dropped,
+        None => claimant.has_existed(),
+    };
+    if is_database_lost {
+        return Err(lost("database", claimant.database));
+    }
+    if !has_owner {
+        let step = if claimant.has_credential { Creation::CreateRole } else { Creation::StoreCredential };
+        return Ok(Some(step));
+    }
+    if !claimant.has_credential {
+        return Err(Blocker::CredentialLost);
+    }
+    let Some(database) = found else { return Ok(Some(Creation::CreateDatabase)) };
+    // Covenant restricts who may connect only until its first login. After that, the database's owner controls access.
+    if !ownership.is_recorded_database && !database.is_open_to_its_owner() {
+        return Ok(Some(Creation::Open));
+    }
+    Ok(None)
 }
 
 /// Fails if the owner or the database exists, and neither is ours nor may be taken over.
@@ -222,11 +237,13 @@ fn check_names(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blo
         _ => return Err(Blocker::Foreign(ownership.conflict(owner, claimant).unwrap_or_default())),
     }
     let (Verdict::Foreign(_), Some(found)) = (&database.verdict, &database.found) else { return Ok(()) };
-    Err(match owner.verdict {
-        _ if !claimant.has_existed() => Blocker::Foreign(ownership.foreign_database(found)),
-        Verdict::Absent => lost("role", claimant.owner),
-        _ => Blocker::Lost(reassigned(claimant.database, claimant.owner, found)),
-    })
+    if !claimant.has_existed() {
+        return Err(Blocker::Foreign(ownership.foreign_database(found)));
+    }
+    if owner.verdict == Verdict::Absent {
+        return Err(lost("role", claimant.owner));
+    }
+    Err(Blocker::Lost(reassigned(claimant.database, claimant.owner, found)))
 }
 
 impl CatalogDatabase {
