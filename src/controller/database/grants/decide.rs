@@ -104,24 +104,30 @@ impl Guest {
 impl<'a> Comparison<'a> {
     /// The memberships to end now: in the Database's groups, and those of its own role once its Tenant is gone.
     pub(crate) fn to_end(self) -> Vec<Membership> {
-        let here = self
+        let mut memberships: Vec<Membership> = self
             .unwanted()
             .filter(|role| self.may_change(role))
-            .map(|role| self.membership(role, &role.groups));
-        let elsewhere =
-            self.catalog.elsewhere.iter().filter(|_| !self.is_in_use && self.ownership.owner.is_ours());
-        here.chain(elsewhere.filter(|membership| !self.ended.contains(membership)).cloned()).collect()
+            .map(|role| self.membership(role, &role.groups))
+            .collect();
+        if !self.is_in_use && self.ownership.owner.is_ours() {
+            let elsewhere = self.catalog.elsewhere.iter();
+            memberships.extend(elsewhere.filter(|membership| !self.ended.contains(membership)).cloned());
+        }
+        memberships
     }
 
     /// What is still in the way when there is nothing more [to end](Self::to_end).
     pub(crate) fn unended(self) -> Option<Obstacle> {
         if self.unwanted().any(|role| role.can_connect || role.has_sessions) {
             // A restored Database without a record of grants owes nothing until it is handed back.
-            return (self.ownership.owner.is_ours() || self.database.status.has_grants)
-                .then(|| self.dispute());
+            let is_responsible = self.ownership.owner.is_ours() || self.database.status.has_grants;
+            return is_responsible.then(|| self.dispute());
         }
         // While there is an owner, its status reports this.
-        self.remaining().next().filter(|_| !self.is_in_use).map(|(_, obstacle)| obstacle)
+        if self.is_in_use {
+            return None;
+        }
+        self.remaining().next().map(|(_, obstacle)| obstacle)
     }
 
     /// The guests that are entitled to access, with their roles.
@@ -167,7 +173,10 @@ impl<'a> Comparison<'a> {
     pub(crate) fn group_conflict(self) -> Option<Obstacle> {
         let taken = self.ownership.groups().filter(|group| group.found.is_some() && !group.is_ours());
         let taken: Vec<_> = taken.collect();
-        (!taken.is_empty()).then(|| texts::group_conflict(&taken, &self.database.metadata.uid))
+        if taken.is_empty() {
+            return None;
+        }
+        Some(texts::group_conflict(&taken, &self.database.metadata.uid))
     }
 
     /// The obstacle if a guest could plant a function that the owner then runs.
@@ -265,15 +274,17 @@ impl<'a> Comparison<'a> {
 
     fn dispute(self) -> Obstacle {
         let Ownership { database, owner, .. } = self.ownership;
-        let conflict = match &database.found {
-            _ if database.is_ours() => self.group_conflict(),
-            // The Ready condition of a Database that is being deleted does not name this cause.
-            Some(found) if owner.is_ours() && found.owner != owner.name => {
-                Some(texts::other_owner(&database.name, &owner.name, found))
-            }
-            _ => None,
-        };
-        conflict.unwrap_or_else(|| GrantReason::OwnerNotReady.into())
+        if database.is_ours() {
+            return self.group_conflict().unwrap_or_else(|| GrantReason::OwnerNotReady.into());
+        }
+        // The Ready condition of a Database that is being deleted does not name this cause.
+        if let Some(found) = &database.found
+            && owner.is_ours()
+            && found.owner != owner.name
+        {
+            return texts::other_owner(&database.name, &owner.name, found);
+        }
+        GrantReason::OwnerNotReady.into()
     }
 
     fn membership(self, role: &GuestRole, groups: &[Access]) -> Membership {

@@ -14,7 +14,8 @@ use crate::rules::text;
 /// The entries for `owner`, sorted by guest. `report` is the result of the last check.
 pub(crate) fn entries(owner: &Tenant, list: &GuestList, report: Option<&GrantReport>) -> Vec<GrantStatus> {
     let entry = |name: &ObjectName| {
-        let (guest, stored) = (list.guest(name), owner.grant_status(name));
+        let guest = list.guest(name);
+        let stored = owner.grant_status(name);
         match report.filter(|report| report.list == *list) {
             Some(report) => confirmed(guest, stored, report),
             None => unconfirmed(guest, stored),

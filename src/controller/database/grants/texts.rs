@@ -83,7 +83,8 @@ pub(super) fn other_owner(database: &str, owner: &str, found: &CatalogDatabase) 
 }
 
 pub(crate) fn open_schema(schema: &str, database: &str) -> Obstacle {
-    let (name, database) = (identifier(schema), identifier(database));
+    let name = identifier(schema);
+    let database = identifier(database);
     let remedy = if schema == "public" {
         format!(
             "A superuser runs in the database {database}, and in template1 for future databases: ALTER SCHEMA public OWNER \
@@ -124,7 +125,8 @@ pub(super) fn membership_remains(role: &GuestRole, ownership: &Ownership) -> Obs
 }
 
 pub(super) fn access_remains(role: &GuestRole, database: &str, is_public: bool) -> Obstacle {
-    let (name, database) = (identifier(&role.name), identifier(database));
+    let name = identifier(&role.name);
+    let database = identifier(database);
     let message = if is_public {
         format!(
             "The role {name} can still connect, because every role can. The database's owner runs: REVOKE CONNECT ON \
@@ -158,13 +160,14 @@ pub(super) fn notes(
     survey: Option<&Survey>,
     open: Option<Obstacle>,
 ) -> String {
-    let wider = role.has_own_privileges.then(|| {
-        format!(
+    let mut notes: Vec<String> = Vec::new();
+    if role.has_own_privileges {
+        notes.push(format!(
             "The role {} has privileges or objects in the database outside this grant.",
             identifier(&role.name)
-        )
-    });
-    let mut notes: Vec<String> = wider.into_iter().chain(open.map(|open| open.message)).collect();
+        ));
+    }
+    notes.extend(open.map(|open| open.message));
     if let Some(survey) = survey {
         let unshared = match access {
             Access::ReadOnly => &survey.readers,
