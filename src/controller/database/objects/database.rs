@@ -110,9 +110,10 @@ impl Database {
 
     /// The UID of the Database's previous Tenant, if that Tenant had the same namespace and name as the current one.
     pub fn former_tenant_uid(&self) -> Option<&str> {
-        let (current, former) =
-            (self.tenant_ref.as_ref()?, self.status.last_release.as_ref()?.tenant_ref.as_ref()?);
-        (former.namespace == current.namespace && former.name == current.name).then_some(&former.uid)
+        let current = self.tenant_ref.as_ref()?;
+        let former = self.status.last_release.as_ref()?.tenant_ref.as_ref()?;
+        let is_namesake = former.namespace == current.namespace && former.name == current.name;
+        is_namesake.then_some(&former.uid)
     }
 
     /// Whether Covenant created this Database for the Tenant with this UID, judging by its name.

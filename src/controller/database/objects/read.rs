@@ -24,9 +24,10 @@ impl Metadata {
     pub fn of_object(resource: Resource, object: &Value) -> Option<Self> {
         let metadata = raw::object(Some(object), "metadata");
         let text = |name| raw::text(metadata, name).filter(|text| !text.is_empty()).map(str::to_owned);
+        let namespace = if resource == Resource::Tenant { text("namespace") } else { None };
         Some(Self {
             resource,
-            namespace: text("namespace").filter(|_| resource == Resource::Tenant).unwrap_or_default(),
+            namespace: namespace.unwrap_or_default(),
             name: text("name")?,
             uid: text("uid")?,
             resource_version: text("resourceVersion")?,
@@ -59,8 +60,10 @@ impl Tenant {
                 Target::Invalid
             }
         };
-        let unread =
-            || (target == Target::Invalid).then(|| "spec: Invalid value: names no target".to_owned());
+        let mut fault = fault(findings);
+        if fault.is_none() && target == Target::Invalid {
+            fault = Some("spec: Invalid value: names no target".to_owned());
+        }
         let status: PostgreSQLTenantStatus = status(object);
         Some(Self {
             metadata: Metadata::of_object(Resource::Tenant, object)?,
@@ -79,7 +82,7 @@ impl Tenant {
             grants: grants::read(object),
             requests: status.requests(object),
             unrecorded: Requests::default(),
-            fault: fault(findings).or_else(unread),
+            fault,
             target,
             status,
         })

@@ -22,7 +22,9 @@ impl Tenant {
         let status = &self.status;
         let mut pending =
             pending(&self.requests, &self.unrecorded, &status.pending_requests, &status.answered());
-        pending.rotate.take_if(|_| self.rotation.is_none());
+        if self.rotation.is_none() {
+            pending.rotate = None;
+        }
         pending
     }
 
