@@ -113,7 +113,8 @@ impl Ownership {
 
 /// Builds the error message for a database whose owner has changed since Covenant verified it.
 pub fn reassigned(name: &str, role: &str, database: &CatalogDatabase) -> String {
-    let (name, role) = (identifier(name), identifier(role));
+    let name = identifier(name);
+    let role = identifier(role);
     format!(
         "the database {name} now belongs to the role {}. REASSIGN OWNED does that, even if it is run in another database. If it \
          has the data of this PostgreSQLDatabase, an administrator of the server runs: ALTER DATABASE {name} OWNER TO {role};",

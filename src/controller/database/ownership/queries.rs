@@ -24,7 +24,10 @@ fn belongs_to_any(role: &MarkedRole, uids: &BTreeSet<String>) -> bool {
 
 /// The UID of the Database whose login role this is. `None` for a twin, a group, and a role that Covenant has not created.
 pub(crate) fn database_of_guest(role: &GuestRole) -> Option<&str> {
-    marked_uid(role.comment.as_deref()?).filter(|_| !role.name.starts_with('_') && !role.name.contains('-'))
+    if role.name.starts_with('_') || role.name.contains('-') {
+        return None;
+    }
+    marked_uid(role.comment.as_deref()?)
 }
 
 /// The names of the roles whose Database is not among the `known` UIDs. A marker that the inspection `before` did not see

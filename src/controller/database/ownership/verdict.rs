@@ -62,7 +62,7 @@ pub(crate) type Role = Entry<CatalogRole>;
 impl<T> Entry<T> {
     /// The role or database, if it is ours.
     pub(crate) fn ours(&self) -> Option<&T> {
-        self.found.as_ref().filter(|_| self.is_ours())
+        if self.is_ours() { self.found.as_ref() } else { None }
     }
 
     pub(crate) fn is_ours(&self) -> bool {
