@@ -142,9 +142,10 @@ impl ServerVerifier {
     ) -> PgError {
         use CertificateError as Cause;
         let Error::InvalidCertificate(cause) = error else { return self.untrusted(leaf, chain, now) };
+        if x509::names_issuer(leaf, leaf) || matches!(cause, Cause::UnknownIssuer | Cause::BadSignature) {
+            return self.untrusted(leaf, chain, now);
+        }
         refused(match cause {
-            _ if x509::names_issuer(leaf, leaf) => return self.untrusted(leaf, chain, now),
-            Cause::UnknownIssuer | Cause::BadSignature => return self.untrusted(leaf, chain, now),
             Cause::Expired
             | Cause::ExpiredContext { .. }
             | Cause::NotValidYet

@@ -99,8 +99,10 @@ impl PgError {
         let is_pooler = error.code().is_some_and(|code| pooler_codes.contains(code));
         let is_database_missing = error.code() == Some(&SqlState::UNDEFINED_DATABASE);
         let error = Self::from(error);
+        if is_pooler {
+            return Self { kind: PgErrorKind::Pooler, ..error };
+        }
         let kind = match error.kind {
-            _ if is_pooler => PgErrorKind::Pooler,
             PgErrorKind::Closed => PgErrorKind::Unreachable,
             PgErrorKind::Missing if !is_database_missing => PgErrorKind::Other,
             // PostgreSQL uses one SQLSTATE for a full server and for a connection limit. A full server refuses the login

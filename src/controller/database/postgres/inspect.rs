@@ -160,8 +160,10 @@ pub(super) async fn find(
     role: &str,
     uid: &str,
 ) -> Result<Catalog, PgError> {
-    let (renamed, twin) = (drop_name(uid), twin_name(role));
-    let (readers, writers) = (group_name(role, Access::ReadOnly), group_name(role, Access::ReadWrite));
+    let renamed = drop_name(uid);
+    let twin = twin_name(role);
+    let readers = group_name(role, Access::ReadOnly);
+    let writers = group_name(role, Access::ReadWrite);
     let names: [(&(dyn ToSql + Sync), Type); 6] = [
         (&database, Type::TEXT),
         (&role, Type::TEXT),

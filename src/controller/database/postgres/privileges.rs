@@ -49,7 +49,8 @@ impl Session {
     }
 
     async fn unshared(&self, owner: &str, access: Access) -> Result<Unshared, PgError> {
-        let (action, group) = ("cannot read the privileges", group_name(owner, access));
+        let action = "cannot read the privileges";
+        let group = group_name(owner, access);
         let future_kinds = self.texts(action, grants::UNSHARED_KINDS, &[&group, owner]).await?;
         let writes = access == Access::ReadWrite;
         let client = self.client.lock().await;
@@ -85,7 +86,9 @@ impl Session {
     /// renamed meanwhile, is left for the next batch.
     pub(crate) async fn grant_on_existing_objects(&self, owner: &str) -> Result<Batch, PgError> {
         let statements = self.missing_grants(owner).await?;
-        let (started, mut done, mut first_error) = (Instant::now(), 0, None);
+        let started = Instant::now();
+        let mut done = 0;
+        let mut first_error = None;
         for sql in &statements {
             match self.run(SHORT, "cannot grant a privilege", sql).await {
                 Ok(()) => done += 1,
@@ -96,17 +99,19 @@ impl Session {
                 break;
             }
         }
-        Ok(match first_error {
-            Some(error) if done == 0 => Batch::Stalled(error),
-            // Only an empty list proves it: a migration may have swapped two names during the batch.
-            _ if statements.is_empty() => Batch::Complete,
-            _ => Batch::Partial,
-        })
+        if done == 0
+            && let Some(error) = first_error
+        {
+            return Ok(Batch::Stalled(error));
+        }
+        // Only an empty list proves that all is done: a migration may have swapped two names during the batch.
+        Ok(if statements.is_empty() { Batch::Complete } else { Batch::Partial })
     }
 
     async fn missing_grants(&self, owner: &str) -> Result<Vec<String>, PgError> {
         let client = self.client.lock().await;
-        let (readers, writers) = (group_name(owner, Access::ReadOnly), group_name(owner, Access::ReadWrite));
+        let readers = group_name(owner, Access::ReadOnly);
+        let writers = group_name(owner, Access::ReadWrite);
         let work = async {
             let parameters: [(&(dyn ToSql + Sync), Type); 4] = [
                 (&readers, Type::TEXT),

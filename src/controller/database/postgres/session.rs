@@ -65,7 +65,9 @@ impl Session {
             .ssl_mode(tokio_postgres::config::SslMode::Require)
             .ssl_negotiation(SslNegotiation::Direct);
         let stream = Stream::connect(endpoint).await?;
-        let (peer, ca_expiry, asked) = (stream.peer, stream.ca_expiry, stream.has_asked_for_password.clone());
+        let peer = stream.peer;
+        let ca_expiry = stream.ca_expiry;
+        let asked = stream.has_asked_for_password.clone();
         let connected = config.connect_raw(stream, Connected).await;
         let (client, connection) =
             connected.map_err(|error| PgError::of_login(error, asked.load(Ordering::Relaxed)))?;
@@ -141,7 +143,8 @@ impl Drop for InFlight<'_> {
         self.session.connection.abort();
         // Also send a cancel request: the server keeps running a statement after its client has disconnected.
         if let Ok(runtime) = Handle::try_current() {
-            let (endpoint, cancel) = (self.session.endpoint.clone(), self.session.cancel.clone());
+            let endpoint = self.session.endpoint.clone();
+            let cancel = self.session.cancel.clone();
             let peer = self.session.peer;
             runtime.spawn(timeout(SHORT, async move {
                 if let Ok(stream) = Stream::connect_to(&endpoint, peer).await {

@@ -96,7 +96,8 @@ impl Stream {
         })?;
         let tls = connector.connect(host, tcp).await.map_err(|error| handshake_error(&error))?;
         let presented = tls.get_ref().1.peer_certificates().unwrap_or_default();
-        let (binding, ca_expiry) = (presented.first().and_then(end_point), verifier.ca_expiry(presented));
+        let binding = presented.first().and_then(end_point);
+        let ca_expiry = verifier.ca_expiry(presented);
         Ok(Self { binding, ca_expiry, ..Self::plain(Box::new(tls), peer) })
     }
 

@@ -56,7 +56,8 @@ pub fn has_unconstrained_path(
     let mut current = leaf;
     for depth in 0..=MAX_INTERMEDIATES {
         let has_issued = |ca: &&X509Certificate<'_>| {
-            let (signed, signature) = (current.tbs_certificate.as_ref(), &current.signature_value.data);
+            let signed = current.tbs_certificate.as_ref();
+            let signature = &current.signature_value.data;
             names_issuer(current, ca)
                 && may_issue(ca, depth)
                 && is_signed(&ca.public_key().raw.into(), signed, signature, algorithms)
@@ -135,10 +136,10 @@ impl Names {
 
 impl fmt::Display for Names {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let common = self.common.iter().filter(|_| self.dns.is_empty());
+        let hosts = if self.dns.is_empty() { self.common.as_slice() } else { self.dns.as_slice() };
         let addresses = self.addresses.iter().map(IpAddr::to_string);
         // List at most six names, so that the rest of the error message is not truncated.
-        let names: Vec<_> = self.dns.iter().chain(common).cloned().chain(addresses).take(6).collect();
+        let names: Vec<_> = hosts.iter().cloned().chain(addresses).take(6).collect();
         formatter.write_str(&if names.is_empty() {
             "an empty list of names".to_owned()
         } else {

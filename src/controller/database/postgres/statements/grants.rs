@@ -206,18 +206,24 @@ pub fn grant_on_relation(
     is_sequence: bool,
     locks: bool,
 ) -> String {
-    let ([readers, writers], relation) = (groups(owner), format!("{}.{}", name(schema), name(relation)));
-    let lock = locks.then(|| format!("LOCK TABLE ONLY {relation} IN SHARE UPDATE EXCLUSIVE MODE NOWAIT; "));
+    let [readers, writers] = groups(owner);
+    let relation = format!("{}.{}", name(schema), name(relation));
+    let lock = if locks {
+        format!("LOCK TABLE ONLY {relation} IN SHARE UPDATE EXCLUSIVE MODE NOWAIT; ")
+    } else {
+        String::new()
+    };
     let writing = if is_sequence { "USAGE" } else { "INSERT, UPDATE, DELETE" };
     format!(
-        "{}GRANT SELECT ON {relation} TO {readers}, {writers}; GRANT {writing} ON {relation} TO {writers}",
-        lock.unwrap_or_default()
+        "{lock}GRANT SELECT ON {relation} TO {readers}, {writers}; GRANT {writing} ON {relation} TO {writers}"
     )
 }
 
 /// Makes `role` a member of the groups `joined`, and lets it connect. Memberships have options since PostgreSQL 16.
 pub fn admit(role: &str, joined: &[String], host: &Host, has_options: bool) -> String {
-    let (role, database, [_, writers]) = (name(role), name(&host.database), groups(&host.owner));
+    let role = name(role);
+    let database = name(&host.database);
+    let [_, writers] = groups(&host.owner);
     let options = if has_options { " WITH INHERIT TRUE, SET FALSE" } else { "" };
     format!(
         "GRANT {} TO {role}{options}; SET LOCAL ROLE {}; GRANT CONNECT ON DATABASE {database} TO {role}; \
