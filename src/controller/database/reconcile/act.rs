@@ -21,7 +21,8 @@ const SLOW_DELIVERY: Duration = Duration::from_secs(2);
 impl Reconcile<'_> {
     /// Runs an action on the backend, and records its result in the store. Breaks if the action cannot run.
     pub(super) async fn act(&mut self, act: Act, snapshot: Option<Box<Snapshot>>) -> ControlFlow<()> {
-        let (shared, backend) = (self.shared, &self.shared.controller.backend);
+        let shared = self.shared;
+        let backend = &self.shared.controller.backend;
         self.steps += 1;
         // A backend call may wait a long time for PostgreSQL. Release the API server permit, and treat earlier reads as
         // stale.
@@ -135,7 +136,8 @@ impl Reconcile<'_> {
     /// Reports the changes that a backend call made, and returns the call's result. Each change is logged and counted in a
     /// metric. Some kinds of change also get a Kubernetes Event.
     fn announce<T>(&self, object: &Metadata, report: Report<T>) -> T {
-        let (controller, Metadata { namespace, name, .. }) = (&self.shared.controller, object);
+        let controller = &self.shared.controller;
+        let Metadata { namespace, name, .. } = object;
         for Change { kind, message } in report.changes {
             let change = kind.as_str();
             tracing::info!(kind = self.kind.as_str(), namespace, name, change, "{message}");

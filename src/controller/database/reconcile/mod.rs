@@ -115,7 +115,8 @@ impl<'a> Reconcile<'a> {
                 Step::Wait => return self.back_off(),
                 Step::Act(Act::ReadCrds) => self.read_crds().await,
                 Step::Act(act) => {
-                    let (limit, namespace) = (&self.shared.backend_requests, self.namespace());
+                    let limit = &self.shared.backend_requests;
+                    let namespace = self.namespace();
                     if limit.scope(namespace, Box::pin(self.act(act, snapshot))).await.is_break() {
                         return self.back_off();
                     }
@@ -140,7 +141,8 @@ impl<'a> Reconcile<'a> {
 
     /// Ends a reconcile that cannot make progress, and schedules a retry with backoff.
     fn back_off(self) -> Result<Next, RequestError> {
-        let (mut store, now) = (self.shared.store.lock(), Instant::now());
+        let mut store = self.shared.store.lock();
+        let now = Instant::now();
         // If this reconcile only skipped a write whose retry is not due yet, keep the current delay. Nothing new has failed,
         // so the delay must not grow.
         let is_backing_off = self.error.is_none()
