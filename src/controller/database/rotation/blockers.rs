@@ -12,12 +12,13 @@ const LONGEST_NAME: usize = 63;
 /// Returns an error message if the role name `owner` is too long for rotation. The second login role is named `_<owner>`,
 /// which must fit in PostgreSQL's 63 bytes.
 pub fn name_blocker(owner: &str) -> Option<String> {
-    (twin_name(owner).len() > LONGEST_NAME).then(|| {
-        format!(
-            "The name of the role {owner:?} has {LONGEST_NAME} bytes, which leaves no room for that of a second login: remove \
-             spec.rotation, or move to a Tenant with a shorter loginRole."
-        )
-    })
+    if twin_name(owner).len() <= LONGEST_NAME {
+        return None;
+    }
+    Some(format!(
+        "The name of the role {owner:?} has {LONGEST_NAME} bytes, which leaves no room for that of a second login: remove \
+         spec.rotation, or move to a Tenant with a shorter loginRole."
+    ))
 }
 
 /// Returns a message for each problem that makes it unsafe to switch to the other login role.
@@ -31,7 +32,8 @@ pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer
         blockers.extend(logins.blocker(Waiting::room_after(&blockers)));
     } else {
         let twin = twin_name(owner);
-        let (twin, renamed) = (identifier(&twin), identifier(&format!("old{twin}")));
+        let renamed = identifier(&format!("old{twin}"));
+        let twin = identifier(&twin);
         blockers.push(format!(
             "The second login needs the name {twin}, which another role has. An administrator of the server drops that role, \
              or renames it: ALTER ROLE {twin} RENAME TO {renamed};"
@@ -43,26 +45,28 @@ pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer
 pub(crate) fn username_blocker(pods: &[Consumer]) -> Option<String> {
     let lacking: Vec<&str> =
         pods.iter().filter(|pod| pod.lacks_username).map(|pod| pod.name.as_str()).collect();
-    (!lacking.is_empty()).then(|| {
-        format!(
-            "The user name changes with each rotation, and Pods take the password without it: {}. Give them the key username \
-             or uri too, or ${{username}} in spec.delivery.keys. Then replace them, even those that have finished.",
-            listed(lacking.into_iter(), MAX_LISTED)
-        )
-    })
+    if lacking.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "The user name changes with each rotation, and Pods take the password without it: {}. Give them the key username \
+         or uri too, or ${{username}} in spec.delivery.keys. Then replace them, even those that have finished.",
+        listed(lacking.into_iter(), MAX_LISTED)
+    ))
 }
 
 fn replication_blocker(logins: &Logins<'_>) -> Option<String> {
     let roles = [logins.current, logins.next].into_iter().filter(|role| role.needs_superuser);
     let statements: Vec<String> =
         roles.map(|role| format!("ALTER ROLE {} NOREPLICATION;", identifier(&role.role))).collect();
-    (!statements.is_empty()).then(|| {
-        format!(
-            "Before PostgreSQL 16, Covenant may not change the password of a role with REPLICATION. Give replication clients a \
-             role of their own. Then a superuser runs: {}",
-            statements.join(" ")
-        )
-    })
+    if statements.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "Before PostgreSQL 16, Covenant may not change the password of a role with REPLICATION. Give replication clients a \
+         role of their own. Then a superuser runs: {}",
+        statements.join(" ")
+    ))
 }
 
 #[cfg(test)]

@@ -34,9 +34,12 @@ impl Consumer {
         for taken in &mut taken {
             taken.retain(|taken| taken.shows(secret));
         }
+        if taken.iter().all(Vec::is_empty) {
+            return None;
+        }
         let metadata = pod.get("metadata");
         let time = |parent, name| raw::text(parent, name)?.parse().ok();
-        taken.iter().any(|keys| !keys.is_empty()).then(|| Self {
+        Some(Self {
             name: raw::text(metadata, "name").unwrap_or_default().to_owned(),
             created_at: time(metadata, "creationTimestamp").unwrap_or_default(),
             restarted_for: time(raw::object(metadata, "annotations"), names::SECRET_CHANGED_ANNOTATION),

@@ -111,6 +111,9 @@ impl Logins<'_> {
     /// settings as fit in `room` bytes.
     pub(super) fn blocker(&self, room: usize) -> Option<String> {
         let differences: Vec<Difference> = self.parameters().chain(self.attributes()).collect();
+        if differences.is_empty() {
+            return None;
+        }
         let names = first_of(differences.iter().map(|difference| difference.name.clone()), MAX_LISTED);
         let head = format!("The roles {:?} and {:?} differ in {names}.", self.current.role, self.next.role);
         let text = |shown| {
@@ -121,9 +124,7 @@ impl Logins<'_> {
         // of parameters.
         let mut texts = (1..=differences.len().min(room / 30)).rev().filter_map(text);
         let fitting = texts.find(|text| text.len() <= room);
-        fitting.or_else(|| {
-            (!differences.is_empty()).then(|| format!("{head} The statements follow once the rest is fixed."))
-        })
+        Some(fitting.unwrap_or_else(|| format!("{head} The statements follow once the rest is fixed.")))
     }
 
     /// The names of the settings that differ, without quotes.
@@ -222,7 +223,8 @@ fn fixes(differences: &[Difference]) -> String {
     let joined = |statements: fn(&Difference) -> &Vec<String>| {
         differences.iter().flat_map(statements).map(String::as_str).collect::<Vec<_>>().join("; ")
     };
-    let (by_team, by_administrator) = (joined(|it| &it.by_team), joined(|it| &it.by_administrator));
+    let by_team = joined(|it| &it.by_team);
+    let by_administrator = joined(|it| &it.by_administrator);
     let mut sentences = Vec::new();
     if !by_team.is_empty() {
         sentences.push(format!(" In a new session of the delivered login, run: {by_team};"));

@@ -79,7 +79,7 @@ impl Rotation {
     /// Returns a copy in which a Tenant's requests count as handled. `tenant` has the values of its `rotate` and `revoke`.
     #[must_use]
     pub fn with_answers(&self, tenant_uid: Option<&str>, tenant: Requests) -> Self {
-        let tenant_uid = tenant_uid.filter(|_| !tenant.is_empty()).map(str::to_owned);
+        let tenant_uid = if tenant.is_empty() { None } else { tenant_uid.map(str::to_owned) };
         Self { tenant, tenant_uid, ..self.clone() }
     }
 
@@ -90,9 +90,11 @@ impl Rotation {
     /// values then stay handled, so that reapplying the same manifest does not change the password.
     #[must_use]
     pub fn for_tenant(&self, uid: &str, handed_back: Option<&Requests>) -> Self {
+        if self.tenant_uid.as_deref() == Some(uid) {
+            return self.clone();
+        }
         let Requests { rotate, revoke } = self.tenant.clone();
         let answers = match (self.tenant_uid.as_deref(), handed_back) {
-            (Some(asker), _) if asker == uid => return self.clone(),
             (_, Some(requests)) => Requests {
                 rotate: rotate.filter(|value| requests.rotate.as_ref() == Some(value)),
                 revoke: revoke.filter(|value| requests.revoke.as_ref() == Some(value)),
