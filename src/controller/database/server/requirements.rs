@@ -33,7 +33,8 @@ pub fn server_faults(server: &ServerInfo) -> Vec<(InstanceReason, String)> {
         .map(|(_, attribute)| *attribute)
         .collect();
     if !missing.is_empty() {
-        let (user, missing) = (identifier(&server.user), missing.join(" "));
+        let user = identifier(&server.user);
+        let missing = missing.join(" ");
         let text =
             format!("the role {user} lacks permissions. A superuser runs: ALTER ROLE {user} {missing}");
         errors.push((InstanceReason::RightsMissing, text));

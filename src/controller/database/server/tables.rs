@@ -22,19 +22,20 @@ pub(crate) fn foreign_relations(role: &str) -> String {
 /// The suggested fix avoids `REASSIGN OWNED`. That statement also transfers a role's databases, and it fails for `postgres`.
 pub(crate) fn foreign_tables_note(role: &str, owners: &[(String, usize)]) -> Option<String> {
     let count: usize = owners.iter().map(|(_, count)| count).sum();
+    if count == 0 {
+        return None;
+    }
     let names = first_of(owners.iter().map(|(owner, _)| identifier(owner)), 1);
     // The statement clears search_path so that the superuser cannot run a team's function by accident. It alters tables
     // before sequences, because altering a table also transfers the sequences that it owns.
-    (count > 0).then(|| {
-        format!(
-            "{} To hand them over, a superuser runs in the database: DO $$DECLARE t regclass; BEGIN SET LOCAL search_path = \
-             ''; FOR t IN SELECT oid {} ORDER BY relkind = 'S' LOOP EXECUTE format('ALTER TABLE %s OWNER TO %I', t, {}); END \
-             LOOP; END$$;",
-            summary(count, &names),
-            foreign_relations(role),
-            literal(role)
-        )
-    })
+    Some(format!(
+        "{} To hand them over, a superuser runs in the database: DO $$DECLARE t regclass; BEGIN SET LOCAL search_path = \
+         ''; FOR t IN SELECT oid {} ORDER BY relkind = 'S' LOOP EXECUTE format('ALTER TABLE %s OWNER TO %I', t, {}); END \
+         LOOP; END$$;",
+        summary(count, &names),
+        foreign_relations(role),
+        literal(role)
+    ))
 }
 
 /// Builds the warning for tables that belong to the twin (second login role) of `role`. A session can create such tables
@@ -42,7 +43,8 @@ pub(crate) fn foreign_tables_note(role: &str, owners: &[(String, usize)]) -> Opt
 pub(crate) fn twin_tables_note(role: &str, owners: &[(String, usize)]) -> Option<String> {
     let twin = twin_name(role);
     let (_, count) = owners.iter().find(|(owner, _)| *owner == twin)?;
-    let (twin, role) = (identifier(&twin), identifier(role));
+    let twin = identifier(&twin);
+    let role = identifier(role);
     Some(format!(
         "{} To hand them over, an administrator of the server runs in the database: REASSIGN OWNED BY {twin} TO {role};",
         summary(*count, &twin)
