@@ -122,8 +122,11 @@ pub fn switch_blockers(
     differences: &[String],
     pods: &[Consumer],
 ) -> Vec<String> {
-    let (twin, names) = (twin_name(owner), differences.join(", "));
-    let settings =
-        (!names.is_empty()).then(|| format!("The roles {owner:?} and {twin:?} differ in {names}."));
-    username_blocker(pods).into_iter().chain(settings).collect()
+    let twin = twin_name(owner);
+    let names = differences.join(", ");
+    let mut blockers = Vec::from_iter(username_blocker(pods));
+    if !names.is_empty() {
+        blockers.push(format!("The roles {owner:?} and {twin:?} differ in {names}."));
+    }
+    blockers
 }

@@ -40,16 +40,18 @@ impl ResetPlanner<'_> {
     /// alternates between two login roles.
     #[deprecated(note = "the controller lists a Database's duties instead")]
     pub fn reset(&self) -> Reset {
-        match self.rotation.pending() {
-            // A new `revoke` request takes priority, even over a password reset in progress. That reset may be blocked by a
-            // session that uses the leaked password, and a revocation terminates such sessions.
-            _ if self.rotation.wants_revocation() => Reset::Requested,
-            Some(Method::Reset { .. }) => Reset::Begun,
-            _ if self.rotation.wants_reset() || self.is_left_closed() || self.is_reopened() => {
-                Reset::Requested
-            }
-            _ => Reset::NotRequested,
+        // A new `revoke` request takes priority, even over a password reset in progress. That reset may be blocked by a
+        // session that uses the leaked password, and a revocation terminates such sessions.
+        if self.rotation.wants_revocation() {
+            return Reset::Requested;
         }
+        if matches!(self.rotation.pending(), Some(Method::Reset { .. })) {
+            return Reset::Begun;
+        }
+        if self.rotation.wants_reset() || self.is_left_closed() || self.is_reopened() {
+            return Reset::Requested;
+        }
+        Reset::NotRequested
     }
 
     /// Returns the rotation state to store with the new password when a password reset begins.
@@ -69,7 +71,7 @@ impl ResetPlanner<'_> {
         };
         // Record that the former Tenant has lost access. Exception: a Database with a second login role needs one more
         // password reset when `spec.tenantRef` is removed. Recording it before that removal would prevent the reset.
-        let locked_out = self.former_tenant.filter(|_| !(self.has_twin && rotation.is_taken));
+        let locked_out = if self.has_twin && rotation.is_taken { None } else { self.former_tenant };
         let answered = rotation.answered();
         Rotation { method, locked_out: locked_out.map(str::to_owned).or(answered.locked_out), ..answered }
     }
