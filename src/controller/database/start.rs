@@ -35,12 +35,14 @@ impl DatabaseController {
         for (resource, queue) in resources.into_iter().zip(queues) {
             let Some(kind) = resource.kind() else { continue };
             let reconciler = KindReconciler { kind, resource, shared: shared.clone() };
-            let (metrics, stop) = (controller.metrics.clone(), stop.clone());
+            let metrics = controller.metrics.clone();
+            let stop = stop.clone();
             let queue = queue.map(engine::urgent);
             tasks.spawn(async move { engine::run(kind, &reconciler, queue, &metrics, &stop).await });
         }
         let register = |name| controller.readiness.register(name, "not listed yet");
-        let (leases, checks) = (register("leases"), Kind::POSTGRESQL.map(|kind| register(kind.plural())));
+        let leases = register("leases");
+        let checks = Kind::POSTGRESQL.map(|kind| register(kind.plural()));
         for check in checks.iter().chain([&leases]) {
             controller.metrics.stalled.follow(check);
         }

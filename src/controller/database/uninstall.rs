@@ -42,7 +42,8 @@ pub(super) async fn finalize_deleted_objects(shared: &Shared) {
 }
 
 async fn finalize(shared: &Shared, resource: Resource, finalizer: &str) -> Result<(), RequestError> {
-    let (controller, Some(kind)) = (&shared.controller, resource.kind()) else { return Ok(()) };
+    let Some(kind) = resource.kind() else { return Ok(()) };
+    let controller = &shared.controller;
     let objects = match objects::list(&controller.client, &objects::collection(kind, None), &[]).await {
         Err(ReadFailure::Status(404)) => return Ok(()),
         list => list.map_err(|failure| {

@@ -77,7 +77,8 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
 
 /// Watches the metadata of the Tenants' credential Secrets, so that the controller can restore a changed or deleted Secret.
 pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>) {
-    let (client, secrets) = (shared.controller.client.clone(), ApiResource::erase::<Secret>(&()));
+    let client = shared.controller.client.clone();
+    let secrets = ApiResource::erase::<Secret>(&());
     let api: Api<PartialObjectMeta<DynamicObject>> = match &scope {
         Some(namespace) => Api::namespaced_with(client, namespace, &secrets),
         None => Api::all_with(client, &secrets),

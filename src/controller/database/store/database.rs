@@ -129,7 +129,8 @@ impl Store {
         now: Instant,
     ) -> Affected {
         let Check { observation, duties, is_outdated, has_ended_login, is_delivered_login_accepted } = check;
-        let (database, mut affected) = (&job.database, Affected::new());
+        let database = &job.database;
+        let mut affected = Affected::new();
         if let Some(server) = self.servers.get_mut(&database.instance) {
             match observation {
                 Observation::Verified { .. } => server.routine.push(job, now),
