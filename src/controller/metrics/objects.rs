@@ -171,7 +171,8 @@ impl ObjectGauges {
             self.revocations.get_or_create(&[("kind", kind.as_str())]).inc_by(amount);
         }
         if let Some((reason, _)) = counted.rotation {
-            let (all, labels) = (self.counted.lock(), [("reason", reason.as_str())]);
+            let all = self.counted.lock();
+            let labels = [("reason", reason.as_str())];
             let waiting =
                 all.values().filter_map(|counted| counted.rotation).filter(|(why, _)| *why == reason);
             match waiting.map(|(_, since)| since).min() {

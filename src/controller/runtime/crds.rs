@@ -30,7 +30,8 @@ pub(crate) async fn are_served(
     checks: &[Check],
     stop: &CancellationToken,
 ) -> bool {
-    let (mut last, mut is_logged) = (String::new(), false);
+    let mut last = String::new();
+    let mut is_logged = false;
     loop {
         let problem = match document(client, kind).await {
             Ok(document) => match problems(&document, kind) {
@@ -45,7 +46,8 @@ pub(crate) async fn are_served(
         };
         // Do not log a problem until it is seen twice in a row: a newly applied CRD takes a moment to be served.
         if last != problem {
-            (last, is_logged) = (problem.clone(), false);
+            last.clone_from(&problem);
+            is_logged = false;
         } else if !is_logged {
             tracing::error!(error = problem, "{} are not reconciled", kind.plural());
             is_logged = true;
@@ -72,13 +74,14 @@ async fn document(client: &Client, kind: Kind) -> Result<Value, RequestError> {
 fn problems(document: &Value, kind: Kind) -> Option<String> {
     let kinds = Kind::ALL.into_iter().filter(|other| other.group() == kind.group());
     let problems: Vec<String> = kinds.filter_map(|kind| problem(document, kind)).collect();
-    (!problems.is_empty()).then(|| {
-        format!(
-            "{}; install the CustomResourceDefinitions of version {} (`covenant crds` prints them)",
-            problems.join("; "),
-            env!("CARGO_PKG_VERSION")
-        )
-    })
+    if problems.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "{}; install the CustomResourceDefinitions of version {} (`covenant crds` prints them)",
+        problems.join("; "),
+        env!("CARGO_PKG_VERSION")
+    ))
 }
 
 fn problem(document: &Value, kind: Kind) -> Option<String> {
@@ -103,10 +106,11 @@ fn problem(document: &Value, kind: Kind) -> Option<String> {
         }
     }
     properties(kind.schema(), served, "", &mut missing);
-    (!missing.is_empty()).then(|| {
-        let listed = text::listed(missing.iter().map(String::as_str), MAX_LISTED).replace('"', "");
-        format!("the definition of {} is from another version: it lacks {listed}", kind.plural())
-    })
+    if missing.is_empty() {
+        return None;
+    }
+    let listed = text::listed(missing.iter().map(String::as_str), MAX_LISTED).replace('"', "");
+    Some(format!("the definition of {} is from another version: it lacks {listed}", kind.plural()))
 }
 
 /// Finds the schema of `kind` in the API server's OpenAPI document.
@@ -133,9 +137,11 @@ fn properties(wanted: &JSONSchemaProps, served: &Value, path: &str, missing: &mu
     let drops_nothing = served.get("x-kubernetes-preserve-unknown-fields") == Some(&Value::Bool(true));
     for (name, field) in wanted.properties.iter().flatten() {
         let below = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
+        // Skip `metadata`: the API server replaces its schema with a built-in one.
+        if below == "metadata" {
+            continue;
+        }
         match served.get("properties").and_then(|properties| properties.get(name)) {
-            // Skip `metadata`: the API server replaces its schema with a built-in one.
-            _ if below == "metadata" => {}
             Some(found) => properties(field, found, &below, missing),
             None if drops_nothing => {}
             None => missing.push(below),

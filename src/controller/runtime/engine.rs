@@ -132,7 +132,8 @@ fn failed(
     error: &RequestError,
     failures: &mut HashMap<ObjectName, u32>,
 ) -> Option<Duration> {
-    let (kind, ObjectName { namespace, name }) = (kind.as_str(), object);
+    let kind = kind.as_str();
+    let ObjectName { namespace, name } = object;
     if error.class() == FailureClass::NotFound {
         failures.remove(object);
         tracing::debug!(kind, namespace, name, error = %error, "deleted meanwhile");

@@ -42,7 +42,8 @@ impl Queue {
     /// Enqueues an object. If it is already queued, the earlier time and the higher priority win.
     pub(super) fn add(&mut self, object: ObjectName, mut at: Instant, mut priority: Priority) {
         if let Some(before) = self.remove(&object) {
-            (at, priority) = (at.min(before.0), priority.min(before.1));
+            at = at.min(before.0);
+            priority = priority.min(before.1);
         }
         self.due.insert(object.clone(), (at, priority));
         // If the object is being reconciled right now, `done` queues it when that reconcile ends.
