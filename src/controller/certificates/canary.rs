@@ -17,7 +17,7 @@ const INTERVAL: Duration = Duration::from_mins(1);
 
 /// What the answer to a canary shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Verdict {
+enum Reachability {
     /// The webhook itself denied the request.
     Reached,
     /// The API server says that it cannot call the webhook.
@@ -26,7 +26,7 @@ enum Verdict {
     Unknown,
 }
 
-impl Verdict {
+impl Reachability {
     const ALL: [Self; 3] = [Self::Reached, Self::Unreachable, Self::Unknown];
 
     /// The API server names the webhook only in its message.
@@ -50,15 +50,15 @@ impl Verdict {
     }
 }
 
-/// Sends a canary, and records its verdict in the metrics. Unless it reached the webhook, returns what happened instead.
+/// Sends a canary, and records the result in the metrics. Unless it reached the webhook, returns what happened instead.
 pub(super) async fn send(client: &Client, metrics: &Metrics) -> Result<(), String> {
     let path = objects::collection(Kind::PostgreSQLInstance, None);
     let answer = objects::create(client, &path, &object(), true).await;
-    let verdict = Verdict::of(&answer);
-    for state in Verdict::ALL {
-        metrics.test_request(state.as_str(), state == verdict);
+    let reachability = Reachability::of(&answer);
+    for state in Reachability::ALL {
+        metrics.test_request(state.as_str(), state == reachability);
     }
-    if verdict == Verdict::Reached {
+    if reachability == Reachability::Reached {
         return Ok(());
     }
     Err(match answer {
@@ -118,17 +118,17 @@ mod tests {
             RequestError::new(code.map_or(ReadFailure::Timeout, ReadFailure::Status), message)
         };
         let denied = "admission webhook \"claim.database.ayatori.ddupan.top\" denied the request: no";
-        assert_eq!(Verdict::of(&Err(refusal(Some(422), denied))), Verdict::Reached);
+        assert_eq!(Reachability::of(&Err(refusal(Some(422), denied))), Reachability::Reached);
         let failed = "Internal error occurred: failed calling webhook \"claim.database.ayatori.ddupan.top\"";
-        assert_eq!(Verdict::of(&Err(refusal(Some(500), failed))), Verdict::Unreachable);
+        assert_eq!(Reachability::of(&Err(refusal(Some(500), failed))), Reachability::Unreachable);
         for refusal in [
             refusal(Some(500), "Internal error occurred: failed calling webhook \"policy.example.com\""),
             refusal(Some(422), "PostgreSQLInstance \"covenant-canary\" is invalid: spec.endpoint.hostaddr"),
             refusal(Some(403), denied),
             refusal(None, "no answer"),
         ] {
-            assert_eq!(Verdict::of(&Err(refusal)), Verdict::Unknown);
+            assert_eq!(Reachability::of(&Err(refusal)), Reachability::Unknown);
         }
-        assert_eq!(Verdict::of(&Ok(object())), Verdict::Unknown, "no webhook validated it");
+        assert_eq!(Reachability::of(&Ok(object())), Reachability::Unknown, "no webhook validated it");
     }
 }

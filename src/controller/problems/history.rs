@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::classify::{Finding, Verdict};
+use super::classify::{Finding, Urgency};
 use crate::api::events::{ProblemEvent, Reason};
 
 /// How long a new object may wait for the objects that are applied with it.
@@ -39,9 +39,9 @@ impl History {
     }
 
     pub(super) fn update(&mut self, finding: Finding, now: Timestamp) {
-        let continues = match (self.finding.verdict, finding.verdict) {
+        let continues = match (self.finding.urgency, finding.urgency) {
             // The time of a long step must not make the short step after it overdue.
-            (Verdict::Step(before), Verdict::Step(after)) => before == after,
+            (Urgency::Step(before), Urgency::Step(after)) => before == after,
             (before, after) => before == after && self.finding.reason == finding.reason,
         };
         if !continues {
@@ -54,7 +54,7 @@ impl History {
     pub(super) fn clear(&mut self, has_ended: bool, now: Timestamp) {
         let finding = Finding {
             condition: self.finding.condition,
-            verdict: if has_ended { Verdict::Healthy } else { Verdict::Silent },
+            urgency: if has_ended { Urgency::Healthy } else { Urgency::Silent },
             reason: ProblemEvent::ProblemEnded.into(),
             message: format!("The status no longer reports {}.", self.announced.map_or("", Reason::as_str)),
             since: None,
@@ -63,22 +63,22 @@ impl History {
     }
 
     pub(super) fn is_problem(&self, now: Timestamp) -> bool {
-        match self.finding.verdict {
-            Verdict::Problem => true,
-            Verdict::Missing => self.announced.is_some() || now.duration_since(self.created) >= GRACE,
-            Verdict::Step(limit) => now.duration_since(self.since) >= limit,
-            Verdict::Silent | Verdict::Healthy => false,
+        match self.finding.urgency {
+            Urgency::Problem => true,
+            Urgency::Missing => self.announced.is_some() || now.duration_since(self.created) >= GRACE,
+            Urgency::Step(limit) => now.duration_since(self.since) >= limit,
+            Urgency::Silent | Urgency::Healthy => false,
         }
     }
 
     /// Returns what has changed since the last announcement, and counts it as announced.
     pub(super) fn announce(&mut self, now: Timestamp) -> Option<Announcement> {
         self.recent.retain(|(_, at)| now.duration_since(*at) < WINDOW);
-        let Finding { condition, reason, verdict, .. } = self.finding;
+        let Finding { condition, reason, urgency, .. } = self.finding;
         let is_problem = self.is_problem(now);
         let problem = if is_problem && self.announced != Some(reason) {
             reason
-        } else if verdict == Verdict::Healthy {
+        } else if urgency == Urgency::Healthy {
             self.announced?
         } else {
             return None;
@@ -101,6 +101,6 @@ impl History {
 
     /// Whether there is nothing left to remember.
     pub(super) fn is_over(&self) -> bool {
-        self.finding.verdict >= Verdict::Silent && self.announced.is_none() && self.recent.is_empty()
+        self.finding.urgency >= Urgency::Silent && self.announced.is_none() && self.recent.is_empty()
     }
 }

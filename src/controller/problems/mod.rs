@@ -19,7 +19,7 @@ use prometheus_client::encoding::{EncodeMetric, MetricEncoder};
 use prometheus_client::metrics::MetricType;
 use serde_json::Value;
 
-use self::classify::Verdict;
+use self::classify::Urgency;
 pub(crate) use self::classify::{Status, awaits_revocation};
 use self::history::{Announcement, History};
 use self::subject::Subject;
@@ -115,7 +115,7 @@ impl Problems {
                 None => history.clear(status.has_dropped(condition), now),
             }
         }
-        for finding in findings.into_iter().filter(|finding| finding.verdict < Verdict::Silent) {
+        for finding in findings.into_iter().filter(|finding| finding.urgency < Urgency::Silent) {
             // A grant has no time of its own. It may have been announced at any time since its Tenant was created.
             let since = if is_old { finding.since.unwrap_or(created) } else { finding.start(now) };
             tracked.conditions.reserve_exact(1);

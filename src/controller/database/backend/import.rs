@@ -7,7 +7,7 @@ use crate::api::names;
 use crate::controller::database::binding::{Observation, Verification};
 use crate::controller::database::credentials::StoreError;
 use crate::controller::database::objects::Database;
-use crate::controller::database::ownership::{Ownership, Verdict, reassigned};
+use crate::controller::database::ownership::{Attribution, Ownership, reassigned};
 use crate::controller::database::server::{foreign_tables_note, import_faults, import_note};
 
 impl Worker<'_> {
@@ -63,20 +63,20 @@ fn loss(database: &Database, ownership: &Ownership) -> Option<String> {
     database.status.identity.as_ref()?;
     let name = &database.database;
     let object = &database.metadata.name;
-    match (&ownership.database.found, &ownership.database.verdict) {
+    match (&ownership.database.found, &ownership.database.attribution) {
         (None, _) => Some(format!(
             "the imported database {name:?} does not exist any more. If an administrator restores it under the same name and \
              owner, this message shows how to confirm it. To give it up, delete the PostgreSQLTenant; an \
              administrator then deletes the PostgreSQLDatabase"
         )),
         // The database with this name may now belong to another team, and `reclaimPolicy: Delete` would drop it.
-        (Some(found), Verdict::Undecided(_)) => Some(format!(
+        (Some(found), Attribution::Undecided(_)) => Some(format!(
             "the imported database {name:?} was dropped and created again. If it was restored from a dump, an administrator \
              with the verb reopen confirms it: kubectl annotate --overwrite pgdb {object} {}={}",
             names::CONFIRMED_DATABASE_ANNOTATION,
             found.oid
         )),
-        (Some(found), Verdict::Foreign(_)) => Some(reassigned(name, &database.login_role, found)),
+        (Some(found), Attribution::Foreign(_)) => Some(reassigned(name, &database.login_role, found)),
         (Some(_), _) => None,
     }
 }

@@ -9,7 +9,7 @@ use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_tenant::grants::Access;
 use crate::api::texts::DROP_PENDING;
 use crate::controller::database::objects::Database;
-use crate::controller::database::ownership::{Claimant, Ownership, UndecidedReason, Verdict};
+use crate::controller::database::ownership::{Attribution, Claimant, Ownership, UndecidedReason};
 use crate::format::sql::identifier;
 
 /// The type of the Database's condition that records the start of its drop.
@@ -26,7 +26,7 @@ pub(crate) fn started_message(is_data_gone: bool) -> String {
 pub(crate) fn is_data_gone(ownership: &Ownership) -> bool {
     [&ownership.database, &ownership.renamed_database]
         .iter()
-        .all(|entry| matches!(entry.verdict, Verdict::Absent | Verdict::Foreign(_)))
+        .all(|entry| matches!(entry.attribution, Attribution::Absent | Attribution::Foreign(_)))
 }
 
 impl Database {
@@ -51,7 +51,7 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
     let is_replaced = cause != DropCause::Deletion
         && [&server.ownership.database, &server.ownership.renamed_database]
             .iter()
-            .any(|entry| entry.verdict == Verdict::Undecided(UndecidedReason::Recreated));
+            .any(|entry| entry.attribution == Attribution::Undecided(UndecidedReason::Recreated));
     if !is_requested || is_replaced {
         return conflict(
             "The PostgreSQLDatabase was not deleted with reclaimPolicy Delete, so nothing is dropped."
@@ -184,7 +184,7 @@ pub(crate) fn next_drop(ownership: &Ownership) -> DropAction {
 /// Covenant never drops a role without it. Skipping the role would be wrong too: the drop would report success, although
 /// the data still exists and the password still works.
 pub(crate) fn drop_conflict(claimant: &Claimant<'_>, ownership: &Ownership) -> Option<String> {
-    if ownership.owner.verdict != Verdict::Undecided(UndecidedReason::MarkerLost) {
+    if ownership.owner.attribution != Attribution::Undecided(UndecidedReason::MarkerLost) {
         return None;
     }
     Some(format!(

@@ -4,7 +4,7 @@ use super::{Action, Cause, ClusterView, Duty, Scope, ServerView, State, login_ad
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::objects::Database;
-use crate::controller::database::ownership::{Claimant, Ownership, UndecidedReason, Verdict, reassigned};
+use crate::controller::database::ownership::{Attribution, Claimant, Ownership, UndecidedReason, reassigned};
 use crate::controller::database::rotation::Rotation;
 use crate::controller::database::server::{CatalogDatabase, other_login};
 use crate::format::sql::identifier;
@@ -229,18 +229,18 @@ pub(crate) fn next_creation(
 /// Fails if the owner or the database exists, and neither is ours nor may be taken over.
 fn check_names(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blocker> {
     let Ownership { owner, database, .. } = ownership;
-    match (&owner.verdict, &database.verdict) {
-        (Verdict::Ours | Verdict::AfterTakeOver | Verdict::Absent, _) => {}
-        (Verdict::Undecided(UndecidedReason::MarkerLost | UndecidedReason::Recreated), Verdict::Absent) => {
+    match (&owner.attribution, &database.attribution) {
+        (Attribution::Ours | Attribution::AfterTakeOver | Attribution::Absent, _) => {}
+        (Attribution::Undecided(UndecidedReason::MarkerLost | UndecidedReason::Recreated), Attribution::Absent) => {
             return Err(lost("database", claimant.database));
         }
         _ => return Err(Blocker::Foreign(ownership.conflict(owner, claimant).unwrap_or_default())),
     }
-    let (Verdict::Foreign(_), Some(found)) = (&database.verdict, &database.found) else { return Ok(()) };
+    let (Attribution::Foreign(_), Some(found)) = (&database.attribution, &database.found) else { return Ok(()) };
     if !claimant.has_existed() {
         return Err(Blocker::Foreign(ownership.foreign_database(found)));
     }
-    if owner.verdict == Verdict::Absent {
+    if owner.attribution == Attribution::Absent {
         return Err(lost("role", claimant.owner));
     }
     Err(Blocker::Lost(reassigned(claimant.database, claimant.owner, found)))

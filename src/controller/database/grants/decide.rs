@@ -6,7 +6,7 @@ use super::{Guest, GuestList, texts};
 use crate::api::postgresql_tenant::grants::{Access, GrantReason};
 use crate::controller::ObjectName;
 use crate::controller::database::objects::Database;
-use crate::controller::database::ownership::{Ownership, Verdict, database_of_guest};
+use crate::controller::database::ownership::{Attribution, Ownership, database_of_guest};
 use crate::controller::database::server::{GrantCatalog, GuestRole, Host, Membership, Survey};
 
 /// Why a grant is not active yet, or has not ended yet.
@@ -243,7 +243,7 @@ impl<'a> Comparison<'a> {
     fn is_unwanted(self, role: &GuestRole) -> bool {
         database_of_guest(role).is_some()
             && role.name != self.database.login_role
-            && role.groups.iter().any(|group| self.ownership.group(*group).verdict != Verdict::Foreign(None))
+            && role.groups.iter().any(|group| self.ownership.group(*group).attribution != Attribution::Foreign(None))
             && !self.is_wanted(role)
             && !self.ended.iter().any(|ended| ended.role == role.name)
     }
@@ -268,7 +268,7 @@ impl<'a> Comparison<'a> {
 
     /// Whether the groups of `role` are ours, and so is the database, unless it is gone.
     fn may_change(self, role: &GuestRole) -> bool {
-        matches!(self.ownership.database.verdict, Verdict::Ours | Verdict::Absent)
+        matches!(self.ownership.database.attribution, Attribution::Ours | Attribution::Absent)
             && role.groups.iter().all(|group| self.ownership.group(*group).is_ours())
     }
 

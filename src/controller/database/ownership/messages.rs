@@ -1,6 +1,6 @@
-//! Explains a verdict: what was compared, what differs, and what to check before overriding it.
+//! Explains an attribution: what was compared, what differs, and what to check before overriding it.
 
-use super::{Claimant, Comparison, Ownership, Role, UndecidedReason, Verdict};
+use super::{Attribution, Claimant, Comparison, Ownership, Role, UndecidedReason};
 use crate::api::names::FORMER_UID_ANNOTATION;
 use crate::controller::database::server::{CatalogDatabase, marker};
 use crate::format::shell;
@@ -13,18 +13,18 @@ impl Ownership {
     /// Why `role` is not changed, and what an administrator can do. `None` if it does not wait for an administrator.
     pub(crate) fn conflict(&self, role: &Role, claimant: &Claimant<'_>) -> Option<String> {
         let name = identifier(&role.name);
-        let (uid, finding) = match &role.verdict {
-            Verdict::Ours
-            | Verdict::AfterTakeOver
-            | Verdict::Absent
-            | Verdict::Undecided(UndecidedReason::NeedsLookup(_)) => return None,
-            Verdict::Foreign(None) => {
+        let (uid, finding) = match &role.attribution {
+            Attribution::Ours
+            | Attribution::AfterTakeOver
+            | Attribution::Absent
+            | Attribution::Undecided(UndecidedReason::NeedsLookup(_)) => return None,
+            Attribution::Foreign(None) => {
                 return Some(format!(
                     "a role {name} exists on the server and was not made for this PostgreSQLDatabase, so it cannot be created. \
                      Covenant does not know who uses it. Check that, then {OTHER_NAMES}, or import or take over the database"
                 ));
             }
-            Verdict::Foreign(Some(other)) => {
+            Attribution::Foreign(Some(other)) => {
                 let advice = if claimant.has_existed() {
                     "Covenant does not know which of the two should have the data. Check which one its team uses".to_owned()
                 } else {
@@ -34,7 +34,7 @@ impl Ownership {
                     "the role {name} belongs to the PostgreSQLDatabase {other}, which still exists, so it is not taken over. {advice}"
                 ));
             }
-            Verdict::Undecided(reason @ (UndecidedReason::MarkerLost | UndecidedReason::Recreated)) => {
+            Attribution::Undecided(reason @ (UndecidedReason::MarkerLost | UndecidedReason::Recreated)) => {
                 let finding = match reason {
                     UndecidedReason::MarkerLost => "has lost the comment that says whose it is",
                     _ => "was created again, without the comment that says whose it is",
@@ -45,18 +45,18 @@ impl Ownership {
                     self.marking(claimant)
                 ));
             }
-            Verdict::Undecided(UndecidedReason::NotRequested { uid, oids }) => {
+            Attribution::Undecided(UndecidedReason::NotRequested { uid, oids }) => {
                 (uid, format!("not this one; {}", oids.text()))
             }
-            Verdict::Undecided(UndecidedReason::StoredForAnother { uid, name }) => {
+            Attribution::Undecided(UndecidedReason::StoredForAnother { uid, name }) => {
                 (uid, format!("which was named {name}"))
             }
             // A Tenant repeats this message, so only the Database's planner adds the other Tenant's name.
-            Verdict::Undecided(UndecidedReason::ChangedHands { uid, .. }) => match claimant.tenant_name() {
+            Attribution::Undecided(UndecidedReason::ChangedHands { uid, .. }) => match claimant.tenant_name() {
                 Some(own) => (uid, format!("which last served another PostgreSQLTenant than {own}")),
                 None => (uid, "which has served a PostgreSQLTenant".to_owned()),
             },
-            Verdict::Undecided(UndecidedReason::Unproven { uid, oids }) => {
+            Attribution::Undecided(UndecidedReason::Unproven { uid, oids }) => {
                 let refusal =
                     if *oids == Comparison::Same { ", but the backed-up login is refused" } else { "" };
                 (uid, format!("which the backup does not know; {}{refusal}", oids.text()))
@@ -95,7 +95,7 @@ impl Ownership {
         let marker = literal(&marker(claimant.uid));
         let roles = self
             .roles()
-            .filter(|role| matches!(role.verdict, Verdict::Undecided(_) | Verdict::AfterTakeOver));
+            .filter(|role| matches!(role.attribution, Attribution::Undecided(_) | Attribution::AfterTakeOver));
         let statements = roles.map(|role| format!("COMMENT ON ROLE {} IS {marker};", identifier(&role.name)));
         statements.collect::<Vec<_>>().join(" ")
     }

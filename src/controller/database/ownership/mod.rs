@@ -18,17 +18,17 @@
     allow(dead_code, unused_imports, reason = "the backend uses the rest")
 )]
 
+mod attribution;
 mod decide;
 mod evidence;
 mod messages;
 mod queries;
 #[cfg(test)]
 mod tests;
-mod verdict;
 
+pub(crate) use attribution::{Attribution, Comparison, Entry, Ownership, Role, UndecidedReason};
 pub(crate) use decide::decide;
 pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor};
 pub use messages::reassigned;
 pub use queries::server_notes;
 pub(crate) use queries::{database_of_guest, is_same_database, is_unchanged, marked_uids, markers};
-pub(crate) use verdict::{Comparison, Entry, Ownership, Role, UndecidedReason, Verdict};

@@ -1,4 +1,4 @@
-//! Answers the questions about markers and OIDs that need no full verdict. No answer alone permits a change.
+//! Answers the questions about markers and OIDs that need no full attribution. No answer alone permits a change.
 
 use std::collections::{BTreeSet, HashSet};
 

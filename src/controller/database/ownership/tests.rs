@@ -1,4 +1,4 @@
-//! The verdict for every combination of evidence.
+//! The attribution for every combination of evidence.
 
 use super::*;
 use crate::api::postgresql_database::ServerIdentity;
@@ -25,7 +25,7 @@ const COLUMNS: [&str; 8] = [
     "no yes",
 ];
 
-/// The verdict on the owner is that of the first matching row. `*` and missing columns match any value.
+/// The attribution of the owner is that of the first matching row. `*` and missing columns match any value.
 const OWNER: [(&str, &str); 15] = [
     ("absent", "absent"),
     ("own", "ours"),
@@ -66,20 +66,20 @@ fn expected(table: &[(&str, &'static str)], case: &[&str]) -> &'static str {
     table.iter().find(|(row, _)| row.split_whitespace().zip(case).all(allows)).expect("a row").1
 }
 
-const fn word(verdict: &Verdict) -> &'static str {
-    match verdict {
-        Verdict::Ours => "ours",
-        Verdict::AfterTakeOver => "take-over",
-        Verdict::Foreign(_) => "foreign",
-        Verdict::Absent => "absent",
-        Verdict::Undecided(UndecidedReason::NeedsLookup(_)) => "unread",
-        Verdict::Undecided(UndecidedReason::ChangedHands { .. }) => "changed-hands",
-        Verdict::Undecided(UndecidedReason::MarkerLost) => "marker-lost",
-        Verdict::Undecided(UndecidedReason::Recreated) => "recreated",
-        Verdict::Undecided(UndecidedReason::NotRequested { .. }) => "not-requested",
-        Verdict::Undecided(UndecidedReason::StoredForAnother { .. }) => "stored-for-another",
-        Verdict::Undecided(UndecidedReason::Unproven { oids: Comparison::Same, .. }) => "refused",
-        Verdict::Undecided(UndecidedReason::Unproven { .. }) => "unproven",
+const fn word(attribution: &Attribution) -> &'static str {
+    match attribution {
+        Attribution::Ours => "ours",
+        Attribution::AfterTakeOver => "take-over",
+        Attribution::Foreign(_) => "foreign",
+        Attribution::Absent => "absent",
+        Attribution::Undecided(UndecidedReason::NeedsLookup(_)) => "unread",
+        Attribution::Undecided(UndecidedReason::ChangedHands { .. }) => "changed-hands",
+        Attribution::Undecided(UndecidedReason::MarkerLost) => "marker-lost",
+        Attribution::Undecided(UndecidedReason::Recreated) => "recreated",
+        Attribution::Undecided(UndecidedReason::NotRequested { .. }) => "not-requested",
+        Attribution::Undecided(UndecidedReason::StoredForAnother { .. }) => "stored-for-another",
+        Attribution::Undecided(UndecidedReason::Unproven { oids: Comparison::Same, .. }) => "refused",
+        Attribution::Undecided(UndecidedReason::Unproven { .. }) => "unproven",
     }
 }
 
@@ -175,19 +175,19 @@ fn every_combination_of_evidence_gives_the_owner_its_verdict() {
         let stored = [predecessor(marked, life == "exists", stored_for), backed_up];
         let ownership = settle(claimant, &catalog, &stored, password == "works");
 
-        let verdict = expected(&OWNER, &case);
-        assert_eq!(word(&ownership.owner.verdict), verdict, "{case:?}");
-        assert_eq!(word(&ownership.database.verdict), verdict, "{case:?}");
+        let attribution = expected(&OWNER, &case);
+        assert_eq!(word(&ownership.owner.attribution), attribution, "{case:?}");
+        assert_eq!(word(&ownership.database.attribution), attribution, "{case:?}");
         assert_eq!(
-            word(&ownership.twin.verdict),
-            if marked == "none" { "foreign" } else { verdict },
+            word(&ownership.twin.attribution),
+            if marked == "none" { "foreign" } else { attribution },
             "{case:?}"
         );
-        let is_granted = matches!(verdict, "ours" | "take-over");
+        let is_granted = matches!(attribution, "ours" | "take-over");
         let inherited = if is_granted { expected(&INHERITED, &case) } else { "" };
         assert_eq!(ownership.inherits_from.as_deref().unwrap_or_default(), inherited, "{case:?}");
         let conflict = ownership.conflict(&ownership.owner, &claimant);
-        assert_eq!(conflict.is_none(), is_granted || verdict == "absent", "{case:?}");
+        assert_eq!(conflict.is_none(), is_granted || attribution == "absent", "{case:?}");
     }
 }
 
@@ -216,10 +216,10 @@ fn the_record_of_another_tenant_yields_only_to_former_uid() {
         let claimant =
             Claimant { tenant: Some(&tenant), is_handed_back: request != "none", former_uid, ..orders() };
         let ownership = settle(claimant, &catalog, &[predecessor(marked, life == "exists", "this")], true);
-        let verdict = expected(&table, &case);
-        let verdicts = [&ownership.owner.verdict, &ownership.twin.verdict, &ownership.database.verdict];
-        assert_eq!(verdicts.map(word), [verdict; 3], "{case:?}");
-        assert_eq!(ownership.inherits_from.is_some(), verdict == "take-over", "{case:?}");
+        let attribution = expected(&table, &case);
+        let attributions = [&ownership.owner.attribution, &ownership.twin.attribution, &ownership.database.attribution];
+        assert_eq!(attributions.map(word), [attribution; 3], "{case:?}");
+        assert_eq!(ownership.inherits_from.is_some(), attribution == "take-over", "{case:?}");
     }
 }
 
@@ -262,7 +262,7 @@ fn a_twin_that_differs_from_its_owner_has_a_verdict_of_its_own() {
         let stored =
             [predecessor("other", false, "none"), predecessor("third", third == "exists", stored_for)];
         let ownership = settle(claimant, &Catalog { twin, ..catalog(owner) }, &stored, false);
-        assert_eq!(word(&ownership.twin.verdict), expected(&table, &case), "{case:?}");
+        assert_eq!(word(&ownership.twin.attribution), expected(&table, &case), "{case:?}");
     }
 }
 
@@ -290,7 +290,7 @@ fn a_database_is_judged_by_its_owner_and_an_import_by_its_oid() {
             ..orders()
         };
         let ownership = settle(claimant, &catalog, &[], false);
-        assert_eq!(word(&ownership.database.verdict), expected(&table, &case), "{case:?}");
+        assert_eq!(word(&ownership.database.attribution), expected(&table, &case), "{case:?}");
         assert_eq!(ownership.our_roles().count(), if claimant.is_import { 0 } else { 2 }, "{case:?}");
     }
 }

@@ -7,8 +7,8 @@ use crate::controller::database::server::{CatalogDatabase, CatalogRole, is_prepa
 
 /// Whose a role or a database is.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Verdict {
-    /// It belongs to this Database. Only this verdict allows closing, changing or dropping it.
+pub(crate) enum Attribution {
+    /// It belongs to this Database. Only this attribution allows closing, changing or dropping it.
     Ours,
     /// It is ours once the take-over that an administrator has asked for is done.
     AfterTakeOver,
@@ -54,7 +54,7 @@ pub(crate) enum Comparison {
 pub(crate) struct Entry<T> {
     pub(crate) name: String,
     pub(crate) found: Option<T>,
-    pub(crate) verdict: Verdict,
+    pub(crate) attribution: Attribution,
 }
 
 pub(crate) type Role = Entry<CatalogRole>;
@@ -66,14 +66,14 @@ impl<T> Entry<T> {
     }
 
     pub(crate) fn is_ours(&self) -> bool {
-        self.verdict == Verdict::Ours
+        self.attribution == Attribution::Ours
     }
 }
 
 impl Role {
     /// Whether Covenant may have delivered a password of this role, but may not change the role.
     pub(crate) const fn is_disputed(&self) -> bool {
-        matches!(self.verdict, Verdict::AfterTakeOver | Verdict::Undecided(_) | Verdict::Foreign(Some(_)))
+        matches!(self.attribution, Attribution::AfterTakeOver | Attribution::Undecided(_) | Attribution::Foreign(Some(_)))
     }
 
     pub(crate) fn can_login(&self) -> bool {
@@ -85,7 +85,7 @@ impl Role {
     }
 }
 
-/// The verdicts on everything that has one of a Database's names.
+/// The attributions of everything that has one of a Database's names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Ownership {
     pub(crate) database: Entry<CatalogDatabase>,
@@ -151,8 +151,8 @@ impl Ownership {
 
     /// The Tenant whose record on the server keeps this Database from its roles.
     pub(crate) fn other_tenant(&self) -> Option<&str> {
-        match &self.owner.verdict {
-            Verdict::Undecided(UndecidedReason::ChangedHands { tenant, .. }) => Some(tenant),
+        match &self.owner.attribution {
+            Attribution::Undecided(UndecidedReason::ChangedHands { tenant, .. }) => Some(tenant),
             _ => None,
         }
     }
@@ -168,7 +168,7 @@ impl Ownership {
     }
 
     pub(crate) fn roles_to_take_over(&self) -> impl Iterator<Item = &Role> {
-        self.roles().chain(self.groups()).filter(|role| role.verdict == Verdict::AfterTakeOver)
+        self.roles().chain(self.groups()).filter(|role| role.attribution == Attribution::AfterTakeOver)
     }
 
     /// Whether the database or one of its logins has a connection limit.
