@@ -11,6 +11,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::Registry;
+use serde_json::Value;
 
 use self::objects::ObjectGauges;
 use self::stalled::Stalled;
@@ -226,6 +227,12 @@ impl Metrics {
             gauge(now).inc();
         }
     }
+}
+
+/// The condition of this type in the status of `object`. The CRDs allow each type only once.
+fn find_condition<'a>(object: &'a Value, type_: &str) -> Option<&'a Value> {
+    let conditions = object.pointer("/status/conditions")?.as_array()?;
+    conditions.iter().find(|condition| condition["type"] == type_)
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use serde_json::Value;
 
+use super::find_condition;
 use super::unreachable::UnreachableDatabases;
 use crate::api::conditions::{
     DatabaseCondition, DatabaseReason, InstanceReason, READY, RotationReason, TenantReason,
@@ -40,10 +41,7 @@ impl Counted {
             Kind::PostgreSQLTenant => TenantPhase::from_word(phase).map(TenantPhase::as_str),
             _ => DatabasePhase::from_word(phase).map(DatabasePhase::as_str),
         };
-        let failing = |type_: &str| {
-            let mut conditions = object.pointer("/status/conditions").and_then(Value::as_array)?.iter();
-            conditions.find(|condition| condition["type"] == type_ && condition["status"] != "True")
-        };
+        let failing = |type_: &str| find_condition(object, type_).filter(|found| found["status"] != "True");
         let rotation = failing(DatabaseCondition::RotationComplete.as_str());
         let since =
             raw::text(rotation, "lastTransitionTime").and_then(rfc3339::parse).map(Timestamp::as_second);

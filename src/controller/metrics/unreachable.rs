@@ -11,6 +11,7 @@ use prometheus_client::encoding::{EncodeMetric, MetricEncoder};
 use prometheus_client::metrics::MetricType;
 use serde_json::Value;
 
+use super::find_condition;
 use crate::api::conditions::{DatabaseCondition, DatabaseReason, READY, ReachabilityReason};
 use crate::api::{Kind, raw};
 use crate::controller::ObjectName;
@@ -86,11 +87,7 @@ impl UnreachableDatabases {
 }
 
 fn has_reason(object: &Value, type_: &str, reason: &str) -> bool {
-    let conditions = raw::field(object.get("status"), "conditions").and_then(Value::as_array);
-    conditions
-        .into_iter()
-        .flatten()
-        .any(|condition| condition["type"] == type_ && condition["reason"] == reason)
+    find_condition(object, type_).is_some_and(|condition| condition["reason"] == reason)
 }
 
 impl EncodeMetric for UnreachableDatabases {
