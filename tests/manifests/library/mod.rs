@@ -56,13 +56,13 @@ macro_rules! open_words {
     };
 }
 
-mod added;
-mod added_later;
-mod added_with_blocks;
-mod added_with_grants;
 mod api;
 mod controller;
 mod deprecated;
+mod grants;
+mod health_and_tallies;
 mod kinds;
 mod parsers;
+mod restart_blocks;
+mod rotation_injection_and_scan;
 mod rules;

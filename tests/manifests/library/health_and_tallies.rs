@@ -1,4 +1,4 @@
-//! The public items that commit `75db775` added to the library.
+//! The health of reasons, pending requests, and the scan's tallies and makers, as released at `75db775`.
 
 fn api() {
     use covenant::api::conditions::{ContractReason, DatabaseReason, Health, InstanceReason, TenantReason};

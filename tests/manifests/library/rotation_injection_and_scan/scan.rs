@@ -1,4 +1,4 @@
-//! The items that commit `54e7fb5` added to `rules::scan`.
+//! Items of `rules::scan`.
 
 fn rules_scan<'a>() {
     use covenant::api::Message;

@@ -1,4 +1,4 @@
-//! The public items that the commits up to `ad47f05` added to the library.
+//! Grants between Tenants, and a few other fields and names, as released at `ad47f05`.
 
 fn api() {
     use covenant::api::events::Reason;

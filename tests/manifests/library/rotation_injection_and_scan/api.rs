@@ -1,5 +1,4 @@
-//! Checks at compile time that public items in `api` and `format` are unchanged. Covers the items that were added in the
-//! release at commit `54e7fb5`.
+//! Items of `api` and `format`, among them those for rotation and delivery.
 
 fn api() {
     use covenant::api::postgresql_database::{PostgreSQLDatabaseSpec, PostgreSQLDatabaseStatus};

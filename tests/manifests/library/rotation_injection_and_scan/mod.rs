@@ -1,4 +1,4 @@
-//! The public items that commit `54e7fb5` added to the library.
+//! Rotation, delivery, injection and the scan, as released at `54e7fb5`.
 
 mod api;
 mod rules;

@@ -1,4 +1,4 @@
-//! The items that commit `54e7fb5` added to `rules`, except for `rules::scan`.
+//! Items of `rules`, mostly for injection. `scan.rs` has those of `rules::scan`.
 
 fn rules_facts() {
     use covenant::api::secret_contract::EffectiveContract;

@@ -1,4 +1,4 @@
-//! The public items that the commits up to `96799d1` added to the library.
+//! Blocked restarts, faulty and ignored keys, and some messages, as released at `96799d1`.
 
 fn api<'a>() {
     use covenant::api::raw::Indexed;
