@@ -43,7 +43,7 @@
 mod claims;
 mod context;
 pub(crate) mod database;
-mod findings;
+mod evidence;
 mod graph;
 mod guests;
 mod index;
@@ -64,7 +64,7 @@ mod texts;
 
 pub use claims::Lease;
 pub use context::Context;
-pub(crate) use findings::{Findings, LoginResult};
+pub(crate) use evidence::{LoginResult, ReadyEvidence};
 pub use graph::{Graph, Object};
 #[cfg(feature = "controller")]
 pub(crate) use guests::Sharing;

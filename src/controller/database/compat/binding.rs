@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 
 use crate::controller::database::binding::{
-    self, Context, Crds, Findings, Graph, InstanceObservation, LoginResult, Observation, Step,
+    self, Context, Crds, Graph, InstanceObservation, LoginResult, Observation, ReadyEvidence, Step,
 };
 use crate::controller::database::duties::{Duties, Server};
 pub use crate::controller::database::objects::{
@@ -13,8 +13,8 @@ pub use crate::controller::database::objects::{
 /// The next step for a Tenant, if nothing is known but the last results in `context`.
 #[deprecated(note = "the controller also plans with what earlier checks have found")]
 pub fn plan_tenant(tenant: &Tenant, graph: &Graph, context: &Context, now: Timestamp) -> Step {
-    let findings = Findings { login: LoginResult::of(&context.observation), ..Findings::default() };
-    binding::tenant::plan(tenant, graph, context, &findings, now)
+    let evidence = ReadyEvidence { login: LoginResult::of(&context.observation), ..ReadyEvidence::default() };
+    binding::tenant::plan(tenant, graph, context, &evidence, now)
 }
 
 /// The next step for an Instance, in a reconcile that is not a routine inspection.

@@ -22,7 +22,7 @@ pub(super) use self::routine::LOGIN_PAUSE;
 use self::server::ServerState;
 pub(super) use self::snapshot::Snapshot;
 use super::binding::{
-    self, Context, Delivery, Findings, Graph, InstanceObservation, Object, SecretName, Step, StepName,
+    self, Context, Delivery, Graph, InstanceObservation, Object, ReadyEvidence, SecretName, Step, StepName,
 };
 use super::duties::Scope;
 use super::objects::{ObjectKey, Resource};
@@ -125,7 +125,8 @@ impl Store {
         attempts: &Attempts,
         now: Instant,
     ) -> Decision {
-        let (graph, time) = (&self.graph, clock::now());
+        let graph = &self.graph;
+        let time = clock::now();
         let Some(object) = graph.get(key) else {
             return Decision { step: Step::Idle, snapshot: None, next: Next::Change };
         };
@@ -133,16 +134,16 @@ impl Store {
         let (step, next_check) = match object {
             Object::Tenant(tenant) => {
                 let database = graph.database_of(tenant);
-                let findings;
-                (context.delivery, findings) = match database {
-                    Some(database) => self.findings(tenant, database, attempts.delivery.as_ref()),
-                    None => (Delivery::default(), Findings::default()),
+                let evidence;
+                (context.delivery, evidence) = match database {
+                    Some(database) => self.evidence(tenant, database, attempts.delivery.as_ref()),
+                    None => (Delivery::default(), ReadyEvidence::default()),
                 };
                 context.observation =
                     database.map(|database| self.last_observation(database)).unwrap_or_default();
                 context.grants = database.and_then(|database| self.last_grants(database));
-                let retry = needs_retry(context, &findings).then_some(now + RETRY);
-                (binding::tenant::plan(tenant, graph, context, &findings, time), retry)
+                let retry = needs_retry(context, &evidence).then_some(now + RETRY);
+                (binding::tenant::plan(tenant, graph, context, &evidence, time), retry)
             }
             Object::Database(database) => {
                 context.observation = self.observation(database, now);
@@ -153,8 +154,8 @@ impl Store {
                 (step, state.and_then(|state| state.next_check))
             }
             Object::Instance(instance) => {
-                let (inspection, server) =
-                    (self.inspection(instance, now), self.servers.get(&instance.metadata.name));
+                let inspection = self.inspection(instance, now);
+                let server = self.servers.get(&instance.metadata.name);
                 let is_routine =
                     server.is_some() && (inspection == InstanceObservation::Due || attempts.has_inspected);
                 (
@@ -206,10 +207,10 @@ impl Store {
 
 /// Whether a Tenant must be reconciled again on a timer, because nothing else would signal that its Secret can be written. For
 /// example, the controller does not watch an unrelated Secret with the same name.
-fn needs_retry(context: &Context, findings: &Findings) -> bool {
+fn needs_retry(context: &Context, evidence: &ReadyEvidence) -> bool {
     let has_failed = match &context.delivery {
         // After a failed inspection or check, the next one enqueues the Tenant.
-        Delivery::Unknown if findings.fits_spec => context.observation.verification().is_some(),
+        Delivery::Unknown if evidence.fits_spec => context.observation.verification().is_some(),
         Delivery::Failed { reason, .. } => *reason != TenantReason::ConnectionNotSecure,
         Delivery::Unknown | Delivery::Untested => true,
         Delivery::Due | Delivery::NotYet | Delivery::Delivered { .. } => false,

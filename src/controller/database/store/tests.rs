@@ -124,11 +124,11 @@ impl Fixture {
     }
 
     fn delivery(&self) -> Delivery {
-        self.store.findings(&self.tenant, &self.job.database, None).0
+        self.store.evidence(&self.tenant, &self.job.database, None).0
     }
 
-    fn findings(&self) -> Findings {
-        self.store.findings(&self.tenant, &self.job.database, None).1
+    fn evidence(&self) -> ReadyEvidence {
+        self.store.evidence(&self.tenant, &self.job.database, None).1
     }
 }
 
@@ -308,7 +308,7 @@ fn a_check_that_cannot_look_keeps_the_answer_about_the_login() {
     fixture.observe(failed(DatabaseReason::CredentialStoreFailed));
     fixture.observe(Observation::Unreachable { message: "closed".into() });
     fixture.inspect(5432, Err(down()));
-    assert_eq!(fixture.findings().login, Some(LoginResult::Lost("why".into())));
+    assert_eq!(fixture.evidence().login, Some(LoginResult::Lost("why".into())));
 }
 
 #[test]
@@ -319,12 +319,12 @@ fn an_ended_login_counts_until_a_verified_one_is_delivered() {
     fixture.store.record_check(&fixture.job, Sharing::default(), check, fixture.now);
     let before_the_login = fixture.epoch();
     fixture.deliver(before_the_login);
-    assert!(fixture.findings().is_login_ended);
+    assert!(fixture.evidence().is_login_ended);
     fixture.observe(verified());
     fixture.deliver(before_the_login);
-    assert!(fixture.findings().is_login_ended);
+    assert!(fixture.evidence().is_login_ended);
     fixture.deliver(fixture.epoch());
-    assert!(!fixture.findings().is_login_ended);
+    assert!(!fixture.evidence().is_login_ended);
 }
 
 #[test]

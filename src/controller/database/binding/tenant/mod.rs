@@ -24,7 +24,7 @@ use jiff::Timestamp;
 
 use super::claims::{Claim, ClaimState, Claims, Holder};
 use super::context::Context;
-use super::findings::Findings;
+use super::evidence::ReadyEvidence;
 use super::graph::Graph;
 use super::observation::Observation;
 use super::outcome::{Outcome, Tried};
@@ -44,12 +44,12 @@ pub(crate) fn plan(
     tenant: &Tenant,
     graph: &Graph,
     context: &Context,
-    findings: &Findings,
+    evidence: &ReadyEvidence,
     now: Timestamp,
 ) -> Step {
     let carrying = graph.carrying(&tenant.metadata.uid).collect();
     let planner =
-        Planner { tenant, graph, context, findings, carrying, claims: graph.tenant_claims(tenant), now };
+        Planner { tenant, graph, context, evidence, carrying, claims: graph.tenant_claims(tenant), now };
     let Break(step) = decide(&planner);
     let has_failed = |tried: &Tried| {
         let is_same = step.as_write().is_some_and(|write| write.name == tried.step);
@@ -98,7 +98,7 @@ struct Planner<'a> {
     tenant: &'a Tenant,
     graph: &'a Graph,
     context: &'a Context,
-    findings: &'a Findings,
+    evidence: &'a ReadyEvidence,
     /// The Databases whose `spec.tenantRef` has the Tenant's UID, sorted by name.
     carrying: Vec<&'a Database>,
     /// The state of the two Leases that reserve the Tenant's database and role names. `None` if the Instance is unknown.

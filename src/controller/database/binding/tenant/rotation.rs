@@ -140,7 +140,7 @@ pub(super) fn conditions(
         .any(|stored| stored.type_ == TYPE && stored.status == ConditionStatus::False);
     // The server may be unusable for new databases, and still have carried the request out.
     let is_settled =
-        planner.findings.verification().is_some_and(|verification| verification.rotation_waits.is_none());
+        planner.evidence.verification().is_some_and(|verification| verification.rotation_waits.is_none());
     let begun = || {
         if has_overlap && !tenant.requests.wants_rotation(&status.answered()) {
             (

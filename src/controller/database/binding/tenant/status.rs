@@ -1,7 +1,7 @@
 //! Delivers the Secret of a Tenant whose binding is in order, and reports the verdicts on it.
 
 use super::bind::bound_fields;
-use super::verdicts::Verdict;
+use super::verdicts::ReadyVerdict;
 use super::{Planner, evaluate, rotation};
 use crate::api::conditions::TenantReason;
 use crate::api::phases::TenantPhase;
@@ -23,23 +23,23 @@ pub(super) fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> 
         Some(verdict) => report(planner, database, &evaluate::for_the_present(planner, verdict)),
         None => report_unknown(planner, database),
     };
-    let has_failed_to_read = planner.context.delivery == Delivery::Unknown && !planner.findings.fits_spec;
+    let has_failed_to_read = planner.context.delivery == Delivery::Unknown && !planner.evidence.fits_spec;
     let awaits_password = matches!(planner.context.delivery, Delivery::Unknown | Delivery::Untested)
         && evaluate::is_replaced(planner, database);
     if has_failed_to_read || awaits_password { step.or_wait() } else { step }
 }
 
-fn may_deliver(planner: &Planner<'_>, login: Option<&Verdict>) -> bool {
+fn may_deliver(planner: &Planner<'_>, login: Option<&ReadyVerdict>) -> bool {
     match login {
-        None | Some(Verdict::Holds) => true,
+        None | Some(ReadyVerdict::Holds) => true,
         // The Secret may hold an outdated password, and the stored one may still work for the application.
-        Some(Verdict::Fails(reason, _) | Verdict::StillFails(reason)) => {
+        Some(ReadyVerdict::Fails(reason, _) | ReadyVerdict::StillFails(reason)) => {
             *reason == TenantReason::CredentialRefused && planner.tenant.status.binding.is_some()
         }
     }
 }
 
-fn report(planner: &Planner<'_>, database: &Database, verdict: &Verdict) -> Step {
+fn report(planner: &Planner<'_>, database: &Database, verdict: &ReadyVerdict) -> Step {
     let phase = phase(verdict);
     let fields = if phase == TenantPhase::Bound {
         bound_fields(planner, database)
@@ -55,22 +55,22 @@ fn report(planner: &Planner<'_>, database: &Database, verdict: &Verdict) -> Step
         notes.extend(inherited_password(planner));
     }
     let ready = match verdict {
-        Verdict::Holds => {
+        ReadyVerdict::Holds => {
             let message = texts::delivered(fields.secret_name.as_deref().unwrap_or_default());
-            let warning = planner.findings.verification().and_then(|verification| verification.note.clone());
+            let warning = planner.evidence.verification().and_then(|verification| verification.note.clone());
             Ready::yes(TenantReason::Ready, message).with_notes(warning).with_notes(notes)
         }
-        Verdict::Fails(reason, message) => Ready::no(*reason, message).with_notes(notes),
+        ReadyVerdict::Fails(reason, message) => Ready::no(*reason, message).with_notes(notes),
         // The stored message has its notes already.
-        Verdict::StillFails(reason) => {
+        ReadyVerdict::StillFails(reason) => {
             Ready::no(*reason, pending::plain_message(&planner.tenant.status.conditions))
         }
     };
     planner.report(StepName::ReportStatus, phase, fields, ready)
 }
 
-const fn phase(verdict: &Verdict) -> TenantPhase {
-    let (Verdict::Fails(reason, _) | Verdict::StillFails(reason)) = verdict else {
+const fn phase(verdict: &ReadyVerdict) -> TenantPhase {
+    let (ReadyVerdict::Fails(reason, _) | ReadyVerdict::StillFails(reason)) = verdict else {
         return TenantPhase::Ready;
     };
     match reason {
@@ -125,7 +125,7 @@ fn delivered_fields(planner: &Planner<'_>, database: &Database) -> PostgreSQLTen
 }
 
 fn inherited_password(planner: &Planner<'_>) -> Option<Note> {
-    if !planner.findings.verification()?.is_password_inherited {
+    if !planner.evidence.verification()?.is_password_inherited {
         return None;
     }
     let metadata = &planner.tenant.metadata;

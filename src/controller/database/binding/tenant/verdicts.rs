@@ -8,7 +8,7 @@ use crate::controller::database::objects::Tenant;
 
 /// What is known about one part of a Tenant.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum ReadyVerdict {
     Holds,
     Fails(TenantReason, String),
     /// The stored status reports this failure, and nothing newer is known.
@@ -17,30 +17,31 @@ pub(super) enum Verdict {
 
 /// The verdicts on all parts. `None` means that nothing is known.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Verdicts {
+pub(super) struct ReadyVerdicts {
     /// Whether the server accepts the login for the Tenant's own database.
-    pub(super) login: Option<Verdict>,
+    pub(super) login: Option<ReadyVerdict>,
     /// Whether the Secret has that login, and all that the Tenant's present generation asks for.
-    pub(super) secret: Option<Verdict>,
+    pub(super) secret: Option<ReadyVerdict>,
     /// Whether the extensions are installed.
-    pub(super) extensions: Option<Verdict>,
+    pub(super) extensions: Option<ReadyVerdict>,
     /// Whether the login can connect to the database in `spec.delivery.database`.
-    pub(super) shared_database: Option<Verdict>,
+    pub(super) shared_database: Option<ReadyVerdict>,
 }
 
-impl Verdicts {
+impl ReadyVerdicts {
     /// The verdict that Ready reports, or `None` if one that it needs is missing.
-    pub(super) fn ready(&self) -> Option<&Verdict> {
+    pub(super) fn ready(&self) -> Option<&ReadyVerdict> {
         // The later pair counts only once the first holds. `stored` relies on that.
         for pair in [[&self.login, &self.secret], [&self.extensions, &self.shared_database]] {
-            if let Some(failure) = pair.into_iter().flatten().find(|verdict| **verdict != Verdict::Holds) {
+            if let Some(failure) = pair.into_iter().flatten().find(|verdict| **verdict != ReadyVerdict::Holds)
+            {
                 return Some(failure);
             }
             if pair.contains(&&None) {
                 return None;
             }
         }
-        Some(&Verdict::Holds)
+        Some(&ReadyVerdict::Holds)
     }
 
     /// The verdicts behind the stored Ready condition, for the parts about which this process knows nothing yet.
@@ -51,26 +52,27 @@ impl Verdicts {
         let Some((condition, reason)) = condition.zip(tenant.reason()) else { return Self::default() };
         let is_current = condition.observed_generation == Some(tenant.metadata.generation);
         let for_this_spec = |verdict| is_current.then_some(verdict);
-        let delivered = Self { login: Some(Verdict::Holds), secret: Some(Verdict::Holds), ..Self::default() };
+        let delivered =
+            Self { login: Some(ReadyVerdict::Holds), secret: Some(ReadyVerdict::Holds), ..Self::default() };
         match reason {
             TenantReason::DatabaseLost | TenantReason::CredentialRefused => {
-                Self { login: Some(Verdict::StillFails(reason)), ..Self::default() }
+                Self { login: Some(ReadyVerdict::StillFails(reason)), ..Self::default() }
             }
             TenantReason::DeliveryPending
             | TenantReason::DeliveryFailed
             | TenantReason::SecretNameTaken
             | TenantReason::ConnectionNotSecure => {
-                Self { secret: for_this_spec(Verdict::StillFails(reason)), ..Self::default() }
+                Self { secret: for_this_spec(ReadyVerdict::StillFails(reason)), ..Self::default() }
             }
             TenantReason::ExtensionPending => delivered,
             TenantReason::ExtensionNotAvailable => {
-                Self { extensions: for_this_spec(Verdict::StillFails(reason)), ..delivered }
+                Self { extensions: for_this_spec(ReadyVerdict::StillFails(reason)), ..delivered }
             }
             TenantReason::DatabaseNotAccessible => {
-                Self { shared_database: for_this_spec(Verdict::StillFails(reason)), ..delivered }
+                Self { shared_database: for_this_spec(ReadyVerdict::StillFails(reason)), ..delivered }
             }
             TenantReason::Ready if condition.status == ConditionStatus::True => {
-                Self { shared_database: for_this_spec(Verdict::Holds), ..delivered }
+                Self { shared_database: for_this_spec(ReadyVerdict::Holds), ..delivered }
             }
             _ => Self::default(),
         }
@@ -82,14 +84,14 @@ mod tests {
     use super::*;
 
     /// Reads one letter for each part: `y` holds, `n` fails, `s` still fails, `?` is unknown.
-    fn verdicts(letters: [char; 4]) -> Verdicts {
+    fn verdicts(letters: [char; 4]) -> ReadyVerdicts {
         let verdict = |letter, reason| match letter {
-            'y' => Some(Verdict::Holds),
-            'n' => Some(Verdict::Fails(reason, "why".to_owned())),
-            's' => Some(Verdict::StillFails(reason)),
+            'y' => Some(ReadyVerdict::Holds),
+            'n' => Some(ReadyVerdict::Fails(reason, "why".to_owned())),
+            's' => Some(ReadyVerdict::StillFails(reason)),
             _ => None,
         };
-        Verdicts {
+        ReadyVerdicts {
             login: verdict(letters[0], TenantReason::DatabaseLost),
             secret: verdict(letters[1], TenantReason::DeliveryFailed),
             extensions: verdict(letters[2], TenantReason::ExtensionPending),
@@ -118,8 +120,8 @@ mod tests {
             let expected: Vec<_> =
                 table.iter().filter(|(row, _)| matches(row)).map(|(_, reason)| *reason).collect();
             let found = verdicts(letters).ready().map(|verdict| match verdict {
-                Verdict::Holds => TenantReason::Ready,
-                Verdict::Fails(reason, _) | Verdict::StillFails(reason) => *reason,
+                ReadyVerdict::Holds => TenantReason::Ready,
+                ReadyVerdict::Fails(reason, _) | ReadyVerdict::StillFails(reason) => *reason,
             });
             assert_eq!(expected, [found], "{letters:?}");
         }

@@ -6,7 +6,7 @@ use super::simulation::{Simulation, SimulationConfig};
 use super::world::{Referred, TenantWorld, database_step, held, rival, world};
 use crate::api::conditions::ConditionStatus;
 use crate::controller::database::binding::{
-    self, Context, Crds, Findings, Graph, Object, Observation, Operation, Status, Step, Withdrawal,
+    self, Context, Crds, Graph, Object, Observation, Operation, ReadyEvidence, Status, Step, Withdrawal,
 };
 use crate::controller::database::objects::{Database, Resource, Target, Tenant};
 
@@ -44,7 +44,7 @@ fn release_records_delete_only_if_the_crds_are_installed() {
         (Crds::Deleted, "Retain"),
         (Crds::Installed, "Delete"),
     ] {
-        let step = binding::tenant::plan(&tenant, &graph, &context(crds), &Findings::default(), now());
+        let step = binding::tenant::plan(&tenant, &graph, &context(crds), &ReadyEvidence::default(), now());
         assert_eq!(captured(&step), expected);
     }
 }

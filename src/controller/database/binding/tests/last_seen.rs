@@ -6,7 +6,7 @@ use crate::api::postgresql_tenant::DeliveredSecret;
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::api::texts::LAST_SEEN;
 use crate::controller::database::binding::{
-    self, Context, Delivery, Findings, Graph, LoginResult, Object, Observation, Step, Verification,
+    self, Context, Delivery, Graph, LoginResult, Object, Observation, ReadyEvidence, Step, Verification,
 };
 use crate::controller::database::objects::Tenant;
 
@@ -34,12 +34,12 @@ fn plan(tenant: &Tenant, login: Option<LoginResult>, observation: Observation) -
         has_earlier_endpoint: false,
     };
     let delivery = if observation.verification().is_some() { delivered } else { Delivery::Unknown };
-    let findings = Findings { login, fits_spec: true, ..Findings::default() };
+    let evidence = ReadyEvidence { login, fits_spec: true, ..ReadyEvidence::default() };
     binding::tenant::plan(
         tenant,
         &graph,
         &Context { observation, delivery, ..Context::default() },
-        &findings,
+        &evidence,
         now(),
     )
 }

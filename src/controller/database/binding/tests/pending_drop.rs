@@ -7,7 +7,7 @@ use crate::api::conditions::{Condition, ConditionStatus, DatabaseReason};
 use crate::api::texts::DROP_PENDING;
 use crate::controller::database::binding::claims::{ClaimKind, lease_name};
 use crate::controller::database::binding::{
-    self, Context, Crds, Findings, Graph, Lease, Object, Observation, Operation, Outcome, Status, Step,
+    self, Context, Crds, Graph, Lease, Object, Observation, Operation, Outcome, ReadyEvidence, Status, Step,
     StepName, Withdrawal,
 };
 use crate::controller::database::duties::{DROP_STARTED, DropBlocker, DropBlockers, Duties, Remains, Server};
@@ -70,7 +70,7 @@ fn reconciled(
 fn tenant_plan(tenant: &Tenant, database: &Database, context: &Context) -> Step {
     // The Tenant's own conditions about its server are not about the drop.
     let context = Context { observation: Observation::NotObserved, ..context.clone() };
-    binding::tenant::plan(tenant, &graph(database, Some(tenant)), &context, &Findings::default(), now())
+    binding::tenant::plan(tenant, &graph(database, Some(tenant)), &context, &ReadyEvidence::default(), now())
 }
 
 /// The Tenant, created again: as it was, and with a `databaseRef`.

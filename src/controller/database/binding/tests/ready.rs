@@ -6,7 +6,7 @@ use crate::api::conditions::{ConditionStatus, DatabaseReason, READY, TenantReaso
 use crate::api::postgresql_tenant::DeliveredSecret;
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::database::binding::{
-    Act, Delivery, Findings, LoginResult, Observation, Operation, Status, Step,
+    Act, Delivery, LoginResult, Observation, Operation, ReadyEvidence, Status, Step,
 };
 use crate::controller::database::objects::Tenant;
 
@@ -100,7 +100,7 @@ fn delivery(secret: Secret) -> Delivery {
 
 /// What the Tenant is after the planner's step. `observation` is the newest check, which may have found nothing.
 fn outcome(stored: Stored, login: Login, secret: Secret, observation: Observation) -> String {
-    let findings = Findings {
+    let evidence = ReadyEvidence {
         login: match login {
             Login::Accepted => Some(LoginResult::Accepted),
             _ => LoginResult::of(&check(login)),
@@ -109,7 +109,7 @@ fn outcome(stored: Stored, login: Login, secret: Secret, observation: Observatio
         fits_spec: matches!(secret, Secret::Fits | Secret::FitsButEnded),
     };
     let objects = world(stored_tenant(stored), vec![made().on_record("t1").seen()]);
-    let world = TenantWorld { observation, delivery: delivery(secret), findings, claims: held(), ..objects };
+    let world = TenantWorld { observation, delivery: delivery(secret), evidence, claims: held(), ..objects };
     let step = plan_tenant(&world, now());
     let status = match &step {
         Step::Act(Act::Deliver) => return "delivers first".to_owned(),

@@ -8,8 +8,8 @@ use super::model::Server;
 use super::world::{after_check, database_step, plan_instance};
 use crate::controller::ObjectName;
 use crate::controller::database::binding::{
-    self, Context, Crds, Findings, Graph, InstanceObservation, LiveReads, Object, Observation, Operation,
-    Outcome, Read, Step, StepName, Tried, Verification, Withdrawal, Write,
+    self, Context, Crds, Graph, InstanceObservation, LiveReads, Object, Observation, Operation, Outcome, Read,
+    ReadyEvidence, Step, StepName, Tried, Verification, Withdrawal, Write,
 };
 use crate::controller::database::objects::{Database, ObjectKey, Resource};
 
@@ -179,8 +179,8 @@ impl Simulation {
             Some(Object::Tenant(tenant)) => {
                 // The simulated backend delivers no Secret and ends no login.
                 let context = context(graph.database_of(tenant));
-                let findings = after_check(Findings::default(), &context.observation);
-                binding::tenant::plan(tenant, graph, &context, &findings, now())
+                let evidence = after_check(ReadyEvidence::default(), &context.observation);
+                binding::tenant::plan(tenant, graph, &context, &evidence, now())
             }
             Some(Object::Database(database)) => {
                 database_step(database, graph, &context(Some(database)), now())

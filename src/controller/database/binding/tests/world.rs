@@ -6,8 +6,8 @@ use jiff::Timestamp;
 use super::build::{DatabaseExt as _, TenantExt as _, instance, legacy, metadata, tenant};
 use crate::controller::database::binding::claims::{ClaimKind, ClaimState, Holder, lease_name};
 use crate::controller::database::binding::{
-    self, Context, Crds, Delivery, Findings, Graph, InstanceObservation, Lease, LoginResult, Object,
-    Observation, Step, Tried, Withdrawal,
+    self, Context, Crds, Delivery, Graph, InstanceObservation, Lease, LoginResult, Object, Observation,
+    ReadyEvidence, Step, Tried, Withdrawal,
 };
 use crate::controller::database::duties::{Duties, Server};
 use crate::controller::database::objects::{Database, Instance, Resource, Tenant};
@@ -33,7 +33,7 @@ pub(super) struct TenantWorld {
     pub(super) observation: Observation,
     pub(super) delivery: Delivery,
     /// What was known before the check that led to `observation`.
-    pub(super) findings: Findings,
+    pub(super) evidence: ReadyEvidence,
     pub(super) withdrawal: Withdrawal,
     pub(super) tried: Option<Tried>,
 }
@@ -78,7 +78,7 @@ pub(super) fn world(tenant: Tenant, databases: Vec<Referred>) -> TenantWorld {
         is_terminating: false,
         observation: Observation::NotObserved,
         delivery: Delivery::NotYet,
-        findings: Findings::default(),
+        evidence: ReadyEvidence::default(),
         withdrawal: Withdrawal::Done,
         tried: None,
     }
@@ -93,7 +93,7 @@ pub(super) fn plan_tenant(world: &TenantWorld, now: Timestamp) -> Step {
         is_terminating,
         observation,
         delivery,
-        findings,
+        evidence,
         withdrawal,
         tried,
     } = world.clone();
@@ -109,12 +109,12 @@ pub(super) fn plan_tenant(world: &TenantWorld, now: Timestamp) -> Step {
         tried,
         ..Context::default()
     };
-    binding::tenant::plan(&tenant, &graph, &context, &after_check(findings, &context.observation), now)
+    binding::tenant::plan(&tenant, &graph, &context, &after_check(evidence, &context.observation), now)
 }
 
-/// The findings after a check. As in the store, a check without an answer about the login leaves the earlier answer.
-pub(super) fn after_check(before: Findings, observation: &Observation) -> Findings {
-    Findings { login: LoginResult::of(observation).or(before.login), ..before }
+/// The evidence after a check. As in the store, a check without an answer about the login leaves the earlier answer.
+pub(super) fn after_check(before: ReadyEvidence, observation: &Observation) -> ReadyEvidence {
+    ReadyEvidence { login: LoginResult::of(observation).or(before.login), ..before }
 }
 
 /// Calls the planner as the store does when the Instance has changed.

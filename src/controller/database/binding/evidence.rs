@@ -34,9 +34,9 @@ impl LoginResult {
     }
 }
 
-/// The findings of this process. After a restart there are none.
+/// What this process has found out that decides a Tenant's Ready condition. After a restart it knows nothing.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Findings {
+pub(crate) struct ReadyEvidence {
     pub(crate) login: Option<LoginResult>,
     /// Whether Covenant has ended the login in the Secret, and has not yet delivered one that works.
     pub(crate) is_login_ended: bool,
@@ -45,7 +45,7 @@ pub(crate) struct Findings {
     pub(crate) fits_spec: bool,
 }
 
-impl Findings {
+impl ReadyEvidence {
     pub(super) fn verification(&self) -> Option<&Verification> {
         match &self.login {
             Some(LoginResult::Verified(verification)) => Some(verification),
