@@ -16,6 +16,7 @@ mod model;
 mod pending_drop;
 mod property;
 mod ready;
+mod rotation;
 mod simulation;
 mod tenant_writes;
 mod tenants;
