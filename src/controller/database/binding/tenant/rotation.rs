@@ -15,7 +15,7 @@ use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::pending::{self, PendingChange};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::texts::{self, NOT_REVOKED};
-use crate::controller::database::objects::Database;
+use crate::controller::database::objects::{Database, Tenant};
 use crate::controller::database::rotation::Waiting;
 use crate::rules::conditions::{Wanted, merged};
 
@@ -124,63 +124,91 @@ pub(super) fn conditions(
     database: &Database,
     status: &PostgreSQLTenantStatus,
 ) -> Vec<Condition> {
-    let (tenant, login) = (planner.tenant, status.login.as_ref());
-    let has_overlap = login.is_some_and(|login| login.previous_username.is_some());
-    let uses_twin = login.is_some_and(|login| login.username != database.login_role);
-    if tenant.rotation.is_none() && !has_overlap && !uses_twin {
+    let tenant = planner.tenant;
+    let uses_twin = status.login.as_ref().is_some_and(|login| login.username != database.login_role);
+    if tenant.rotation.is_none() && !has_overlap(status) && !uses_twin {
         return status.conditions.iter().filter(|condition| condition.type_ != TYPE).cloned().collect();
     }
-    // Use the Tenant's status to decide whether the rotation is finished, because the status describes the Secret that
-    // applications read. The latest check of the PostgreSQL server may be older or newer than that Secret.
-    let is_unfinished =
-        has_overlap || tenant.rotation.is_none() || tenant.requests.is_pending(&status.answered());
-    let was_unfinished = status
-        .conditions
-        .iter()
-        .any(|stored| stored.type_ == TYPE && stored.status == ConditionStatus::False);
-    // The server may be unusable for new databases, and still have carried the request out.
-    let is_settled =
-        planner.evidence.verification().is_some_and(|verification| verification.rotation_waits.is_none());
-    let begun = || {
-        if has_overlap && !tenant.requests.wants_rotation(&status.answered()) {
-            (
-                RotationReason::OverlapRunning,
-                "The new login is delivered. The old one is still open.".to_owned(),
-            )
-        } else {
-            (RotationReason::DeliveryPending, Waiting::UNDELIVERED.to_owned())
-        }
-    };
-    let (reason, message) = match &planner.context.observation {
-        _ if database.is_import() => {
-            (RotationReason::RotationBlocked, format!("{IMPORT} Remove spec.rotation."))
-        }
-        Observation::Verified { verification, .. } if let Some(waiting) = &verification.rotation_waits => {
-            match waiting.reason {
-                RotationReason::DeliveryPending => begun(),
-                reason => (reason, texts::from_server(&waiting.message)),
-            }
-        }
-        Observation::Unreachable { message } | Observation::Failed { message, .. } if is_unfinished => {
-            let is_revocation = tenant.requests.wants_revocation(&status.answered());
-            let request = if is_revocation { "revocation" } else { "rotation" };
-            (RotationReason::RotationBlocked, format!("The {request} waits: {}", texts::from_server(message)))
-        }
-        // Covenant closes no login while the stored one does not work, so it cannot promise that only one is open.
-        Observation::Failed { reason: DatabaseReason::CredentialRefused, message } => (
-            RotationReason::RotationBlocked,
-            format!("The logins are not verified: {}", texts::from_server(message)),
-        ),
-        _ if !is_unfinished && is_settled => {
-            (RotationReason::Complete, "Only the delivered login is open.".to_owned())
-        }
-        _ if is_unfinished && !was_unfinished => begun(),
-        _ => return status.conditions.clone(),
+    let Some((reason, message)) = progress(planner, database, status) else {
+        return status.conditions.clone();
     };
     let holds =
         if reason == RotationReason::Complete { ConditionStatus::True } else { ConditionStatus::False };
     let wanted = Wanted { type_: TYPE, status: holds, reason: reason.as_str(), message };
     merged(&status.conditions, [wanted], tenant.metadata.generation, planner.now)
+}
+
+/// The reason and the message of RotationComplete.
+type Progress = (RotationReason, String);
+
+/// How far the rotation is. `None` if nothing newer than the stored condition is known.
+fn progress(planner: &Planner<'_>, database: &Database, status: &PostgreSQLTenantStatus) -> Option<Progress> {
+    let tenant = planner.tenant;
+    if database.is_import() {
+        return Some((RotationReason::RotationBlocked, format!("{IMPORT} Remove spec.rotation.")));
+    }
+    if let Some(verification) = planner.context.observation.verification()
+        && let Some(waiting) = &verification.rotation_waits
+    {
+        if waiting.reason == RotationReason::DeliveryPending {
+            return Some(progress_of_delivery(tenant, status));
+        }
+        return Some((waiting.reason, texts::from_server(&waiting.message)));
+    }
+    // Use the Tenant's status to decide whether the rotation is finished, because the status describes the Secret that
+    // applications read. The latest check of the PostgreSQL server may be older or newer than that Secret.
+    let is_unfinished =
+        has_overlap(status) || tenant.rotation.is_none() || tenant.requests.is_pending(&status.answered());
+    if is_unfinished { progress_while_unfinished(planner, status) } else { progress_once_finished(planner) }
+}
+
+/// The progress of a rotation or a revocation that `status` shows as unfinished.
+fn progress_while_unfinished(planner: &Planner<'_>, status: &PostgreSQLTenantStatus) -> Option<Progress> {
+    let observation = &planner.context.observation;
+    if let Observation::Unreachable { message } | Observation::Failed { message, .. } = observation {
+        let is_revocation = planner.tenant.requests.wants_revocation(&status.answered());
+        let request = if is_revocation { "revocation" } else { "rotation" };
+        let message = format!("The {request} waits: {}", texts::from_server(message));
+        return Some((RotationReason::RotationBlocked, message));
+    }
+    let is_reported = status
+        .conditions
+        .iter()
+        .any(|stored| stored.type_ == TYPE && stored.status == ConditionStatus::False);
+    if is_reported {
+        return None;
+    }
+    Some(progress_of_delivery(planner.tenant, status))
+}
+
+/// The progress of a rotation that the status shows as finished. It is complete only if the server has confirmed that.
+fn progress_once_finished(planner: &Planner<'_>) -> Option<Progress> {
+    let observation = &planner.context.observation;
+    // Covenant closes no login while the stored one does not work, so it cannot promise that only one is open.
+    if let Observation::Failed { reason: DatabaseReason::CredentialRefused, message } = observation {
+        let message = format!("The logins are not verified: {}", texts::from_server(message));
+        return Some((RotationReason::RotationBlocked, message));
+    }
+    // The server may be unusable for new databases, and still have carried the request out.
+    let verification = planner.evidence.verification()?;
+    if verification.rotation_waits.is_some() {
+        return None;
+    }
+    Some((RotationReason::Complete, "Only the delivered login is open.".to_owned()))
+}
+
+/// Says whether the new login of a rotation that has begun is in the Secret.
+fn progress_of_delivery(tenant: &Tenant, status: &PostgreSQLTenantStatus) -> Progress {
+    if has_overlap(status) && !tenant.requests.wants_rotation(&status.answered()) {
+        (RotationReason::OverlapRunning, "The new login is delivered. The old one is still open.".to_owned())
+    } else {
+        (RotationReason::DeliveryPending, Waiting::UNDELIVERED.to_owned())
+    }
+}
+
+/// Whether the login that the Secret had before its current one is still open.
+fn has_overlap(status: &PostgreSQLTenantStatus) -> bool {
+    status.login.as_ref().is_some_and(|login| login.previous_username.is_some())
 }
 
 /// A warning for the Ready message if a `rotate` or `revoke` annotation has had no effect. The webhook cannot give this
