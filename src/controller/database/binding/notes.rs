@@ -1,4 +1,6 @@
-//! The notes that follow a Ready message. They stay data until [`render`] joins them.
+//! The notes that follow a Ready message, and [`render`], which joins them to it.
+//!
+//! The backend's warnings arrive already joined into one note. The module `pending` appends its note to the rendered text.
 
 use crate::rules::commands;
 
