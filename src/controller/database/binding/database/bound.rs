@@ -29,7 +29,7 @@ pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Decided {
         // The Tenant is alive, so any `status.release` for it is wrong. `bound` clears that field.
         (TenantState::Live(live), _) => bound(planner, tenant, live),
         (TenantState::Deleting(_), Some(_)) => {
-            let (phase, ready) = releasing(tenant, planner.database);
+            let (phase, ready) = releasing(tenant, planner.database, planner.database.awaits_drop());
             Break(planner.stay(phase, ready))
         }
         // The Tenant still has its finalizer, so its own reconcile will write this Database's `status.release`.

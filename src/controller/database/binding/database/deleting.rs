@@ -31,7 +31,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     let was_begun = database.has_provisioning_record() && !database.is_import();
     match (tenant_state, release) {
         (TenantState::Deleting(_), Some(_)) => {
-            let (phase, ready) = releasing(tenant, database);
+            let (phase, ready) = releasing(tenant, database, database.awaits_drop());
             planner.stay(phase, ready)
         }
         _ if planner.has_referrers() => blocked(planner),

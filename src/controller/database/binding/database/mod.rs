@@ -302,7 +302,8 @@ fn contested_phase(database: &Database) -> DatabasePhase {
 /// Plans the write of `status.release`, which records that the Tenant was deleted. To save a second write, this also sets
 /// the Database's phase and Ready condition.
 ///
-/// `completed` says whether the Tenant's `status.databaseRef` named this Database, or is `None` if that is unknown.
+/// `tenant` must be the Tenant in `spec.tenantRef`, and its release must not be recorded yet. `completed` says whether its
+/// `status.databaseRef` named this Database, or is `None` if that is unknown.
 pub(super) fn record_release(
     graph: &Graph,
     database: &Database,
@@ -326,15 +327,21 @@ pub(super) fn record_release(
         pending_requests: requests::after_release(database, graph.bound_tenant(database)),
         ..status_with_tenant(database, tenant)
     };
-    let (phase, ready) = releasing(tenant, &Database { status: fields.clone(), ..database.clone() });
+    // `database` does not have the release yet, so `Database::awaits_drop` cannot tell what this write leads to.
+    let awaits_drop = policy == ReclaimPolicy::Delete && database.is_dropped_on_deletion();
+    let (phase, ready) = releasing(tenant, database, awaits_drop);
     database.report(StepName::RecordRelease, phase, fields, ready, now)
 }
 
 /// The phase and Ready condition of a Database that has `status.release` set while its Tenant is still terminating.
-fn releasing(tenant: &TenantRef, database: &Database) -> (DatabasePhase, Ready<DatabaseReason>) {
+fn releasing(
+    tenant: &TenantRef,
+    database: &Database,
+    awaits_drop: bool,
+) -> (DatabasePhase, Ready<DatabaseReason>) {
     let phase =
         if database.metadata.is_deleting { DatabasePhase::Deleting } else { DatabasePhase::Releasing };
-    (phase, Ready::no(DatabaseReason::Releasing, texts::releasing(tenant, database)))
+    (phase, Ready::no(DatabaseReason::Releasing, texts::releasing(tenant, awaits_drop)))
 }
 
 /// A copy of the Database's status, with `tenantRef` and `tenant` set to this Tenant.

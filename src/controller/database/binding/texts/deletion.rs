@@ -104,9 +104,9 @@ pub(crate) fn deletion_blocked(tenants: &[TenantRef], blocked: &Database) -> Str
 }
 
 /// The message of a Database whose status records the deletion of a Tenant that still exists.
-pub(crate) fn releasing(bound: &TenantRef, released: &Database) -> String {
+pub(crate) fn releasing(bound: &TenantRef, awaits_drop: bool) -> String {
     let bound = tenant(bound);
-    if released.awaits_drop() {
+    if awaits_drop {
         format!("{DROP_PENDING} {bound} is being deleted, and the drop begins once it is gone.")
     } else {
         format!("{bound} is being deleted. The database is released once that tenant is gone.")
