@@ -299,11 +299,11 @@ impl Graph {
     ///
     /// A recreated Tenant may instead have its predecessor's Database, if an administrator used the `hand-back` annotation.
     pub fn database_of(&self, tenant: &Tenant) -> Option<&Database> {
-        let handed_back = || {
-            let carrying = self.carrying(&tenant.metadata.uid);
-            carrying.filter(|_| tenant.instance().is_some()).find(|database| database.is_dynamic())
-        };
-        self.database(&tenant.named_database()?).or_else(handed_back)
+        let named = self.database(&tenant.named_database()?);
+        if named.is_some() || tenant.instance().is_none() {
+            return named;
+        }
+        self.carrying(&tenant.metadata.uid).find(|database| database.is_dynamic())
     }
 
     /// The Tenant with the namespace and name that the Database's spec or status gives. The UID is not compared, so this may

@@ -28,20 +28,22 @@ pub(crate) fn plan(
     now: Timestamp,
 ) -> Step {
     let is_protected = instance.metadata.has_finalizer(names::INSTANCE_FINALIZER);
-    // The CRDs were read when the deletion began, so an Instance that only waits for its Databases makes no request.
-    let only_waits = is_routine
-        && instance.reports_deletion()
-        && graph.databases_on(&instance.metadata.name).next().is_some();
-    match (instance.metadata.is_deleting, is_protected) {
-        (true, true) if crds == Crds::NotRead && !only_waits => Step::Act(Act::ReadCrds),
-        (true, _) => deleting(graph, instance, observation, crds, now),
-        (false, false) => {
-            add_finalizer(StepName::AddInstanceFinalizer, &instance.metadata, names::INSTANCE_FINALIZER)
+    if instance.metadata.is_deleting {
+        // The CRDs were read when the deletion began, so an Instance that only waits for its Databases makes no request.
+        let only_waits = is_routine
+            && instance.reports_deletion()
+            && graph.databases_on(&instance.metadata.name).next().is_some();
+        if is_protected && crds == Crds::NotRead && !only_waits {
+            return Step::Act(Act::ReadCrds);
         }
-        (false, true) => match observed(observation, instance) {
-            Some((phase, fields, ready)) => instance.report(phase, fields, ready, now),
-            None => Step::Act(Act::Inspect),
-        },
+        return deleting(graph, instance, observation, crds, now);
+    }
+    if !is_protected {
+        return add_finalizer(StepName::AddInstanceFinalizer, &instance.metadata, names::INSTANCE_FINALIZER);
+    }
+    match observed(observation, instance) {
+        Some((phase, fields, ready)) => instance.report(phase, fields, ready, now),
+        None => Step::Act(Act::Inspect),
     }
 }
 
@@ -97,38 +99,37 @@ fn observed(
     observation: &InstanceObservation,
     instance: &Instance,
 ) -> Option<(InstancePhase, PostgreSQLInstanceStatus, Ready<InstanceReason>)> {
+    if instance.fault.is_none() && *observation == InstanceObservation::Due {
+        return None;
+    }
     let note = instance.note.as_deref().map(sentence);
     let mut fields = instance.status.clone();
-    let (phase, ready) = match (&instance.fault, observation) {
-        (None, InstanceObservation::Due) => return None,
-        (
-            None,
-            InstanceObservation::Ready { generation, version, system_identifier, extensions, note: seen },
-        ) if *generation == instance.metadata.generation => {
-            let found = identifier(system_identifier);
-            if let Some(known) = conflicting_identifier(instance, &found) {
-                identity_changed(texts::instance::another_server(&instance.metadata.name, known, &found))
-            } else {
-                fields.postgresql_version = Some(texts::foreign_within(version, VERSION_BYTES));
-                fields.system_identifier = Some(found);
-                fields.available_extensions.clone_from(extensions);
-                let ready = Ready::yes(InstanceReason::Ready, texts::instance::SERVER_READY);
-                (InstancePhase::Ready, ready.with_notes(note).with_notes(seen.as_deref().map(sentence)))
-            }
+    let (phase, ready) = if instance.fault.is_none()
+        && let InstanceObservation::Ready { generation, version, system_identifier, extensions, note: seen } =
+            observation
+        && *generation == instance.metadata.generation
+    {
+        let found = identifier(system_identifier);
+        if let Some(known) = conflicting_identifier(instance, &found) {
+            identity_changed(texts::instance::another_server(&instance.metadata.name, known, &found))
+        } else {
+            fields.postgresql_version = Some(texts::foreign_within(version, VERSION_BYTES));
+            fields.system_identifier = Some(found);
+            fields.available_extensions.clone_from(extensions);
+            let ready = Ready::yes(InstanceReason::Ready, texts::instance::SERVER_READY);
+            (InstancePhase::Ready, ready.with_notes(note).with_notes(seen.as_deref().map(sentence)))
         }
+    } else if instance.is_another_server() {
         // Keep reporting InstanceIdentityChanged until an inspection finds the recorded server, or a server that an
         // administrator has confirmed.
-        _ if instance.is_another_server() => {
-            identity_changed(instance.message().unwrap_or_default().to_owned())
-        }
-        (Some(fault), _) => (InstancePhase::Pending, Ready::no(InstanceReason::InvalidSpec, fault.clone())),
-        (None, InstanceObservation::Failed { reason, message }) => {
-            (InstancePhase::Pending, Ready::no(*reason, texts::from_server(message)).with_notes(note))
-        }
-        (None, InstanceObservation::NotObserved | InstanceObservation::Ready { .. }) => {
-            let ready = Ready::no(InstanceReason::ServerNotObserved, texts::instance::SERVER_UNOBSERVED);
-            (InstancePhase::Pending, ready.with_notes(note))
-        }
+        identity_changed(instance.message().unwrap_or_default().to_owned())
+    } else if let Some(fault) = &instance.fault {
+        (InstancePhase::Pending, Ready::no(InstanceReason::InvalidSpec, fault.clone()))
+    } else if let InstanceObservation::Failed { reason, message } = observation {
+        (InstancePhase::Pending, Ready::no(*reason, texts::from_server(message)).with_notes(note))
+    } else {
+        let ready = Ready::no(InstanceReason::ServerNotObserved, texts::instance::SERVER_UNOBSERVED);
+        (InstancePhase::Pending, ready.with_notes(note))
     };
     Some((phase, fields, ready))
 }

@@ -138,8 +138,8 @@ impl LiveReads {
         let Database { metadata, .. } = database;
         if is_hand_back_accepted(database) {
             // A deleted Lease stays in the cache until the watch or a read says otherwise.
-            return reads
-                .extend(graph.restored_claim(database).map(|lease| Read::Object(lease.metadata.key())));
+            reads.extend(graph.restored_claim(database).map(|lease| Read::Object(lease.metadata.key())));
+            return;
         }
         let mut tenants: Vec<ObjectName> = Vec::new();
         if database.may_change_hands() {
@@ -167,7 +167,9 @@ impl LiveReads {
         }
         // A hand-back must not give the Tenant a second Database. Covenant binds it only to the Database that it names, or
         // hands back a Database retained for its name.
-        if let Some(tenant) = graph.tenant_of(database).filter(|_| database.wants_hand_back) {
+        if database.wants_hand_back
+            && let Some(tenant) = graph.tenant_of(database)
+        {
             reads.extend(tenant.named_database().map(|name| Read::Object(Resource::Database.key(&name))));
             let kept = graph.databases_by(Link::Tenant(tenant.metadata.key().1));
             reads.extend(kept.map(|kept| Read::Object(kept.metadata.key())));
@@ -181,7 +183,7 @@ impl LiveReads {
     /// A name that looks free in the cache normally needs no read. If it is in fact taken, creating the Lease fails.
     fn of_claims(&self, graph: &Graph, claims: Option<Claims<'_>>, reads: &mut Vec<Read>) {
         for claim in claims.into_iter().flatten() {
-            let foreign = graph.lease(&claim.lease).filter(|_| claim.state != ClaimState::Held);
+            let foreign = if claim.state == ClaimState::Held { None } else { graph.lease(&claim.lease) };
             if self.is_invalidated || foreign.is_some() {
                 reads.push(Read::Object(Resource::Lease.key(&claim.lease)));
             }

@@ -56,8 +56,10 @@ impl<R: Copy> Ready<R> {
 
 /// Whether two statuses are equal, ignoring the conditions' timestamps.
 fn is_same<S: Clone + PartialEq>(stored: &S, new: &S, conditions: fn(&mut S) -> &mut Vec<Condition>) -> bool {
-    let (mut stored, mut new) = (stored.clone(), new.clone());
-    let [before, after] = [&mut stored, &mut new].map(|status| std::mem::take(conditions(status)));
+    let mut stored = stored.clone();
+    let mut new = new.clone();
+    let before = std::mem::take(conditions(&mut stored));
+    let after = std::mem::take(conditions(&mut new));
     stored == new && same_ignoring_time(&before, &after)
 }
 
@@ -168,7 +170,8 @@ impl Instance {
         ready: Ready<InstanceReason>,
         now: Timestamp,
     ) -> Step {
-        let (stored, generation) = (&self.status, self.metadata.generation);
+        let stored = &self.status;
+        let generation = self.metadata.generation;
         let wanted = ready.wanted(InstanceReason::as_str);
         let status = PostgreSQLInstanceStatus {
             observed_generation: Some(generation),

@@ -35,19 +35,21 @@ impl Object {
 pub(super) fn record_on_tenant(tenant: &Tenant, graph: &Graph) -> Option<Step> {
     let is_import = graph.database_of(tenant).is_some_and(Database::is_import);
     let pending_requests = if is_import { Requests::default() } else { tenant.pending_requests() };
-    (tenant.status.phase.is_some() && pending_requests != tenant.status.pending_requests).then(|| {
-        let status = PostgreSQLTenantStatus { pending_requests, ..tenant.status.clone() };
-        tenant.write_status(StepName::RecordRequest, status)
-    })
+    if tenant.status.phase.is_none() || pending_requests == tenant.status.pending_requests {
+        return None;
+    }
+    let status = PostgreSQLTenantStatus { pending_requests, ..tenant.status.clone() };
+    Some(tenant.write_status(StepName::RecordRequest, status))
 }
 
 /// The write that updates a Database's `status.pendingRequests`, if one is needed.
 pub(super) fn record_on_database(database: &Database) -> Option<Step> {
-    let (stored, pending_requests) = (&database.status, database.pending_requests());
-    (stored.phase.is_some() && pending_requests != stored.pending_requests).then(|| {
-        let status = PostgreSQLDatabaseStatus { pending_requests, ..stored.clone() };
-        database.write_status(StepName::RecordRequest, status)
-    })
+    let pending_requests = database.pending_requests();
+    if database.status.phase.is_none() || pending_requests == database.status.pending_requests {
+        return None;
+    }
+    let status = PostgreSQLDatabaseStatus { pending_requests, ..database.status.clone() };
+    Some(database.write_status(StepName::RecordRequest, status))
 }
 
 /// The steps, in order, by which a deleted Tenant hands its `revoke` over to its Database. The Tenant may disappear at any
@@ -74,7 +76,10 @@ impl Handover {
 
 /// The next write for a `revoke` on a Tenant whose release is recorded, if one is needed.
 pub(super) fn record_after_release(tenant: &Tenant, graph: &Graph) -> Option<Step> {
-    let value = tenant.pending_requests().revoke.filter(|_| tenant.awaits_revocation())?;
+    if !tenant.awaits_revocation() {
+        return None;
+    }
+    let value = tenant.pending_requests().revoke?;
     let mut carrying = graph.carrying(&tenant.metadata.uid);
     let database = carrying.find(|database| database.has_released(tenant) && !database.is_import())?;
     let mut status = tenant.status.clone();

@@ -190,9 +190,10 @@ pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> Strin
 /// in the Tenant's `status.databaseRef`, and `carrying` lists the Databases whose `spec.tenantRef` names the Tenant.
 pub(super) fn records_of_tenant(recorded: Option<&str>, carrying: Vec<&str>) -> String {
     let recorded = recorded.map_or_else(|| "no PostgreSQLDatabase".to_owned(), database);
-    let carrying = match carrying.len() {
-        0 => "no PostgreSQLDatabase".to_owned(),
-        _ => format!("PostgreSQLDatabase {}", text::listed(carrying.into_iter(), NAMES)),
+    let carrying = if carrying.is_empty() {
+        "no PostgreSQLDatabase".to_owned()
+    } else {
+        format!("PostgreSQLDatabase {}", text::listed(carrying.into_iter(), NAMES))
     };
     Conflict {
         target: "the right database",
@@ -241,15 +242,17 @@ pub(super) fn identity_changed(instance: &str) -> String {
 
 /// Adapts a Database's `message` about its password for the team of `tenant`, which may not make requests on a Database.
 pub(super) fn for_team(message: &str, tenant: &Tenant) -> String {
-    match tenant.recorded_database() {
-        Some(database) if tenant.status.binding.is_some() => {
-            let own = Request::Revoke.on_tenant(&tenant.metadata.namespace, &tenant.metadata.name);
-            message.replace(&Request::Revoke.on_database(database), &own)
-        }
-        // A Tenant that has never had its Secret cannot revoke the password.
-        _ if commands::has_shell_command(message) => format!("Tell the platform's administrators: {message}"),
-        _ => message.to_owned(),
+    if tenant.status.binding.is_some()
+        && let Some(database) = tenant.recorded_database()
+    {
+        let own = Request::Revoke.on_tenant(&tenant.metadata.namespace, &tenant.metadata.name);
+        return message.replace(&Request::Revoke.on_database(database), &own);
     }
+    // A Tenant that has never had its Secret cannot revoke the password.
+    if commands::has_shell_command(message) {
+        return format!("Tell the platform's administrators: {message}");
+    }
+    message.to_owned()
 }
 
 /// The message for a write that the API server refused. `what` names the step, and `message` is the API server's error.

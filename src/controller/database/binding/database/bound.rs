@@ -71,7 +71,7 @@ fn is_contested(planner: &Planner<'_>, tenant: &TenantRef, tenant_state: &Tenant
     if tenant.uid.is_empty() || tenant.name.is_empty() || tenant.namespace.is_empty() {
         return true;
     }
-    let (graph, database) = (planner.graph, planner.database);
+    let Planner { graph, database, .. } = *planner;
     match tenant_state {
         TenantState::Live(found) | TenantState::Deleting(found) => graph.contradicts(database, found),
         // The Tenant in `spec.tenantRef` no longer exists, so no Tenant should refer to this Database. Treat every such
@@ -192,7 +192,7 @@ fn gone(planner: &Planner<'_>, tenant: &TenantRef, release: &Release) -> Decided
 
 /// Such a Database cannot reserve its names yet, so a hand-back would be ignored. It must not look ready for one.
 fn is_restored_before_its_instance(planner: &Planner<'_>) -> bool {
-    let (graph, database) = (planner.graph, planner.database);
+    let Planner { graph, database, .. } = *planner;
     database.phase() != Some(DatabasePhase::Released)
         && graph.instance(&database.instance).is_none()
         && graph.leases_of(database).next().is_none()

@@ -27,21 +27,24 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     let Some(tenant) = &database.tenant_ref else {
         return if planner.has_referrers() { blocked(planner) } else { finalize(planner) };
     };
-    let (tenant_state, release) = (planner.tenant_state(&tenant.uid), database.release_of(&tenant.uid));
+    let tenant_state = planner.tenant_state(&tenant.uid);
+    let is_released = database.release_of(&tenant.uid).is_some();
+    if is_released && matches!(tenant_state, TenantState::Deleting(_)) {
+        let (phase, ready) = releasing(tenant, database, database.awaits_drop());
+        return planner.stay(phase, ready);
+    }
+    if planner.has_referrers() {
+        return blocked(planner);
+    }
     let was_begun = database.has_provisioning_record() && !database.is_import();
-    match (tenant_state, release) {
-        (TenantState::Deleting(_), Some(_)) => {
-            let (phase, ready) = releasing(tenant, database, database.awaits_drop());
-            planner.stay(phase, ready)
-        }
-        _ if planner.has_referrers() => blocked(planner),
-        (TenantState::Live(_) | TenantState::Deleting(_), _) if was_begun => blocked(planner),
-        (TenantState::Live(live), _) if may_be_bound_to_it(planner, live) => blocked(planner),
-        (TenantState::Live(live), _) if !has_acknowledged_deletion(live) => Step::Idle,
-        (TenantState::Gone, None) if was_begun => {
+    match tenant_state {
+        TenantState::Live(_) | TenantState::Deleting(_) if was_begun => blocked(planner),
+        TenantState::Live(live) if may_be_bound_to_it(planner, live) => blocked(planner),
+        TenantState::Live(live) if !has_acknowledged_deletion(live) => Step::Idle,
+        TenantState::Gone if was_begun && !is_released => {
             record_release(planner.graph, database, tenant, planner.policy_of_release(), None, planner.now)
         }
-        (TenantState::Live(_) | TenantState::Deleting(_) | TenantState::Gone, _) => finalize(planner),
+        TenantState::Live(_) | TenantState::Deleting(_) | TenantState::Gone => finalize(planner),
     }
 }
 
@@ -129,17 +132,19 @@ fn finished(planner: &Planner<'_>) -> Option<Step> {
 /// Ends a drop that was given up after its start. If the server answers, first looks at what is left.
 fn stopped(planner: &Planner<'_>) -> Step {
     let database = planner.database;
+    if let Some(end) = finished(planner) {
+        return end;
+    }
     let can_look = database.is_abandoned && planner.instance().is_ok_and(|instance| instance.fault.is_none());
-    let left = match (finished(planner), planner.server) {
-        (Some(end), _) => return end,
-        (None, Server::Due) if can_look => return Step::Act(Act::Drop),
-        (None, Server::Unusable(_)) if can_look && planner.context.observation == Observation::NotYet => {
+    let left = match planner.server {
+        Server::Due if can_look => return Step::Act(Act::Drop),
+        Server::Unusable(_) if can_look && planner.context.observation == Observation::NotYet => {
             return Step::Idle;
         }
-        (None, Server::Checked(duties)) if let Some(Cause::Abandoned(left)) = duties.cause(Duty::Drop) => {
+        Server::Checked(duties) if let Some(Cause::Abandoned(left)) = duties.cause(Duty::Drop) => {
             Some(left.as_str())
         }
-        (None, _) => None,
+        _ => None,
     };
     removal::plan(planner, Some(texts::drop_given_up(database, left)))
 }
@@ -156,24 +161,29 @@ fn dropped(planner: &Planner<'_>) -> Step {
     if let Some(end) = finished(planner) {
         return end;
     }
+    let observation = &planner.context.observation;
+    if *observation == Observation::NotObserved {
+        return stay(DatabaseReason::ConflictOnDelete, texts::cannot_drop(database));
+    }
+    if let Err(blocker) = planner.instance() {
+        return waits(blocker.reason, &blocker.message);
+    }
+    let is_due = matches!(planner.server, Server::Due);
+    if !is_due && let Observation::Failed { reason, message } = observation {
+        let is_data_gone = matches!(planner.server, Server::Checked(duties) if duties.is_data_gone);
+        let message = texts::drop_failed(message, database, is_data_gone);
+        return report_drop(planner, Ready::no(*reason, message), is_data_gone);
+    }
+    if !is_due && let Observation::Unreachable { message } = observation {
+        return waits(DatabaseReason::ServerUnreachable, message);
+    }
     let is_announced = database.is_currently(DatabasePhase::Deleting)
         && !matches!(database.reason(), Some(DatabaseReason::Releasing | DatabaseReason::DeletionBlocked));
-    let is_due = matches!(planner.server, Server::Due);
-    match (&planner.context.observation, planner.instance()) {
-        (Observation::NotObserved, _) => stay(DatabaseReason::ConflictOnDelete, texts::cannot_drop(database)),
-        (_, Err(blocker)) => waits(blocker.reason, &blocker.message),
-        (Observation::Failed { reason, message }, _) if !is_due => {
-            let is_data_gone = matches!(planner.server, Server::Checked(duties) if duties.is_data_gone);
-            let message = texts::drop_failed(message, database, is_data_gone);
-            report_drop(planner, Ready::no(*reason, message), is_data_gone)
-        }
-        (Observation::Unreachable { message }, _) if !is_due => {
-            waits(DatabaseReason::ServerUnreachable, message)
-        }
-        (observation, _) if is_announced && *observation != Observation::NotYet => Step::Act(Act::Drop),
-        // Say so before the backend is called. It may wait long for a connection, and no status is written meanwhile.
-        _ => waits(DatabaseReason::Dropping, texts::DROP_QUEUED),
+    if is_announced && *observation != Observation::NotYet {
+        return Step::Act(Act::Drop);
     }
+    // Say so before the backend is called. It may wait long for a connection, and no status is written meanwhile.
+    waits(DatabaseReason::Dropping, texts::DROP_QUEUED)
 }
 
 /// Reports why the drop has not finished. The condition `DropStarted` must not promise data that Ready reports as gone.

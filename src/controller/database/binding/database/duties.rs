@@ -33,7 +33,7 @@ pub(crate) fn plan(
     let planner = Planner { database, graph, context, server, duties: &Duties::default(), now };
     let cluster = ClusterView::new(database, graph.bound_tenant(database), Scope::Access, now);
     let is_concerned = cluster.asks_for(Duty::SetPassword) || cluster.needs_checks();
-    let untrusted = is_concerned.then(|| planner.instance().err()).flatten();
+    let untrusted = if is_concerned { planner.instance().err() } else { None };
     let server = untrusted.as_ref().map_or(server, |blocker| Server::Unusable(&blocker.message));
     let duties = duties::list(&cluster, server);
 
@@ -42,15 +42,18 @@ pub(crate) fn plan(
     grants::record(&planner, &mut plain);
     let planner = Planner { database: &plain, ..planner };
     let step = plan_by_state(&planner);
+    match step {
+        Step::Act(Act::Drop) => return (step, Scope::Drop(DropCause::Deletion)),
+        Step::Act(_) => return (step, Scope::Provision),
+        Step::Idle | Step::Wait | Step::Write(_) => {}
+    }
     // A request comes before the state's next write, which may be refused. A routine check waits for that write.
     let is_stalled = step.as_write().is_none() || context.tried.is_some();
     let is_check_due = matches!(server, Server::Due) && cluster.needs_checks() && is_stalled;
-    match step {
-        Step::Act(Act::Drop) => (step, Scope::Drop(DropCause::Deletion)),
-        Step::Act(_) => (step, Scope::Provision),
-        _ if duties.next().is_some() || is_check_due => (Step::Act(Act::Provision), Scope::Access),
-        _ => (with_notes(step, database, &plain.status, &notes(&cluster, &duties), now), Scope::Access),
+    if duties.next().is_some() || is_check_due {
+        return (Step::Act(Act::Provision), Scope::Access);
     }
+    (with_notes(step, database, &plain.status, &notes(&cluster, &duties), now), Scope::Access)
 }
 
 /// The Database as the planners of the states see it: with the answered requests in its status, and without the notes about
@@ -60,7 +63,9 @@ fn without_notes<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, Databas
     if pending::find(&database.status.conditions).is_some() {
         pending::remove(&mut plain.to_mut().status.conditions);
     }
-    if let Some(answered) = duties.answered.as_ref().filter(|_| database.message().is_some()) {
+    if database.message().is_some()
+        && let Some(answered) = &duties.answered
+    {
         let pending = database.pending_requests();
         if pending.rotate.is_some() && pending.rotate == answered.rotate {
             plain.to_mut().status.rotation = pending.rotate;
@@ -81,20 +86,21 @@ fn without_notes<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, Databas
 
 /// The blocked duties that the Ready message must name, with their causes.
 fn notes<'a>(cluster: &ClusterView<'_>, duties: &'a Duties) -> Vec<(PasswordChangeReason, &'a str)> {
-    let blocked = |duty, reason| {
-        let is_blocked = cluster.asks_for(duty) && !duties.is_done(duty);
-        is_blocked.then(|| (reason, duties.cause(duty).map_or("", Cause::message)))
-    };
-    let request = blocked(Duty::Revoke, PasswordChangeReason::RevocationPending)
-        .or_else(|| blocked(Duty::SetPassword, PasswordChangeReason::NewPasswordPending));
+    let is_blocked = |duty| cluster.asks_for(duty) && !duties.is_done(duty);
+    let cause = |duty| duties.cause(duty).map_or("", Cause::message);
+    let mut notes = Vec::new();
+    if is_blocked(Duty::Revoke) {
+        notes.push((PasswordChangeReason::RevocationPending, cause(Duty::Revoke)));
+    } else if is_blocked(Duty::SetPassword) {
+        notes.push((PasswordChangeReason::NewPasswordPending, cause(Duty::SetPassword)));
+    }
     // The Tenant's RotationComplete reports an ordinary wait.
-    let retirement = match duties.state(Duty::Retire) {
-        State::Blocked(Cause::Waiting(waiting)) if waiting.reason == RotationReason::RotationBlocked => {
-            Some((PasswordChangeReason::RetirementPending, waiting.message.as_str()))
-        }
-        _ => None,
-    };
-    request.into_iter().chain(retirement).collect()
+    if let State::Blocked(Cause::Waiting(waiting)) = duties.state(Duty::Retire)
+        && waiting.reason == RotationReason::RotationBlocked
+    {
+        notes.push((PasswordChangeReason::RetirementPending, waiting.message.as_str()));
+    }
+    notes
 }
 
 /// Adds `notes` to the status that `step` writes. If it writes none, first brings the stored status up to date from `plain`.
@@ -115,16 +121,17 @@ fn with_notes(
             change.record(&mut status.conditions, &stored.status.conditions, stored.metadata.generation, now);
         }
     };
-    match &mut step {
-        _ if notes.is_empty() && *plain == stored.status => return step,
-        Step::Write(write) if write.name == StepName::RemoveDatabaseFinalizer => return step,
-        Step::Write(write) => {
-            if let Operation::ReplaceStatus { status: Status::Database(status), .. } = &mut write.operation {
-                add(status);
-                return if **status == stored.status { Step::Idle } else { step };
-            }
+    if notes.is_empty() && *plain == stored.status {
+        return step;
+    }
+    if let Step::Write(write) = &mut step {
+        if write.name == StepName::RemoveDatabaseFinalizer {
+            return step;
         }
-        Step::Idle | Step::Wait | Step::Act(_) => {}
+        if let Operation::ReplaceStatus { status: Status::Database(status), .. } = &mut write.operation {
+            add(status);
+            return if **status == stored.status { Step::Idle } else { step };
+        }
     }
     let mut status = plain.clone();
     add(&mut status);

@@ -14,10 +14,13 @@ const ENDING: &str = DatabaseCondition::GrantsEnding.as_str();
 /// Brings `status.hasGrants`, `status.guestRoles` and the condition GrantsEnding of `database` up to date. Only a check of the
 /// server changes the two fields.
 pub(super) fn record(planner: &Planner<'_>, database: &mut Cow<'_, Database>) {
-    if let Some(report) = planner.duties.grants.as_ref().filter(|_| database.status.identity.is_some()) {
-        let roles: Vec<String> = report.list.recorded.iter().filter(|_| report.has_grants).cloned().collect();
+    if database.status.identity.is_some()
+        && let Some(report) = &planner.duties.grants
+    {
         let status = &mut database.to_mut().status;
-        (status.has_grants, status.guest_roles) = (report.has_grants, roles);
+        status.has_grants = report.has_grants;
+        status.guest_roles =
+            if report.has_grants { report.list.recorded.iter().cloned().collect() } else { Vec::new() };
     }
     let wanted = ending(planner);
     if wanted.as_ref() != database.status.conditions.iter().find(|stored| stored.type_ == ENDING) {

@@ -75,7 +75,8 @@ pub(super) fn waiting_tenant<'a>(planner: &Planner<'a>) -> Option<&'a Tenant> {
 /// reserve its database name and role name. A Database restored from a backup has a new UID, so it holds no Leases. It
 /// cannot acquire any while the `hand-back` annotation is set.
 fn is_released(planner: &Planner<'_>) -> bool {
-    let (database, claims) = (planner.database, planner.graph.database_claims(planner.database));
+    let database = planner.database;
+    let claims = planner.graph.database_claims(database);
     database.phase() == Some(DatabasePhase::Released)
         && database.tenant_ref.as_ref().is_some_and(|former| database.release_of(&former.uid).is_some())
         && !planner.has_referrers()
@@ -90,7 +91,8 @@ pub(crate) fn is_hand_back_accepted(database: &Database) -> bool {
 /// If this Database is being returned to a recreated Tenant, returns that Tenant. At this stage, only the Database's status
 /// names the new Tenant. `spec.tenantRef` is updated later.
 fn accepted_tenant(database: &Database) -> Option<TenantRef> {
-    let (new, former) = (database.recorded_tenant()?, database.status.release.as_ref()?.tenant_ref.as_ref()?);
+    let new = database.recorded_tenant()?;
+    let former = database.status.release.as_ref()?.tenant_ref.as_ref()?;
     let is_under_way = database.is_being_handed_back()
         && new.uid != former.uid
         && (database.tenant_ref.is_none() || database.carries(&former.uid));

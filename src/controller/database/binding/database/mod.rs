@@ -50,11 +50,15 @@ pub(super) use left::binding_left;
 /// The next step of the binding protocol.
 fn plan_by_state(planner: &Planner<'_>) -> Step {
     let database = planner.database;
-    let Break(step) = match (&database.tenant_ref, database.metadata.is_deleting) {
-        (_, true) => Break(deleting::plan(planner)),
-        _ if database.wants_hand_back => Break(hand_back::plan(planner)),
-        (Some(tenant), false) => bound::plan(planner, tenant),
-        (None, false) => unbound::plan(planner),
+    if database.metadata.is_deleting {
+        return deleting::plan(planner);
+    }
+    if database.wants_hand_back {
+        return hand_back::plan(planner);
+    }
+    let Break(step) = match &database.tenant_ref {
+        Some(tenant) => bound::plan(planner, tenant),
+        None => unbound::plan(planner),
     };
     step
 }
@@ -124,7 +128,8 @@ impl<'a> Planner<'a> {
     /// the names of the Database's Leases instead, because they are derived from the Instance's UID.
     fn instance(&self) -> Result<&'a Instance, Ready<DatabaseReason>> {
         let instance = self.graph.instance(&self.database.instance).ok_or_else(|| self.no_instance())?;
-        let (database, uid) = (self.database, &instance.metadata.uid);
+        let database = self.database;
+        let uid = &instance.metadata.uid;
         let message = if instance.is_another_server() {
             texts::another_server(&database.instance)
         } else if !database.is_on(instance) {

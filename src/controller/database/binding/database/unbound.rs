@@ -54,8 +54,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Decided {
             return pending(blocker);
         }
     };
-    let (own, name) = (&instance.own_database, &planner.database.database);
-    match reserved_by(own, name, RuleId::DatabaseReservedName, "spec.database") {
+    let name = &planner.database.database;
+    match reserved_by(&instance.own_database, name, RuleId::DatabaseReservedName, "spec.database") {
         Some(error) => pending(Ready::no(DatabaseReason::InvalidSpec, error.line())),
         None => free(planner, instance),
     }

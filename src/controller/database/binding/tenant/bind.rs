@@ -23,7 +23,8 @@ use crate::controller::database::objects::Database;
 
 /// Plans the next step in linking the Tenant to `database`.
 pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
-    let (tenant, metadata) = (planner.tenant, &database.metadata);
+    let tenant = planner.tenant;
+    let metadata = &database.metadata;
     let fields = differences(tenant, database);
     if metadata.is_deleting {
         return Break(deleting(planner, database, fields.is_empty()));
@@ -41,19 +42,20 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     }
     refusals(planner)?;
     planner.protected()?;
-    let (name, login_role) = (database.database.as_str(), database.login_role.as_str());
     // If the Tenant already had this Database and only lost its `status.databaseRef`, skip the phase Binding. That phase
     // would suggest that the two were never fully linked.
     let was_bound = was_bound(planner, database);
-    if !was_bound && !has_frozen_names(planner, name, login_role) {
+    if !was_bound && !has_frozen_names(planner, &database.database, &database.login_role) {
         // Write the phase Binding, or report a Conflict if another Database has reserved the database or role name.
         //
         // If our Database is unprovisioned, write the phase even then, because a later step deletes that Database. The write
         // fails if our copy of the Tenant is stale, so stale data cannot cause the deletion.
-        return Break(match planner.taken_claim() {
-            Some(claim) if !is_unprovisioned(planner, database) => planner.name_is_taken(claim),
-            _ => begin(planner, &metadata.name, name, login_role),
-        });
+        if let Some(claim) = planner.taken_claim()
+            && !is_unprovisioned(planner, database)
+        {
+            return Break(planner.name_is_taken(claim));
+        }
+        return Break(begin(planner, &metadata.name, &database.database, &database.login_role));
     }
     if !metadata.has_finalizer(names::DATABASE_FINALIZER) {
         return Break(add_finalizer(StepName::AddDatabaseFinalizer, metadata, names::DATABASE_FINALIZER));

@@ -30,17 +30,20 @@ fn without_database(tenant: &Tenant) -> Option<Step> {
     let mut grants = tenant.status.grants.clone();
     for entry in grants.iter_mut().filter(|entry| entry.is(GrantState::Active)) {
         let Obstacle { reason, message } = GrantReason::OwnerNotReady.into();
-        (entry.state, entry.reason, entry.message) =
-            (GrantState::Waiting.to_string(), reason.to_string(), message);
+        entry.state = GrantState::Waiting.to_string();
+        entry.reason = reason.to_string();
+        entry.message = message;
     }
-    (grants != tenant.status.grants).then(|| {
-        tenant
-            .write_status(StepName::ReportStatus, PostgreSQLTenantStatus { grants, ..tenant.status.clone() })
-    })
+    if grants == tenant.status.grants {
+        return None;
+    }
+    let status = PostgreSQLTenantStatus { grants, ..tenant.status.clone() };
+    Some(tenant.write_status(StepName::ReportStatus, status))
 }
 
 fn as_owner(planner: &Planner<'_>, own: &Database) -> Option<Step> {
-    let (tenant, stored) = (planner.tenant, &planner.tenant.status.grants);
+    let tenant = planner.tenant;
+    let stored = &tenant.status.grants;
     let grants = entries(tenant, &planner.graph.guest_list(own), planner.context.grants.as_ref());
     if grants == *stored {
         return None;
@@ -54,7 +57,8 @@ fn as_owner(planner: &Planner<'_>, own: &Database) -> Option<Step> {
         new.is(GrantState::Active)
             && !stored.iter().any(|old| old.is(GrantState::Active) && is_same(old, new))
     });
-    let (ended, begun) = (sentence("Access has ended for", ended), sentence("Access is active for", begun));
+    let ended = sentence("Access has ended for", ended);
+    let begun = sentence("Access is active for", begun);
     let reason = if begun.is_some() { EventReason::GrantActive } else { EventReason::GrantEnded };
     let message = begun.into_iter().chain(ended).collect::<Vec<_>>().join(" ");
     let step = tenant
@@ -64,11 +68,15 @@ fn as_owner(planner: &Planner<'_>, own: &Database) -> Option<Step> {
 
 fn sentence<'a>(opening: &str, entries: impl Iterator<Item = &'a GrantStatus>) -> Option<String> {
     let guests: Vec<String> = entries.map(|entry| format!("{} ({})", entry.guest(), entry.access)).collect();
-    (!guests.is_empty()).then(|| format!("{opening} {}.", first_of(guests.into_iter(), NAMES)))
+    if guests.is_empty() {
+        return None;
+    }
+    Some(format!("{opening} {}.", first_of(guests.into_iter(), NAMES)))
 }
 
 fn as_guest(planner: &Planner<'_>, own: &Database) -> Option<Step> {
-    let (tenant, stored) = (planner.tenant, planner.tenant.status.granted_access.as_ref());
+    let tenant = planner.tenant;
+    let stored = tenant.status.granted_access.as_ref();
     let with = |granted_access| {
         tenant.write_status(
             StepName::ReportStatus,
@@ -76,10 +84,12 @@ fn as_guest(planner: &Planner<'_>, own: &Database) -> Option<Step> {
         )
     };
     if let Some(Ok(GrantStatus { access, .. })) = declared(planner, own) {
+        if stored == Some(access) {
+            return None;
+        }
         let message =
             format!("The Tenant has {access} access to the database {:?}.", tenant.shared_database(own)?);
-        return (stored != Some(access))
-            .then(|| with(Some(access.clone())).with_event(EventReason::GrantActive, message));
+        return Some(with(Some(access.clone())).with_event(EventReason::GrantActive, message));
     }
     let message = format!("The Tenant's {} access to another Tenant's database has ended.", stored?);
     // The host's Database may have been abandoned, so the Tenant's own last check must agree.
@@ -88,8 +98,10 @@ fn as_guest(planner: &Planner<'_>, own: &Database) -> Option<Step> {
         || tenant.reason() == Some(TenantReason::DatabaseNotAccessible);
     // This field is what shows that the access has ended, so Ready must report that first.
     let is_unreported = tenant.reason() == Some(TenantReason::Ready) && has_ended_unchecked(planner, own);
-    (!is_named(planner, own) && is_out && !is_unreported)
-        .then(|| with(None).with_event(EventReason::GrantEnded, message))
+    if is_named(planner, own) || !is_out || is_unreported {
+        return None;
+    }
+    Some(with(None).with_event(EventReason::GrantEnded, message))
 }
 
 /// Whether a Database names the Tenant's role as a guest, as it does until the server has confirmed that the role is out.
@@ -109,7 +121,8 @@ pub(super) fn has_ended_unchecked(planner: &Planner<'_>, own: &Database) -> bool
 
 /// The owner's active entry for this Tenant, or why it is not active. `None` if the owner declares no grant to it.
 pub(super) fn declared<'a>(planner: &Planner<'a>, own: &Database) -> Option<Result<&'a GrantStatus, String>> {
-    let (name, owner) = (planner.tenant.metadata.key().1, planner.graph.host_of(own)?.1?);
+    let name = planner.tenant.metadata.key().1;
+    let Some((_, Some(owner))) = planner.graph.host_of(own) else { return None };
     let access = owner.grants.get(&name)?;
     let waits = |cause: &str| Err(format!("The grant to this Tenant is not active yet. {cause}"));
     let entry = owner.grant_status(&name).filter(|entry| entry.reason != GrantReason::NoConsent.as_str());

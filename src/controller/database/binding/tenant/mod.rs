@@ -81,11 +81,15 @@ fn decide(planner: &Planner<'_>) -> Decided {
             fault.clone(),
         ));
     }
+    if let [one] = planner.carrying.as_slice()
+        && planner.graph.is_superseded(one, tenant)
+    {
+        return Break(restored::plan_superseded(planner, one));
+    }
+    if planner.carrying.is_empty() && planner.graph.has_restored_status(tenant) {
+        return Break(restored::plan(planner));
+    }
     match (tenant.recorded_database(), planner.carrying.as_slice()) {
-        (_, [one]) if planner.graph.is_superseded(one, tenant) => {
-            Break(restored::plan_superseded(planner, one))
-        }
-        (_, []) if planner.graph.has_restored_status(tenant) => Break(restored::plan(planner)),
         (Some(recorded), _) => bound::plan(planner, recorded),
         (None, []) => unbound::plan(planner),
         (None, [one]) => bind::plan(planner, one),
@@ -170,8 +174,11 @@ impl<'a> Planner<'a> {
     /// the Tenant was never bound to a Database.
     fn phase_when_bound(&self) -> Option<TenantPhase> {
         let was_bound = self.tenant.recorded_database().is_some() || self.tenant.has_lost_its_record();
+        if !was_bound {
+            return None;
+        }
         let is_lost = self.tenant.phase() == Some(TenantPhase::Lost);
-        was_bound.then_some(if is_lost { TenantPhase::Lost } else { TenantPhase::Bound })
+        Some(if is_lost { TenantPhase::Lost } else { TenantPhase::Bound })
     }
 
     /// Reports an error with the given phase. If `phase` is `None`, the Tenant returns to Pending.
@@ -255,18 +262,30 @@ impl<'a> Planner<'a> {
 fn differences(tenant: &Tenant, database: &Database) -> Vec<&'static str> {
     let identity = tenant.identity();
     let mut fields = Vec::new();
-    let mut differs = |is_different: bool, field: &'static str| fields.extend(is_different.then_some(field));
-    differs(database.tenant_ref.as_ref() != Some(&identity), "spec.tenantRef");
+    if database.tenant_ref.as_ref() != Some(&identity) {
+        fields.push("spec.tenantRef");
+    }
     match &tenant.target {
         Target::Provision { instance, database: name, login_role } => {
-            differs(!database.is_dynamic(), "metadata.name");
-            differs(database.instance != *instance, "spec.instanceRef");
-            differs(database.database != *name, "spec.database");
-            differs(database.login_role != *login_role, "spec.loginRole");
-            differs(database.source != Source::Provision.as_str(), "spec.source");
+            if !database.is_dynamic() {
+                fields.push("metadata.name");
+            }
+            if database.instance != *instance {
+                fields.push("spec.instanceRef");
+            }
+            if database.database != *name {
+                fields.push("spec.database");
+            }
+            if database.login_role != *login_role {
+                fields.push("spec.loginRole");
+            }
+            if database.source != Source::Provision.as_str() {
+                fields.push("spec.source");
+            }
         }
-        Target::Existing { name } => differs(database.metadata.name != *name, "metadata.name"),
-        Target::Invalid => differs(true, "spec"),
+        Target::Existing { name } if database.metadata.name != *name => fields.push("metadata.name"),
+        Target::Existing { .. } => {}
+        Target::Invalid => fields.push("spec"),
     }
     fields
 }

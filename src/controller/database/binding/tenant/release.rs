@@ -116,11 +116,18 @@ impl Tie {
         let was_recorded = database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
         let is_incomplete =
             is_unambiguous && !is_on_record && !was_recorded && !planner.tenant.may_be_bound();
+        let completed = if is_on_record {
+            Some(true)
+        } else if is_incomplete {
+            Some(false)
+        } else {
+            None
+        };
         Self {
             // A Database that the Tenant did not create belongs to the Tenant only once the binding has finished. Until then,
             // deleting the Tenant retains the data, even with the policy Delete.
             is_owner: is_unambiguous && (!is_incomplete || database.is_made_for(uid)),
-            completed: (is_on_record || is_incomplete).then_some(is_on_record),
+            completed,
         }
     }
 }
@@ -132,12 +139,15 @@ impl Tie {
 /// unset.
 fn record(planner: &Planner<'_>, database: &Database) -> Step {
     let Tie { is_owner, completed } = Tie::of(planner, database);
-    let policy = match planner.context.crds {
-        _ if !is_owner || database.reclaim_policy == ReclaimPolicy::Retain => ReclaimPolicy::Retain,
-        Crds::Installed => ReclaimPolicy::Delete,
-        Crds::Deleted => ReclaimPolicy::Retain,
-        Crds::NotRead | Crds::Unreadable => {
-            return report_releasing(planner, texts::CRDS_UNREADABLE).or_wait();
+    let policy = if !is_owner || database.reclaim_policy == ReclaimPolicy::Retain {
+        ReclaimPolicy::Retain
+    } else {
+        match planner.context.crds {
+            Crds::Installed => ReclaimPolicy::Delete,
+            Crds::Deleted => ReclaimPolicy::Retain,
+            Crds::NotRead | Crds::Unreadable => {
+                return report_releasing(planner, texts::CRDS_UNREADABLE).or_wait();
+            }
         }
     };
     record_release(planner.graph, database, &planner.tenant.identity(), policy, completed, planner.now)

@@ -42,7 +42,8 @@ fn delivered_from<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
 /// Whether the Secret must be compared now, because a request may have replaced its password. This holds even if the Tenant
 /// has a problem that otherwise stops deliveries.
 pub(super) fn must_deliver(planner: &Planner<'_>) -> bool {
-    let (tenant, Some(database)) = (planner.tenant, delivered_from(planner)) else { return false };
+    let tenant = planner.tenant;
+    let Some(database) = delivered_from(planner) else { return false };
     let is_behind = database.status.answered().is_pending(&tenant.status.answered_of_database());
     planner.context.delivery == Delivery::Due
         && (tenant.awaits_revocation() || is_behind)
@@ -57,10 +58,13 @@ pub(super) fn with_requests(
     mut ready: Ready<TenantReason>,
 ) -> (PostgreSQLTenantStatus, Ready<TenantReason>) {
     pending::remove(&mut status.conditions);
-    let (tenant, database) = (planner.tenant, delivered_from(planner));
-    if let Some(database) = database.filter(|_| !tenant.metadata.is_deleting) {
+    let tenant = planner.tenant;
+    if !tenant.metadata.is_deleting
+        && let Some(database) = delivered_from(planner)
+    {
         if let Delivery::Delivered { answered, login, .. } = &planner.context.delivery {
-            (status.rotation, status.revocation) = (answered.rotate.clone(), answered.revoke.clone());
+            status.rotation.clone_from(&answered.rotate);
+            status.revocation.clone_from(&answered.revoke);
             status.login = login.as_deref().cloned();
         }
         status.conditions = conditions(planner, database, &status);
@@ -92,14 +96,17 @@ fn pending_change(
         return None;
     }
     let pending = planner.tenant.pending_requests().unanswered(&status.answered());
-    if status.binding.is_none() {
-        // The annotation may be an old request, and the Tenant may have no right to the database yet.
-        return pending.revoke.map(|_| PendingChange::new(RevocationPending, NOT_CONFIRMED.to_owned()));
-    }
+    let has_had_secret = status.binding.is_some();
     if pending.revoke.is_none() {
         let is_delivering = matches!(ready.reason, TenantReason::Ready | TenantReason::DeliveryPending);
-        let is_waiting = pending.rotate.is_some() && !is_delivering;
-        return is_waiting.then(|| PendingChange::new(NewPasswordPending, NOT_ROTATED.to_owned()));
+        if has_had_secret && pending.rotate.is_some() && !is_delivering {
+            return Some(PendingChange::new(NewPasswordPending, NOT_ROTATED.to_owned()));
+        }
+        return None;
+    }
+    if !has_had_secret {
+        // The annotation may be an old request, and the Tenant may have no right to the database yet.
+        return Some(PendingChange::new(RevocationPending, NOT_CONFIRMED.to_owned()));
     }
     Some(match &planner.context.observation {
         Observation::Unreachable { message } | Observation::Failed { message, .. } => {
@@ -218,17 +225,17 @@ pub(super) fn note(
     database: &Database,
     status: &PostgreSQLTenantStatus,
 ) -> Option<String> {
-    let (tenant, answered) = (planner.tenant, status.answered());
-    if database.is_import() {
-        let is_asked = tenant.requests.is_pending(&answered);
-        return is_asked
-            .then(|| format!("{ROTATE_ANNOTATION} and {REVOKE_ANNOTATION} have no effect here. {IMPORT}"));
+    let tenant = planner.tenant;
+    let answered = status.answered();
+    if database.is_import() && tenant.requests.is_pending(&answered) {
+        return Some(format!("{ROTATE_ANNOTATION} and {REVOKE_ANNOTATION} have no effect here. {IMPORT}"));
     }
-    (tenant.rotation.is_none() && tenant.requests.wants_rotation(&answered)).then(|| {
-        format!(
+    if tenant.rotation.is_none() && tenant.requests.wants_rotation(&answered) {
+        return Some(format!(
             "the annotation {ROTATE_ANNOTATION} has no effect on a tenant without spec.rotation. Add spec.rotation: {{}} for a \
              rotation without failed logins. Or an administrator replaces the password at once: {}",
             Request::Rotate.on_database(&database.metadata.name)
-        )
-    })
+        ));
+    }
+    None
 }

@@ -87,8 +87,8 @@ fn new<'a>(
             return no(TenantReason::InstanceIdentityChanged, texts::identity_changed(instance_name));
         }
         Some(instance) => {
-            let (rule, field) = (RuleId::TenantReservedName, "spec.provision.database");
-            if let Some(fault) = reserved_by(&instance.own_database, name, rule, field) {
+            let rule = RuleId::TenantReservedName;
+            if let Some(fault) = reserved_by(&instance.own_database, name, rule, "spec.provision.database") {
                 return no(TenantReason::InvalidSpec, fault.line());
             }
             instance.spec.defaults.clone().unwrap_or_default()
@@ -159,14 +159,18 @@ fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable
     let object = database.metadata.clone();
     let operation = Operation::Update { object, tenant_ref: Some(planner.tenant.identity()), finalizers };
     let write = Step::write(StepName::BindDatabase, operation);
-    let (name, login_role) = (database.database.as_str(), database.login_role.as_str());
-    Continue(Bindable { write, database: database.metadata.name.clone(), name, login_role })
+    Continue(Bindable {
+        write,
+        database: database.metadata.name.clone(),
+        name: &database.database,
+        login_role: &database.login_role,
+    })
 }
 
 /// Whether an unbound Database looks free to bind: its phase is Available, no Tenant's status refers to it, and its Instance
 /// is usable. A status can be stale or forged, so the caller must also check that the database was verified on the server.
 fn reports_available(planner: &Planner<'_>, database: &Database, instance: &Instance) -> bool {
-    let (metadata, status) = (&database.metadata, &database.status);
+    let Database { metadata, status, .. } = database;
     planner.graph.referrers(database).next().is_none()
         && !metadata.is_deleting
         && database.fault.is_none()
@@ -253,7 +257,8 @@ impl Graph {
 /// Also false while the Tenant's Ready reason is DatabaseDeleting, so that the caller's write clears that reason. Otherwise
 /// the Database's reconcile would assume that the Tenant no longer wants the Database.
 pub(super) fn has_frozen_names(planner: &Planner<'_>, name: &str, login_role: &str) -> bool {
-    let (tenant, status) = (planner.tenant, &planner.tenant.status);
+    let tenant = planner.tenant;
+    let status = &tenant.status;
     tenant.phase() == Some(TenantPhase::Binding)
         && tenant.reason() != Some(TenantReason::DatabaseDeleting)
         && status.database.as_deref() == Some(name)

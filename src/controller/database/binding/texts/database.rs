@@ -119,7 +119,8 @@ pub(crate) fn not_dropped(database: &Database, kept_role: Option<&str>, kept_dat
 }
 
 pub(crate) fn claim_lost(claim: &Claim<'_>, holder: &Holder) -> String {
-    let (what, lease) = (claim.kind.as_str(), &claim.lease);
+    let what = claim.kind.as_str();
+    let lease = &claim.lease;
     let (holder, check) = match holder {
         Holder::Rival(holder) => {
             let check = "which of the two the data belongs to. Set reclaimPolicy Retain on both, so that nothing is dropped. \
@@ -146,8 +147,10 @@ pub(crate) fn claim_lost(claim: &Claim<'_>, holder: &Holder) -> String {
 
 /// The message for a Database whose references disagree about which Tenant it belongs to. It lists each reference.
 pub(crate) fn records_of_database(contested: &Database, graph: &Graph) -> String {
-    let (spec, status) = (&contested.tenant_ref, &contested.status);
-    let (found, siblings) = (graph.tenant_of(contested), graph.siblings(contested));
+    let spec = &contested.tenant_ref;
+    let status = &contested.status;
+    let found = graph.tenant_of(contested);
+    let siblings = graph.siblings(contested);
     let identity = |record: &TenantIdentity| tenant(&record.into());
     let or_none = |record: Option<String>| record.unwrap_or_else(|| "no tenant".to_owned());
     let mut records = vec![

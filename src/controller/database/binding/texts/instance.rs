@@ -10,15 +10,13 @@ pub(crate) const SERVER_READY: &str =
     "The server was reached, identified, and grants the rights that are needed.";
 
 pub(crate) fn instance_in_use(databases: &[String], tenants: &[String]) -> String {
-    let part = |kind: &str, names: &[String]| {
-        let listed = text::listed(names.iter().map(String::as_str), NAMES);
-        (!names.is_empty()).then(|| format!("{} ({listed})", text::counted(names.len(), kind)))
-    };
-    let parts: Vec<String> =
-        [part("PostgreSQLDatabase", databases), part("unbound PostgreSQLTenant", tenants)]
-            .into_iter()
-            .flatten()
-            .collect();
+    let mut parts = Vec::new();
+    for (kind, names) in [("PostgreSQLDatabase", databases), ("unbound PostgreSQLTenant", tenants)] {
+        if !names.is_empty() {
+            let listed = text::listed(names.iter().map(String::as_str), NAMES);
+            parts.push(format!("{} ({listed})", text::counted(names.len(), kind)));
+        }
+    }
     format!(
         "The Instance cannot be deleted while it is used by {}. Delete these first; a released database counts too. Only \
          reclaimPolicy Retain keeps their data on the server.",

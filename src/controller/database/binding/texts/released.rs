@@ -16,7 +16,8 @@ pub(crate) fn released(
     is_awaited: bool,
     finding: Option<&str>,
 ) -> String {
-    let (name, former) = (&database.metadata.name, tenant(former));
+    let name = &database.metadata.name;
+    let former = tenant(former);
     if database.was_never_ready() && (is_awaited || database.has_provisioning_record()) {
         return format!(
             "{former} was deleted before its database was ready, so it cannot be handed back. Deleting this object drops \
@@ -28,20 +29,19 @@ pub(crate) fn released(
     let kept = |access: &str| format!("the database was kept. {access}");
     let is_requested =
         !status.pending_requests.unanswered(&status.answered()).is_empty() || status.login_was_open;
-    let (state, next_step) = match finding {
-        _ if database.is_import() => {
-            (kept("Its password still works until it is changed on the server."), reopen)
-        }
-        _ if is_requested => (kept("A new password was requested."), String::new()),
-        Some(finding) => (format!("{finding}."), revoke),
-        None if status.former_password.as_deref() == Some(REVOKED) => {
-            (kept("Its password was revoked after the release."), reopen)
-        }
-        None if database.has_provisioning_record() => {
-            (kept("No revocation is recorded since then, so the former password may still work."), revoke)
-        }
+    let (state, next_step) = if database.is_import() {
+        (kept("Its password still works until it is changed on the server."), reopen)
+    } else if is_requested {
+        (kept("A new password was requested."), String::new())
+    } else if let Some(finding) = finding {
+        (format!("{finding}."), revoke)
+    } else if status.former_password.as_deref() == Some(REVOKED) {
+        (kept("Its password was revoked after the release."), reopen)
+    } else if database.has_provisioning_record() {
+        (kept("No revocation is recorded since then, so the former password may still work."), revoke)
+    } else {
         // Do not claim that nothing was provisioned: the record may have been lost in a restore from backup.
-        None => ("nothing was dropped. No revocation is recorded since then.".to_owned(), reopen),
+        ("nothing was dropped. No revocation is recorded since then.".to_owned(), reopen)
     };
     if is_awaited {
         return format!(
