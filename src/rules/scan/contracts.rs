@@ -79,7 +79,8 @@ fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
     let mut specs = Vec::new();
     for ((keys, pulls), consumers) in consumers(row) {
         let base = spec(row, &keys);
-        let (mut named, mut omitted) = (Vec::new(), Vec::new());
+        let mut named = Vec::new();
+        let mut omitted = Vec::new();
         for consumer @ (user, _) in &consumers {
             let Some(workload) = &user.workload else { continue };
             match reference(&base, consumer, workload, pulls) {
@@ -94,7 +95,11 @@ fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
             let spec = with_env_names(spec, part);
             specs.extend(part.first().map(|(user, _)| (*user, spec, std::mem::take(&mut omitted))));
         }
-        specs.extend(consumers.first().filter(|_| named.is_empty()).map(|(user, _)| (*user, base, omitted)));
+        if named.is_empty()
+            && let Some((user, _)) = consumers.first()
+        {
+            specs.push((*user, base, omitted));
+        }
     }
     specs
 }
@@ -182,18 +187,15 @@ fn implausible_keys(row: &Row<'_>, rules: &[RequiredKey]) -> Vec<String> {
 fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
     let rule = |(key, required): (&&str, &bool)| RequiredKey {
         name: (*key).to_owned(),
-        required: (!required).then_some(false),
+        required: if *required { None } else { Some(false) },
         non_empty: row.content.is_some_and(|content| content.empty.contains(*key)).then_some(false),
         ..RequiredKey::default()
     };
     let versions = Installation::default().external_secret_api_versions;
+    let is_copy = row.makers.iter().any(|maker| maker.object.namespace != row.secret.namespace);
     let external = match row.made_by().as_slice() {
-        [maker] if maker.kind == "ExternalSecret" && versions.contains(&maker.api_version) => {
-            let is_copy = row.makers.iter().any(|maker| maker.object.namespace != row.secret.namespace);
-            (!is_copy).then(|| ExternalSecretRef {
-                name: maker.name.clone(),
-                api_version: maker.api_version.clone(),
-            })
+        [maker] if maker.kind == "ExternalSecret" && versions.contains(&maker.api_version) && !is_copy => {
+            Some(ExternalSecretRef { name: maker.name.clone(), api_version: maker.api_version.clone() })
         }
         _ => None,
     };
@@ -265,7 +267,8 @@ fn manifest(name: &SecretName, spec: &SecretContractSpec) -> Value {
 /// Whether the generated contract passes validation. Names from the scanned manifests can be invalid, for example if they
 /// contain an unexpanded variable.
 fn is_admitted(name: &SecretName, spec: &SecretContractSpec) -> bool {
-    let (kind, contract) = (Kind::SecretContract, manifest(name, spec));
+    let kind = Kind::SecretContract;
+    let contract = manifest(name, spec);
     !rules::metadata::check(kind, &contract).has_errors()
         && !rules::shape(kind, &contract, &Installation::default()).has_errors()
 }

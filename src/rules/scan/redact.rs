@@ -45,7 +45,11 @@ fn fill_placeholders(mut text: &str) -> String {
     let mut filled = String::new();
     loop {
         let starts_word = filled.is_empty() || filled.ends_with(SEPARATORS);
-        if let Some(rest) = strip_expression(text).or_else(|| strip_variable(text).filter(|_| starts_word)) {
+        let mut after_placeholder = strip_expression(text);
+        if after_placeholder.is_none() && starts_word {
+            after_placeholder = strip_variable(text);
+        }
+        if let Some(rest) = after_placeholder {
             filled.push('x');
             text = rest;
         } else {

@@ -92,12 +92,16 @@ impl<'a> Candidates<'a> {
             features.extend(candidate.keys.iter().cloned().map(Feature::Key));
             if candidate.has_namespace {
                 let same = self.by_name.entry(&secret.name).or_default();
-                same.extend((same.len() < COMPARED).then_some(secret));
+                if same.len() < COMPARED {
+                    same.push(secret);
+                }
             }
         }
         for feature in features {
             let same = self.by_feature.entry((&secret.namespace, feature)).or_default();
-            same.extend((same.len() < COMPARED).then_some(secret));
+            if same.len() < COMPARED {
+                same.push(secret);
+            }
         }
         self.all.insert(secret, candidate);
     }
@@ -113,8 +117,9 @@ impl<'a> Candidates<'a> {
         let name = secret.name.as_str();
         let mut found: Vec<_> = self.with(secret, Feature::Unhashed(name)).collect();
         found.extend(self.alike(secret, keys));
-        found
-            .extend(self.by_name.get(name).filter(|_| has_namespace).into_iter().flatten().copied().cloned());
+        if has_namespace && let Some(same_name) = self.by_name.get(name) {
+            found.extend(same_name.iter().copied().cloned());
+        }
         found.extend(self.with(secret, Feature::Part(name)));
         let is_unused =
             |other: &SecretName| self.all.get(other).is_some_and(|it| it.taken.is_none() && !it.is_byproduct);
@@ -138,13 +143,17 @@ impl<'a> Candidates<'a> {
             for other in self.with(secret, Feature::Variant(variant)) {
                 let Some(candidate) = self.all.get(&other) else { continue };
                 let name = as_written(&other.name);
+                if candidate.is_byproduct && osa_distance(&secret.name, name) > 1 {
+                    continue;
+                }
                 let is_mistyped = is_mistyped(&secret.name, name);
                 let is_alike = match &candidate.taken {
-                    _ if candidate.is_byproduct && osa_distance(&secret.name, name) > 1 => false,
                     Some(taken) => shared >= 3 && !keys.is_empty() && taken == keys,
                     None => is_mistyped || (shared >= 2 && share_words(&secret.name, name)),
                 };
-                found.extend(is_alike.then(|| (candidate.taken.is_some(), !is_mistyped, other)));
+                if is_alike {
+                    found.push((candidate.taken.is_some(), !is_mistyped, other));
+                }
             }
         }
         found.sort_unstable();

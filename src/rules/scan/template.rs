@@ -47,7 +47,8 @@ pub(super) fn unknown_fields(external_secret: &Value) -> Vec<(&str, &str)> {
 pub(super) fn hyphenated_fields(external_secret: &Value) -> Vec<(&str, &str)> {
     let mut found = Vec::new();
     for (key, text) in value_at(external_secret, TEMPLATE).and_then(Value::as_object).into_iter().flatten() {
-        let (mut fields, mut rest) = (BTreeSet::new(), text.as_str().unwrap_or_default());
+        let mut fields = BTreeSet::new();
+        let mut rest = text.as_str().unwrap_or_default();
         while let Some((_, action)) = rest.split_once("{{") {
             rest = read_action(action, &mut fields);
         }
@@ -117,7 +118,8 @@ fn indexed_field(text: &str) -> Option<&str> {
 fn read_action<'a>(text: &'a str, fields: &mut BTreeSet<&'a str>) -> &'a str {
     let is_name = |letter: char| letter.is_alphanumeric() || letter == '_';
     let after = |text: &'a str, end| text.split_once::<&str>(end).map_or("", |(_, rest)| rest);
-    let (mut rest, mut previous) = (text, ' ');
+    let mut rest = text;
+    let mut previous = ' ';
     loop {
         let mut letters = rest.chars();
         let Some(letter) = letters.next() else { return "" };

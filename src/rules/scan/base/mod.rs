@@ -42,7 +42,8 @@ impl<'a> Change<'a> {
         let current: HashMap<&str, &Root> = roots.iter().map(|root| (root.id.as_str(), root)).collect();
         let gone = baseline.roots.iter().filter(|(id, _)| !current.contains_key(id.as_str()));
         let gone: Vec<_> = gone.map(|(_, base)| base).collect();
-        let (mut bases, mut new_makers) = (HashMap::new(), HashMap::<_, Vec<_>>::new());
+        let mut bases = HashMap::new();
+        let mut new_makers = HashMap::<_, Vec<_>>::new();
         for root in roots.iter() {
             let base = baseline.roots.get(&root.id).or_else(|| moved(root, &gone));
             bases.extend(base.map(|base| (root.id.as_str(), base)));

@@ -29,7 +29,10 @@ struct Resolved<'a> {
 impl Resolved<'_> {
     /// Whether this can have hidden a Secret or its key. A placeholder hides only the texts that it may stand for.
     fn may_have_hidden(&self, secret: Option<&SecretName>, key: Option<&str>) -> bool {
-        let Some(secret) = secret.filter(|_| self.unknowns.is_empty()) else { return true };
+        if !self.unknowns.is_empty() {
+            return true;
+        }
+        let Some(secret) = secret else { return true };
         let secret = self.root.unhashed(secret);
         let mut parts = [secret.namespace.as_str(), &secret.name].into_iter().chain(key);
         parts.any(|part| self.texts.iter().any(|text| may_be(text, part)))
@@ -40,7 +43,9 @@ impl<'a> UnknownsDiff<'a> {
     /// `bases` has the base version of each root, by the root's id.
     pub fn new(roots: &'a Roots, bases: &HashMap<&str, &BaseRoot>) -> Self {
         let none = BaseRoot::default();
-        let (mut added, mut resolved, mut new_makers) = (Vec::new(), HashMap::new(), Vec::new());
+        let mut added = Vec::new();
+        let mut resolved = HashMap::new();
+        let mut new_makers = Vec::new();
         for root in roots.iter().filter(|root| !root.facts().is_literal()) {
             let base = bases.get(root.id.as_str()).copied().unwrap_or(&none);
             let new = root.unknowns.without(&base.unknowns);
@@ -124,9 +129,11 @@ impl<'a> UnknownsDiff<'a> {
             }
             _ => was_unseen,
         };
-        match row.filter(|_| finding.is_about_missing_secret()) {
-            Some(row) => row.users.iter().any(|(user, _)| was_not_evaluated(&user.object)),
-            None => was_not_evaluated(&finding.object),
+        if let Some(row) = row
+            && finding.is_about_missing_secret()
+        {
+            return row.users.iter().any(|(user, _)| was_not_evaluated(&user.object));
         }
+        was_not_evaluated(&finding.object)
     }
 }

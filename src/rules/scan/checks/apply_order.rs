@@ -46,7 +46,10 @@ fn check_secret(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
     let mut others = scope.roots.iter().filter(|other| !std::ptr::eq(*other, scope.root));
     let is_made_by_other_root = others
         .any(|other| !other.facts().own_makers(row.secret).is_empty() && scope.root.borrows_from(other));
-    (!is_made_by_other_root).then(|| finding.about(row.secret, None).related_to(Some(&first.object)))
+    if is_made_by_other_root {
+        return None;
+    }
+    Some(finding.about(row.secret, None).related_to(Some(&first.object)))
 }
 
 /// Whether a hook's copy of a Secret may have all the keys without which a Pod does not start.
@@ -71,15 +74,15 @@ impl<'a> Pair<'a> {
     fn new(scope: &Scope<'_>, user: &'a ObjectRef, maker: &'a Maker) -> Option<Self> {
         let order = &scope.facts.order;
         let schedules = [user, &maker.object].map(|object| order.schedule_of(object));
-        let is_argo = order.is_ordered_by_argo(user, &maker.object).filter(|_| !schedules[0].is_idle)?;
+        if schedules[0].is_idle {
+            return None;
+        }
+        let is_argo = order.is_ordered_by_argo(user, &maker.object)?;
         let [needed, made] = schedules.map(|schedule| if is_argo { schedule.argo } else { schedule.helm });
-        (!needed.phases.is_empty() && !made.phases.is_empty()).then_some(Self {
-            is_argo,
-            user,
-            maker,
-            needed,
-            made,
-        })
+        if needed.phases.is_empty() || made.phases.is_empty() {
+            return None;
+        }
+        Some(Self { is_argo, user, maker, needed, made })
     }
 
     /// Whether a first install waits for the workload before it applies the maker.

@@ -21,7 +21,8 @@ fn unfit_variables(row: &Row<'_>, user: &User, references: &[&Use]) -> Vec<Findi
     let finding = |(key, error): (&String, &&str)| {
         let mut all = references.iter().filter(|variable| variable.way == Way::Variable);
         let variable = all.find(|variable| variable.key.as_ref().is_none_or(|taken| taken == key))?;
-        let (quoted, consequence) = (quote_bounded(key), consequence(user, variable, true));
+        let quoted = quote_bounded(key);
+        let consequence = consequence(user, variable, true);
         let summary =
             format!("{} takes the key {quoted} of {}, which {error}{consequence}", user.object, row.secret);
         let remedy = "mount it as a file, or correct the value";

@@ -47,7 +47,8 @@ pub(super) fn repeated_keys(manifest: &Manifest<'_>) -> Vec<Finding> {
     if !reference.is_external_secret() {
         return Vec::new();
     }
-    let (mut entries, mut findings) = (HashMap::new(), Vec::new());
+    let mut entries = HashMap::new();
+    let mut findings = Vec::new();
     for (index, entry) in items_at(object, "/spec/data").enumerate() {
         let Some(key) = word(Some(entry), "secretKey") else { continue };
         if entries.insert(key, entry).is_some_and(|earlier| earlier != entry) && secret_key(key).is_empty() {

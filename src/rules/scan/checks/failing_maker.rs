@@ -13,7 +13,10 @@ pub(super) fn check(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Finding> {
         {
             // A manifest that changes the maker may be the repair.
             let is_unchanged = facts.settings.is_cluster || facts.cluster.failed_makers.contains(&maker.id);
-            let Some(cause) = facts.cluster.failures.cause(maker).filter(|_| is_unchanged) else { continue };
+            if !is_unchanged {
+                continue;
+            }
+            let Some(cause) = facts.cluster.failures.cause(maker) else { continue };
             let summary = format!("{maker} reports a failure, so {} is no longer refreshed", row.secret);
             let finding = Finding::warning(ScanReason::MakerFailing, maker, summary, &cause);
             findings.push(finding.about(row.secret, None));

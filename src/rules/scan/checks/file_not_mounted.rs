@@ -53,7 +53,10 @@ pub(super) fn unmounted_volumes(
 ) -> Vec<Finding> {
     let Some(pod) = &collected.pod else { return Vec::new() };
     let finding = |volume: &Volume| {
-        let source = volume.source.secrets().next().filter(|_| !is_mounted(volume, pod))?;
+        let source = volume.source.secrets().next()?;
+        if is_mounted(volume, pod) {
+            return None;
+        }
         let origin = containers(object, &workload.kind, pod).find_map(|(manifest, container)| {
             let (variable, _) = literal_paths(manifest).find(|(_, path)| expects(volume, path, container))?;
             Some(origin(variable, container))

@@ -75,7 +75,9 @@ fn remedy_for_force(object: &Value, handling: Handling, by: &str) -> Option<Stri
         None
     } else if handling.is_forced {
         Some(format!("remove force from {by}, and set {FLUX_FORCE}: enabled on the objects that need it"))
+    } else if has(FLUX_FORCE, "enabled") {
+        Some(format!("remove {FLUX_FORCE} from it"))
     } else {
-        has(FLUX_FORCE, "enabled").then(|| format!("remove {FLUX_FORCE} from it"))
+        None
     }
 }

@@ -36,14 +36,19 @@ fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) 
         && !facts.settings.is_cluster
         && !row.makers.is_empty()
         && !facts.cluster.have_failed(&row.makers);
-    let makers = row.makers.iter().map(|maker| maker.object.to_string());
-    let makers: Vec<_> = makers.chain(row.is_made_elsewhere.then(|| "--made-elsewhere".to_owned())).collect();
-    let has = match makers.as_slice() {
-        _ if is_stored => "in the cluster it has".to_owned(),
-        [_] if row.is_made_elsewhere => "--made-elsewhere declares".to_owned(),
-        [_] if row.makers.iter().all(|maker| maker.object.kind == "Secret") => "it has".to_owned(),
-        [maker] => format!("{maker} makes"),
-        _ => format!("{} make", first_of(makers.iter().cloned(), MAX_LISTED)),
+    let mut makers: Vec<_> = row.makers.iter().map(|maker| maker.object.to_string()).collect();
+    if row.is_made_elsewhere {
+        makers.push("--made-elsewhere".to_owned());
+    }
+    let has = if is_stored {
+        "in the cluster it has".to_owned()
+    } else {
+        match makers.as_slice() {
+            [_] if row.is_made_elsewhere => "--made-elsewhere declares".to_owned(),
+            [_] if row.makers.iter().all(|maker| maker.object.kind == "Secret") => "it has".to_owned(),
+            [maker] => format!("{maker} makes"),
+            _ => format!("{} make", first_of(makers.iter().cloned(), MAX_LISTED)),
+        }
     };
     let mut listed: Vec<&String> = keys.iter().collect();
     if listed.len() > MAX_LISTED {
@@ -82,7 +87,8 @@ fn remedy_for_keys(
     if replaced.any(has_one) {
         "a template replaces the keys of spec.data: set spec.target.template.mergePolicy to Merge, or list them in the template".to_owned()
     } else if let Some((overruled, winner)) = overruled.zip(row.makers.first()) {
-        let (overruled, winner) = (&overruled.object, &winner.object);
+        let overruled = &overruled.object;
+        let winner = &winner.object;
         format!(
             "{overruled} has it, but its keys are not merged with those of {winner}; keep all keys in one of them"
         )
@@ -118,10 +124,15 @@ fn is_related(key: &str, other: &str) -> bool {
 /// key`.
 fn taken_keys(keys: &BTreeSet<&str>) -> String {
     let named: Vec<_> = keys.iter().filter(|key| !key.is_empty()).collect();
-    let noun = if named.len() == 1 { "key" } else { "keys" };
-    let named = (!named.is_empty()).then(|| format!("the {noun} {}", quoted(named.iter())));
-    let unnamed = keys.contains("").then(|| "an empty or non-string key".to_owned());
-    named.into_iter().chain(unnamed).collect::<Vec<_>>().join(" and ")
+    let mut parts = Vec::new();
+    if !named.is_empty() {
+        let noun = if named.len() == 1 { "key" } else { "keys" };
+        parts.push(format!("the {noun} {}", quoted(named.iter())));
+    }
+    if keys.contains("") {
+        parts.push("an empty or non-string key".to_owned());
+    }
+    parts.join(" and ")
 }
 
 fn quoted(keys: impl ExactSizeIterator<Item = impl AsRef<str>>) -> String {

@@ -19,7 +19,8 @@ pub(super) fn ignored(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
 
 fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use], is_cluster: bool) -> Option<Finding> {
     let pulls = references.iter().filter(|used| used.way == Way::ImagePull);
-    let (severity, type_) = (pulls.map(|used| used.severity()).min()?, row.type_()?);
+    let severity = pulls.map(|used| used.severity()).min()?;
+    let type_ = row.type_()?;
     let flaw = if SecretFacts::PULL_TYPES.contains(&type_) {
         let key = format!(".{}", type_.rsplit('/').next()?);
         // In manifests, a Secret that the API server would refuse already has an error at its maker.

@@ -30,9 +30,12 @@ fn sealed_for_other(object: &Value, reference: &ObjectRef) -> Option<Finding> {
             format!("is in namespace {own}, but its template says {sealed}"),
             format!("seal it again for namespace {own}"),
         )
-    } else {
-        let (own, sealed) = differing(object, "name").filter(|_| !has_scope("namespace-wide"))?;
+    } else if let Some((own, sealed)) = differing(object, "name")
+        && !has_scope("namespace-wide")
+    {
         (format!("has the name {sealed} in its template"), format!("seal it again for the name {own}"))
+    } else {
+        return None;
     };
     let summary = format!("{reference} {mismatch}. If it was sealed for that one, it cannot be decrypted");
     let finding = Finding::warning(ScanReason::SealedForOtherNamespace, reference, summary, &remedy);

@@ -49,8 +49,8 @@ fn overridden(scope: &Scope<'_>, user: &User, environment: &Environment, variabl
     let (row, key) = writes.find_map(|write| {
         let Write::Secret { name, key } = write else { return None };
         let row = row_of(scope.rows, &SecretName::new(&user.object.namespace, name))?;
-        (row.lists(key) && row.content.is_none_or(|content| !content.empty.contains(key)))
-            .then_some((row, key))
+        let has_value = row.lists(key) && row.content.is_none_or(|content| !content.empty.contains(key));
+        has_value.then_some((row, key))
     })?;
     let (place, remedy) = match config_map {
         Some(name) => (

@@ -57,7 +57,9 @@ impl Definitions {
         let mut hasher = DefaultHasher::new();
         ["spec", "data", "stringData", "type"].map(|field| object.get(field)).hash(&mut hasher);
         let before = self.digests.insert(reference.identity(), hasher.finish());
-        if let Some(earlier) = replaced.filter(|_| before != Some(hasher.finish())) {
+        if let Some(earlier) = replaced
+            && before != Some(hasher.finish())
+        {
             let secret = earlier.target();
             self.redefinitions.push(Redefinition {
                 earlier: earlier.object.clone(),

@@ -77,7 +77,10 @@ impl ConfigMapReference {
         for (list, path) in PATHS {
             let required_name = |item| {
                 let reference = path.iter().try_fold(item, Value::get);
-                word(reference, "name").filter(|_| raw::flag(reference, "optional") != Some(true))
+                if raw::flag(reference, "optional") == Some(true) {
+                    return None;
+                }
+                word(reference, "name")
             };
             for (item, name) in find_in_pod(object, kind, list, required_name) {
                 references.push(Self { name: name.to_owned(), field: format!("{item}/{}", path.join("/")) });

@@ -57,7 +57,10 @@ pub(super) fn extract(object: &Value, references: &mut Vec<Use>) -> BTreeSet<Inv
 fn source_of_key<'a>(object: &'a Value, field: &str) -> Option<&'a Value> {
     let parent = field.strip_suffix("/key")?;
     let source = parent.rsplit_once("/items/").map_or(parent, |(source, _)| source);
-    object.pointer(source).filter(|_| source.ends_with("/secretKeyRef") || source.ends_with("/secret"))
+    if !source.ends_with("/secretKeyRef") && !source.ends_with("/secret") {
+        return None;
+    }
+    object.pointer(source)
 }
 
 /// Removes the invalid keys from the Secrets of `makers`, so that no list of keys shows them.

@@ -193,10 +193,12 @@ impl Facts {
         let by_name = self.secrets_by_name();
         let mut used = BTreeSet::new();
         for it in self.users.uses() {
-            let found =
-                by_name.get(it.secret.name.as_str()).filter(|all| it.secret.is_anywhere() && !all.is_empty());
-            let secrets = found.into_iter().flatten().copied().chain(found.is_none().then_some(&it.secret));
-            used.extend(secrets.filter(|secret| self.counts(it, secret) && !self.is_unknown(secret)));
+            let mut secrets: Vec<&SecretName> = match by_name.get(it.secret.name.as_str()) {
+                Some(all) if it.secret.is_anywhere() && !all.is_empty() => all.iter().copied().collect(),
+                _ => vec![&it.secret],
+            };
+            secrets.retain(|secret| self.counts(it, secret) && !self.is_unknown(secret));
+            used.extend(secrets);
         }
         let needs_read = |secret: &&SecretName| {
             self.settings.is_cluster

@@ -94,12 +94,11 @@ impl Row<'_> {
     /// The objects that create or write the Secret. If none is known, falls back to the Secret's owner in the cluster, and
     /// then to the guess in `presumed`.
     pub fn made_by(&self) -> Vec<&ObjectRef> {
-        let other = self.content.and_then(|content| content.owner.as_ref()).or(self.presumed);
-        self.makers
-            .iter()
-            .map(|maker| &maker.object)
-            .chain(other.filter(|_| self.makers.is_empty()))
-            .collect()
+        if self.makers.is_empty() {
+            let owner = self.content.and_then(|content| content.owner.as_ref());
+            return owner.or(self.presumed).into_iter().collect();
+        }
+        self.makers.iter().map(|maker| &maker.object).collect()
     }
 
     /// The reference that suffers the worst consequence if the Secret is missing. `None` if all references are optional.
@@ -169,8 +168,8 @@ impl Row<'_> {
             Presence::Made if self.is_made_in_part && self.is_required() => Evaluation::NoMaker,
             Presence::Made | Presence::Stored if !uses.all(is_decided) => Evaluation::KeysUnknown,
             Presence::Made | Presence::Stored => Evaluation::Compared,
-            _ if self.presumed.is_some() => Evaluation::MakerPresumed,
-            _ if uses.all(|used| used.optional) => Evaluation::Optional,
+            Presence::Absent | Presence::NoMaker if self.presumed.is_some() => Evaluation::MakerPresumed,
+            Presence::Absent | Presence::NoMaker if uses.all(|used| used.optional) => Evaluation::Optional,
             Presence::Absent => Evaluation::Compared,
             Presence::NoMaker => Evaluation::NoMaker,
         }
@@ -292,9 +291,10 @@ impl Facts {
         wanted: &'a SecretName,
         by_name: &SecretsByName<'a>,
     ) -> &'a SecretName {
-        let Some(secrets) = by_name.get(wanted.name.as_str()).filter(|_| wanted.is_anywhere()) else {
+        if !wanted.is_anywhere() {
             return wanted;
-        };
+        }
+        let Some(secrets) = by_name.get(wanted.name.as_str()) else { return wanted };
         let lacks_a_key = |secret: &SecretName| {
             let keys = match self.cluster.secrets.get(secret) {
                 Some(Lookup::Found(content)) => Some(content.keys.clone()),
@@ -315,10 +315,12 @@ impl Facts {
         match used.origin.confidence {
             Confidence::Sure | Confidence::MaybeUnused => true,
             Confidence::SecretOrConfigMap if self.context.config_maps.contains(secret) => false,
-            _ if self.cluster.listed.contains(secret) => true,
-            // Require an exact name. A wildcard is not enough: it could also match a password, which the scan would then
-            // print.
-            _ => {
+            Confidence::SecretOrConfigMap | Confidence::Weak => {
+                if self.cluster.listed.contains(secret) {
+                    return true;
+                }
+                // Require an exact name. A wildcard is not enough: it could also match a password, which the scan would
+                // then print.
                 let (makers, _) = self.makers_of(secret);
                 !self.settings.is_cluster && makers.iter().any(|maker| maker.secret == secret.name)
             }
@@ -350,14 +352,15 @@ impl Facts {
             Some(Lookup::Absent) if self.cluster.have_failed(&makers) => (Presence::Absent, None, None),
             _ if is_made => {
                 let is_replaced = ineffective.iter().any(|maker| maker.object.kind == "Secret");
-                (Presence::Made, self.values.get(secret).filter(|_| !is_replaced), self.expected_keys(secret))
+                let content = if is_replaced { None } else { self.values.get(secret) };
+                (Presence::Made, content, self.expected_keys(secret))
             }
             Some(Lookup::Absent) => (Presence::Absent, None, None),
             Some(_) => (Presence::Unread, None, None),
             None => (Presence::NoMaker, None, None),
         };
         let is_open = matches!(presence, Presence::NoMaker | Presence::Absent) && makers.is_empty();
-        let presumed = self.presumed_maker(secret).filter(|_| is_open && ineffective.is_empty());
+        let presumed = if is_open && ineffective.is_empty() { self.presumed_maker(secret) } else { None };
         let unserved_user = self.unserved_user(secret, &users, &makers);
         Row {
             secret,

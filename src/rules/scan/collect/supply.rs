@@ -42,7 +42,10 @@ impl Facts {
     pub fn own_keys(&self, secret: &SecretName) -> Option<BTreeSet<String>> {
         let sets: Vec<_> =
             self.own_makers(secret).into_iter().map(|it| self.keys_of(it)).collect::<Option<_>>()?;
-        (!sets.is_empty()).then(|| sets.into_iter().flatten().collect())
+        if sets.is_empty() {
+            return None;
+        }
+        Some(sets.into_iter().flatten().collect())
     }
 
     /// Whether the scan has a guess at which object creates `secret`.

@@ -159,8 +159,10 @@ impl User {
         }
         for used in &mut self.uses {
             let path = |key| paths.get(&(&used.secret, key)).map(|path| Box::from(*path));
-            let (name, key) = (path(None), used.key.as_deref().and_then(|key| path(Some(key))));
-            (used.origin.name, used.origin.key) = (name.unwrap_or_default(), key.unwrap_or_default());
+            let name = path(None);
+            let key = used.key.as_deref().and_then(|key| path(Some(key)));
+            used.origin.name = name.unwrap_or_default();
+            used.origin.key = key.unwrap_or_default();
         }
         for it in new.into_iter().filter(|it| dns_subdomain(&it.secret.name).is_empty()) {
             let whole = Use {
@@ -182,7 +184,9 @@ impl User {
                 ..whole.clone()
             };
             self.uses.extend(it.keys.iter().map(with_key));
-            self.uses.extend(it.keys.is_empty().then_some(whole));
+            if it.keys.is_empty() {
+                self.uses.push(whole);
+            }
         }
     }
 }
@@ -232,9 +236,10 @@ impl Owners {
     /// Removes from `user` the references already seen on its owner or its siblings. Returns whether `user` still needs to
     /// be checked.
     pub(crate) fn deduplicate(&mut self, object: &Value, user: &mut User) -> bool {
-        let Some(uid) = word_at(object, "/metadata/uid").filter(|_| user.workload.is_some()) else {
+        if user.workload.is_none() {
             return true;
-        };
+        }
+        let Some(uid) = word_at(object, "/metadata/uid") else { return true };
         let reference = |used: &Use| (used.secret.name.clone(), used.key.clone());
         let required = |user: &User| user.uses.iter().filter(|it| !it.optional).map(reference).collect();
         let Some(owner) = controller(object) else {
@@ -281,12 +286,13 @@ fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
         container: None,
         origin: Origin::default(),
     };
-    let (mut uses, mut mounted) = (Vec::new(), BTreeSet::new());
+    let mut uses = Vec::new();
+    let mut mounted = BTreeSet::new();
     for (container, taken) in pod.taken() {
         mounted.extend(container.volume_mounts.iter().map(|mount| mount.name.as_str()));
         for Taken { secret, part, via, optional } in taken {
             let way = if via == Via::Variable { Way::Variable } else { Way::Volume };
-            let container = (!matches!(part, Part::Hidden(_))).then(|| container.name.clone());
+            let container = if matches!(part, Part::Hidden(_)) { None } else { Some(container.name.clone()) };
             let (key, way) = match part {
                 Part::All | Part::File { is_certain: false, .. } => (None, way),
                 Part::Key(key) | Part::Hidden(key) => (Some(key.to_owned()), way),

@@ -46,19 +46,27 @@ pub(crate) struct PodDetails {
 
 impl PodDetails {
     fn of_user(object: &Value, user: &User) -> Option<Self> {
-        let (kind, pod) = (&user.object.kind, &user.workload.as_ref()?.pod);
+        let kind = &user.object.kind;
+        let pod = &user.workload.as_ref()?.pod;
         let mut mounted_paths = mounted_paths(object, user);
         mounted_paths.retain(|path| user.uses.iter().any(|used| used.secret == path.secret));
-        let containers = containers(object, kind, pod).filter(|_| !user.uses.is_empty());
-        let environments: Vec<_> =
-            containers.filter_map(|(manifest, it)| Environment::of_container(manifest, it)).collect();
+        let environments = if user.uses.is_empty() {
+            Vec::new()
+        } else {
+            containers(object, kind, pod)
+                .filter_map(|(manifest, it)| Environment::of_container(manifest, it))
+                .collect()
+        };
         let config_maps = ConfigMapReference::of_workload(object, kind);
         let empty_names = empty_names(object, &user.object);
         let is_empty = mounted_paths.is_empty()
             && environments.is_empty()
             && config_maps.is_empty()
             && empty_names.is_empty();
-        (!is_empty).then_some(Self { mounted_paths, environments, config_maps, empty_names })
+        if is_empty {
+            return None;
+        }
+        Some(Self { mounted_paths, environments, config_maps, empty_names })
     }
 }
 
@@ -169,7 +177,7 @@ impl Facts {
         // Pod templates are large, and only `--contracts` needs them later.
         let workload =
             if self.settings.contracts_at.is_some() { user.workload.clone() } else { user.workload.take() };
-        let pod = workload.filter(|_| !user.uses.is_empty()).map(|workload| workload.pod);
+        let pod = if user.uses.is_empty() { None } else { workload.map(|workload| workload.pod) };
         user.uses.shrink_to_fit();
         self.users.by_identity.insert(identity, Box::new(user));
         Collected { is_relevant: true, pod, injection_errors, invalid }

@@ -43,11 +43,15 @@ pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
             None => Suspicion::Implausible(Implausible::Unparsable),
         }),
     };
-    let values = secret.data.iter().filter_map(|(key, it)| Some((key.clone(), of_value(key, it.expose())?)));
-    let mismatch = ("tls.key".to_owned(), Suspicion::Implausible(Implausible::Mismatched));
-    let no_login = registry::key_without_login(secret)
-        .map(|key| (key.to_owned(), Suspicion::Implausible(Implausible::NoLogin)));
-    values.chain(no_login).chain(tls::has_mismatched_key(secret).then_some(mismatch)).collect()
+    let mut suspicions: Vec<_> =
+        secret.data.iter().filter_map(|(key, it)| Some((key.clone(), of_value(key, it.expose())?))).collect();
+    if let Some(key) = registry::key_without_login(secret) {
+        suspicions.push((key.to_owned(), Suspicion::Implausible(Implausible::NoLogin)));
+    }
+    if tls::has_mismatched_key(secret) {
+        suspicions.push(("tls.key".to_owned(), Suspicion::Implausible(Implausible::Mismatched)));
+    }
+    suspicions
 }
 
 /// Whether the value is supposed to be a certificate chain. An empty `tls.crt` is not: an operator will fill it in later.

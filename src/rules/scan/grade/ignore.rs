@@ -13,9 +13,10 @@ pub struct Ignore {
 impl Ignore {
     /// Whether this entry accepts `finding`.
     pub fn matches(&self, finding: &Finding) -> bool {
-        let Some(secret) = finding.secret.as_ref().filter(|_| finding.reason == self.reason) else {
+        if finding.reason != self.reason {
             return false;
-        };
+        }
+        let Some(secret) = &finding.secret else { return false };
         // People know a generated Secret by the name that they gave its generator.
         let unhashed = without_hash(&secret.name).map(|name| SecretName::new(&secret.namespace, name));
         unhashed.iter().chain([secret]).any(|name| self.secrets.covers(name))

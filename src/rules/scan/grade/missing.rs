@@ -53,13 +53,14 @@ impl<'a> Explainer<'a> {
         premises: &[Premise],
         is_certain: bool,
     ) -> Option<ScanReason> {
-        match explanation.reason {
-            reason if is_certain && reason != Some(ScanReason::MakerRemoved) => {
-                Some(ScanReason::SecretNotMade)
-            }
-            Some(ScanReason::MakerUnknown) if self.has_note => None,
-            reason => reason.filter(|_| unknowns::hold(self.scope, premises, Some(row.secret), None)),
+        if is_certain && explanation.reason != Some(ScanReason::MakerRemoved) {
+            return Some(ScanReason::SecretNotMade);
         }
+        let reason = explanation.reason?;
+        if reason == ScanReason::MakerUnknown && self.has_note {
+            return None;
+        }
+        unknowns::hold(self.scope, premises, Some(row.secret), None).then_some(reason)
     }
 
     fn severity(&self, reason: ScanReason, user: &User, reference: &Use) -> Severity {

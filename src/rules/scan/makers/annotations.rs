@@ -57,7 +57,9 @@ pub(in crate::rules::scan) fn of_annotations(annotations: &Value, tls: Option<&V
     };
     let mut makers: Vec<_> =
         NAMING.iter().filter_map(|(name, keys)| Some(maker(word(Some(annotations), name)?, keys))).collect();
-    if let Some(tls) = tls.filter(|_| asks_cert_manager(annotations)) {
+    if let Some(tls) = tls
+        && asks_cert_manager(annotations)
+    {
         let blocks = tls.as_array().map_or(std::slice::from_ref(tls), Vec::as_slice);
         makers.extend(blocks.iter().filter_map(|it| Some(maker(word(Some(it), "secretName")?, &TLS_KEYS))));
     }

@@ -129,9 +129,11 @@ impl Maker {
     }
 
     fn makes(&self, namespace: &str, name: &str) -> bool {
+        if namespace == SecretName::ANY_NAMESPACE {
+            return self.secret == name;
+        }
         let is_here = self.target_namespace() == namespace;
         match self.reach {
-            _ if namespace == SecretName::ANY_NAMESPACE => self.secret == name,
             Reach::Namespace => is_here && self.secret == name,
             Reach::Pattern => is_here && matches(&self.secret, name),
             Reach::OtherNamespaces => !is_here && self.secret == name,

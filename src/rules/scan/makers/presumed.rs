@@ -73,8 +73,11 @@ impl Presumptions {
             {
                 let is_other = OTHER_GROUPS.iter().any(|it| matches(it, group))
                     || OTHER_KINDS.iter().any(|it| matches(it, kind));
-                let own = (!is_other).then_some(reference.name.as_str());
-                own.into_iter().chain(word_at(object, "/spec/secretName")).collect()
+                let mut names: BTreeSet<&str> = word_at(object, "/spec/secretName").into_iter().collect();
+                if !is_other {
+                    names.insert(reference.name.as_str());
+                }
+                names
             }
             _ => return,
         };

@@ -144,7 +144,7 @@ fn secret(object: &Value, name: &str) -> Vec<Maker> {
         return vec![maker];
     }
     // SOPS may have encrypted the type too.
-    let type_ = Some(type_).filter(|type_| !type_.starts_with("ENC["));
+    let type_ = if type_.starts_with("ENC[") { None } else { Some(type_) };
     vec![Maker { keys: (!keys.is_empty()).then_some(keys), type_, ..named(name) }]
 }
 
@@ -157,8 +157,11 @@ fn sealed_secret(object: &Value, name: &str) -> Vec<Maker> {
 /// The keys that a SealedSecret will give its Secret. `None` for the legacy format, which encrypts the whole Secret.
 pub fn sealed_keys(object: &Value) -> Option<BTreeSet<String>> {
     let is_whole = raw::field(Some(raw::object(Some(object), "spec")?), "data").is_some();
+    if is_whole {
+        return None;
+    }
     let keys = keys_at(object, "/spec/encryptedData").chain(keys_at(object, "/spec/template/data"));
-    (!is_whole).then(|| keys.cloned().collect())
+    Some(keys.cloned().collect())
 }
 
 fn external_secret(object: &Value, name: &str) -> Vec<Maker> {
@@ -201,9 +204,12 @@ fn certificate(object: &Value, _: &str) -> Vec<Maker> {
         });
     }
     let secret = word_at(object, "/spec/secretName").unwrap_or_default();
-    let issuer = word_at(object, "/spec/issuerRef/name").map(|name| SecretName::new("", name));
     let is_built_in = word_at(object, "/spec/issuerRef/group").is_none_or(|group| group == "cert-manager.io");
-    let (type_, issuer) = (Some("kubernetes.io/tls".to_owned()), issuer.filter(|_| is_built_in));
+    let issuer = match word_at(object, "/spec/issuerRef/name") {
+        Some(name) if is_built_in => Some(SecretName::new("", name)),
+        _ => None,
+    };
+    let type_ = Some("kubernetes.io/tls".to_owned());
     vec![Maker { keys: Some(keys), type_, issuer, ..named(secret) }]
 }
 
@@ -253,7 +259,10 @@ pub(in crate::rules::scan) fn of_listener(listener: &Value) -> impl Iterator<Ite
     let terminates = word_at(listener, "/tls/mode") != Some("Passthrough");
     items_at(listener, "/tls/certificateRefs").map(Some).filter_map(move |reference| {
         let is_used = terminates && word(reference, "kind").is_none_or(|kind| kind == "Secret");
-        Some((word(reference, "namespace"), word(reference, "name").filter(|_| is_used)?))
+        if !is_used {
+            return None;
+        }
+        Some((word(reference, "namespace"), word(reference, "name")?))
     })
 }
 
@@ -280,7 +289,9 @@ fn cloud_native_pg(object: &Value, name: &str) -> Vec<Maker> {
 fn crunchy(object: &Value, name: &str) -> Vec<Maker> {
     let mut users: Vec<_> =
         items_at(object, "/spec/users").filter_map(|user| word_at(user, "/name")).collect();
-    users.extend(object.pointer("/spec/users").is_none().then_some(name));
+    if object.pointer("/spec/users").is_none() {
+        users.push(name);
+    }
     let keys = ["host", "port", "user", "password", "verifier", "dbname", "uri", "jdbc-uri"];
     users.into_iter().map(|user| listing(&keys, byproduct(&format!("{name}-pguser-{user}")))).collect()
 }

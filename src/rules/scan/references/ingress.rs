@@ -41,7 +41,7 @@ pub(super) fn secrets(annotations: &Value) -> impl Iterator<Item = Named<'_>> {
             Some((namespace, name)) => (Some(namespace), name),
             None => (None, text),
         };
-        let key = key.filter(|_| annotation != NGINX_AUTH || !is_map_of_users);
+        let key = if annotation == NGINX_AUTH && is_map_of_users { None } else { key };
         Some(Named { annotation, namespace, name, key })
     })
 }

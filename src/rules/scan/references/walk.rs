@@ -15,18 +15,18 @@ use crate::rules::scan::{ObjectRef, SecretName, step, word, word_at};
 const MAX_DEPTH: usize = 200;
 
 pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
-    let (group, kind) = (reference.group(), reference.kind.as_str());
-    let Some(fields) = object.as_object().filter(|_| !grammar::is_skipped_kind(group, kind)) else {
+    let group = reference.group();
+    let kind = reference.kind.as_str();
+    if grammar::is_skipped_kind(group, kind) {
         return Mentions::default();
-    };
+    }
+    let Some(fields) = object.as_object() else { return Mentions::default() };
     // A missing namespace means "cluster-scoped" only for an object read from the cluster. A manifest may simply omit it.
     let is_stored = word_at(object, "/metadata/uid").is_some();
-    let has_namespace = word_at(object, "/metadata/namespace").is_some();
-    let is_anywhere = match grammar::reads_any_namespace(group, kind) {
-        _ if is_stored && !has_namespace => true,
-        true => !(is_stored && kind.starts_with("Cluster")),
-        false => false,
-    };
+    let is_cluster_scoped = is_stored && word_at(object, "/metadata/namespace").is_none();
+    let is_stored_cluster_kind = is_stored && kind.starts_with("Cluster");
+    let is_anywhere =
+        is_cluster_scoped || (grammar::reads_any_namespace(group, kind) && !is_stored_cluster_kind);
     let scope = Scope {
         namespace: if is_anywhere { SecretName::ANY_NAMESPACE } else { &reference.namespace },
         // Templates and operator-owned objects are often old revisions or unused copies. A broken reference in them may do
@@ -117,7 +117,8 @@ impl<'a> Walk<'a> {
     /// Descends into a map or a list, after updating the scope according to the field's name.
     fn enter(&mut self, field: Field<'_>, value: &'a Value, siblings: &'a Fields, scope: Scope<'_>) {
         if let Some(values) = self.values.filter(|it| scope.release.is_none() && field.is_any(it.fields)) {
-            let (namespace, name) = (word_at(self.object, values.namespace), &self.reference.name);
+            let namespace = word_at(self.object, values.namespace);
+            let name = &self.reference.name;
             let release = match (text(siblings, "releaseName"), namespace) {
                 (Some(release), _) => release.to_owned(),
                 (None, Some(namespace)) if values.kind == "HelmRelease" => format!("{namespace}-{name}"),
@@ -130,19 +131,26 @@ impl<'a> Walk<'a> {
             }
             return;
         }
-        let below = match scope.below {
-            Below::Output if field.name.contains("store") => return,
-            Below::Output => Below::Output,
-            _ if field.name == "configmaps" => Below::ConfigMaps,
-            _ if field.name.len() >= "keyvault".len() && field.is_any(OTHER_STORES) => Below::OtherStore,
-            below => below,
+        let below = if matches!(scope.below, Below::Output) {
+            if field.name.contains("store") {
+                return;
+            }
+            Below::Output
+        } else if field.name == "configmaps" {
+            Below::ConfigMaps
+        } else if field.name.len() >= "keyvault".len() && field.is_any(OTHER_STORES) {
+            Below::OtherStore
+        } else {
+            scope.below
         };
         self.value(field, value, siblings, Scope { below, ..scope });
     }
 
     fn value(&mut self, field: Field<'_>, value: &'a Value, siblings: &'a Fields, scope: Scope<'_>) {
+        if self.path.len() > MAX_DEPTH {
+            return;
+        }
         match value {
-            _ if self.path.len() > MAX_DEPTH => {}
             Value::String(name) => self.text(field, name, siblings, scope),
             Value::Object(map) if !is_switched_off(map) => self.map(field, value, map, scope),
             Value::Array(items) => {
@@ -190,7 +198,8 @@ impl<'a> Walk<'a> {
             }
             // A Secret in a ServiceAccount's top-level `secrets` list need not exist, so that reference may have no effect.
             let may_be_unused = scope.may_be_unused || (is_list_of_secrets && self.depth() == 1);
-            let (scope, at) = (Scope { may_be_unused, ..scope }, pointer(&self.path));
+            let scope = Scope { may_be_unused, ..scope };
+            let at = pointer(&self.path);
             let secret = SecretName::new(namespace_in(map, scope), &expand_release_name(name, scope));
             let paths = (format!("{at}/name"), at.as_str());
             self.push(field, secret, (meaning, scope), map, paths, keys);
@@ -282,10 +291,11 @@ impl<'a> Walk<'a> {
         let (annotations, tls) = match field.name {
             // Read `spec.tls` only for nested objects. `makers::table` already handles it for the top-level object.
             "metadata" => {
-                let spec = siblings.get("spec").filter(|_| self.path.len() > 1);
+                let spec = if self.path.len() > 1 { siblings.get("spec") } else { None };
                 (value.get("annotations"), spec.and_then(|spec| spec.get("tls")))
             }
-            name => (name.ends_with("annotations").then_some(value), siblings.get("tls")),
+            name if name.ends_with("annotations") => (Some(value), siblings.get("tls")),
+            _ => return,
         };
         let Some(annotations) = annotations else { return };
         for maker in makers::of_annotations(annotations, tls) {
@@ -316,10 +326,12 @@ impl<'a> Walk<'a> {
     fn embedded_object(&mut self, value: &'a Value, map: &'a Fields, scope: Scope<'_>) {
         let mut inner = ObjectRef::new(value, scope.namespace, self.reference.id);
         inner.name = expand_release_name(&inner.name, scope);
-        let namespace = match word(map.get("metadata"), "namespace") {
-            _ if grammar::reads_any_namespace(inner.group(), &inner.kind) => SecretName::ANY_NAMESPACE,
-            Some(namespace) => valid_namespace(namespace, scope),
-            None => scope.namespace,
+        let namespace = if grammar::reads_any_namespace(inner.group(), &inner.kind) {
+            SecretName::ANY_NAMESPACE
+        } else if let Some(namespace) = word(map.get("metadata"), "namespace") {
+            valid_namespace(namespace, scope)
+        } else {
+            scope.namespace
         };
         let scope = Scope { namespace, may_be_unused: true, below: Below::Other, ..scope };
         for maker in makers::of_embedded(value, &inner) {
@@ -377,8 +389,10 @@ fn expand_release_name(name: &str, scope: Scope<'_>) -> String {
     let filled = || {
         let (before, rest) = name.split_once("{{")?;
         let (action, after) = rest.split_once("}}")?;
-        let is_release = action.trim_matches([' ', '-', '$']) == ".Release.Name";
-        is_release.then_some(format!("{before}{}{after}", scope.release?))
+        if action.trim_matches([' ', '-', '$']) != ".Release.Name" {
+            return None;
+        }
+        Some(format!("{before}{}{after}", scope.release?))
     };
     filled().unwrap_or_else(|| name.to_owned())
 }

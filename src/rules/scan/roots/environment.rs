@@ -34,7 +34,8 @@ pub(super) fn assign(roots: &mut [Root]) {
     let entries: Vec<_> = roots.iter().enumerate().filter(|(_, root)| ids.contains(&root.id)).collect();
     let have_alternatives = Inventory::have_alternatives(entries.iter().map(|(_, root)| &root.inventory));
     let rivals: Vec<_> = entries.iter().zip(have_alternatives).filter(|(_, has)| *has).collect();
-    let (mut environments, mut unread) = (BTreeMap::new(), Unknowns::default());
+    let mut environments = BTreeMap::new();
+    let mut unread = Unknowns::default();
     for (entry, root) in &entries {
         if root.unknowns.has(&[Unknown::File]) {
             unread.extend(&root.unknowns.inherited());

@@ -35,7 +35,8 @@ pub(super) struct Lenders<'a> {
 
 impl<'a> Lenders<'a> {
     pub fn new(roots: &'a [Root]) -> Self {
-        let (mut creating, mut merging) = (Index::new(), Index::new());
+        let mut creating = Index::new();
+        let mut merging = Index::new();
         for (number, root) in roots.iter().enumerate().filter(|(_, root)| !root.may_be_deployed_unseen) {
             for maker in root.facts().makers.iter() {
                 let index = if maker.role == Role::Merges { &mut merging } else { &mut creating };
@@ -58,7 +59,8 @@ impl<'a> Lenders<'a> {
         &self,
         root: &Root,
     ) -> (BTreeMap<SecretName, Borrowed>, BTreeMap<SecretName, ForeignMaker>) {
-        let (mut all, mut foreign) = (BTreeMap::new(), BTreeMap::new());
+        let mut all = BTreeMap::new();
+        let mut foreign = BTreeMap::new();
         // A placeholder may stand for another text in each root.
         let is_known =
             |secret: &&SecretName| !root.facts().is_unknown(secret) && !root.may_be_deployed_unseen;
@@ -88,7 +90,8 @@ impl<'a> Lenders<'a> {
     /// Returns an object that creates `secret` in another root. Prefers an object that can be in the same cluster as `root`.
     /// Also adds all such preferred objects to `borrowed`.
     fn creators(&self, root: &Root, secret: &SecretName, borrowed: &mut Borrowed) -> Option<ForeignMaker> {
-        let (mut in_reach, mut out_of_reach) = (None, None);
+        let mut in_reach = None;
+        let mut out_of_reach = None;
         let mut unserved: Vec<_> = root.environments.iter().collect();
         let holders = self.holders(&self.creating, secret);
         for (number, holder) in holders.filter(|(_, holder)| root.shares_name_with(holder, secret)) {

@@ -71,7 +71,9 @@ impl<'a> Index<'a> {
             lists.extend(named.map(|(_, list)| list));
             lists.sort_by_key(|list| list.first().map(|entry| entry.maker.object.id));
         } else {
-            lists.extend(self.known.get(name).filter(|_| target.is_unknown()));
+            if target.is_unknown() {
+                lists.extend(self.known.get(name));
+            }
             lists.extend(self.unplaced.get(name));
         }
         lists.extend(self.unnamed.iter().filter(|(other, _)| may_be(name, other)).map(|(_, list)| list));
@@ -151,9 +153,11 @@ pub(crate) fn assign(roots: &mut [Root]) -> HashSet<(usize, String)> {
         || roots.iter().filter(|root| !root.facts().is_literal()).flat_map(Root::makers_with_targets);
     let all = Index::new(makers());
     let merging = Index::new(makers().filter(|entry| entry.maker.role == Role::Merges));
-    let (mut assigned, mut used) = (Vec::new(), HashSet::new());
+    let mut assigned = Vec::new();
+    let mut used = HashSet::new();
     for root in roots.iter() {
-        let own = Index::new(root.makers_with_targets().filter(|_| !root.facts().is_literal()));
+        let own =
+            if root.facts().is_literal() { Index::default() } else { Index::new(root.makers_with_targets()) };
         let mut possible = BTreeMap::<SecretName, Possible>::new();
         for (secret, target) in root.references() {
             // As with known makers, a root that creates a Secret takes only merged keys from other roots.

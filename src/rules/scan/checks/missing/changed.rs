@@ -8,7 +8,8 @@ use crate::rules::scan::{ScanReason, SecretName, redact};
 
 /// The change removes the object that created the Secret.
 pub(super) fn maker_removed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
-    let (root, change) = (scope.root, scope.change?);
+    let root = scope.root;
+    let change = scope.change?;
     let (maker, _) = change.base_maker(root, row.secret)?;
     let secret = root.unhashed(row.secret);
     if scope.facts.presumptions.of_secret(row.secret).is_some()

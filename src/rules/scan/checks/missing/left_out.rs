@@ -53,8 +53,10 @@ pub(super) fn not_listed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanat
 /// The maker is in a root that is not applied to the cluster that needs the Secret.
 pub(super) fn in_other_root(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
     let Scope { facts, root, roots, .. } = scope;
-    let (foreign, holder) =
-        roots.foreign_maker(root, row.secret).filter(|_| !may_be_made(facts, row.secret))?;
+    let (foreign, holder) = roots.foreign_maker(root, row.secret)?;
+    if may_be_made(facts, row.secret) {
+        return None;
+    }
     let place = match holder.role {
         roots::Role::Stray if root.shares_environment_with(holder) => {
             "a folder that no kustomization, Flux or Argo CD includes"

@@ -66,7 +66,7 @@ impl Explanation {
     }
 
     fn only_advice_if(self, is_doubtful: bool) -> Self {
-        Self { reason: self.reason.filter(|_| !is_doubtful), ..self }
+        if is_doubtful { Self { reason: None, ..self } } else { self }
     }
 
     fn opening_with(self, opening: impl Into<Cow<'static, str>>) -> Self {

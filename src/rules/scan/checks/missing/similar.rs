@@ -10,7 +10,8 @@ use crate::rules::scan::similar::{Candidate, Candidates};
 use crate::rules::scan::{Row, ScanReason, SecretName, redact, without_hash};
 
 pub(super) fn secret(&Case { scope, row, candidates }: &Case<'_>) -> Option<Explanation> {
-    let (facts, secret) = (scope.facts, row.secret);
+    let facts = scope.facts;
+    let secret = row.secret;
     let has_maker = !row.makers.is_empty() || !row.ineffective.is_empty() || row.presumed.is_some();
     if has_maker || facts.is_unknown_text(&secret.name) {
         return None;
@@ -20,10 +21,13 @@ pub(super) fn secret(&Case { scope, row, candidates }: &Case<'_>) -> Option<Expl
         |other: &SecretName| facts.own_makers(other).first().copied().or(facts.links.unused.get(other));
     let fits = |other: &SecretName| {
         let keys = facts.expected_keys(other).or_else(|| facts.links.unused.get(other)?.keys.clone());
-        let type_ = maker_of(other).and_then(|maker| maker.type_.as_deref());
         // A Secret of the same name in another namespace is worth knowing about, whatever its type.
-        row.is_served_by(keys.as_ref(), type_.filter(|_| other.name != secret.name))
-            && !facts.is_unknown_text(&other.name)
+        let type_ = if other.name == secret.name {
+            None
+        } else {
+            maker_of(other).and_then(|maker| maker.type_.as_deref())
+        };
+        row.is_served_by(keys.as_ref(), type_) && !facts.is_unknown_text(&other.name)
     };
     let has_namespace = (user.has_namespace && !reference.origin.assumes_namespace)
         || secret.namespace != user.object.namespace;
@@ -56,9 +60,11 @@ pub(super) fn candidates<'a>(
     };
     // Suggest a Secret from the cluster only if nothing else owns or uses it. Otherwise the suggestion would give the
     // workload someone else's credentials.
-    for secret in facts.cluster.listed.iter().filter(|_| !facts.cluster.has_unread_users) {
-        if candidates.concerns(secret) && !used.contains_key(secret) && !is_reserved(secret) {
-            candidates.insert(secret, Candidate { has_namespace: true, ..Candidate::default() });
+    if !facts.cluster.has_unread_users {
+        for secret in &facts.cluster.listed {
+            if candidates.concerns(secret) && !used.contains_key(secret) && !is_reserved(secret) {
+                candidates.insert(secret, Candidate { has_namespace: true, ..Candidate::default() });
+            }
         }
     }
     let made: BTreeSet<_> =

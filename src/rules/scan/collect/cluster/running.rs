@@ -73,7 +73,8 @@ impl RunningPods {
             let Some(started) = used.container.as_ref().and_then(|name| started_at(object, name)) else {
                 continue;
             };
-            let (workload, key) = (Arc::clone(&workload), used.key.clone());
+            let workload = Arc::clone(&workload);
+            let key = used.key.clone();
             let reader = Reader { workload, pod: user.object.id, key, started, outdated_by: None };
             self.readers.entry(used.secret.clone()).or_default().push(reader);
         }
