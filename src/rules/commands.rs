@@ -112,7 +112,10 @@ fn is_start(before: &str, rest: &str) -> bool {
 fn prose_after<'a>(command: &str, after: &'a str, is_sql: bool) -> Option<&'a str> {
     if is_sql && command.ends_with(';') {
         let has_next_statement = starts_with_any(after.trim_start(), &STATEMENTS);
-        return (!has_next_statement).then(|| after.strip_prefix('.').unwrap_or(after));
+        if has_next_statement {
+            return None;
+        }
+        return Some(after.strip_prefix('.').unwrap_or(after));
     }
     if !is_sql && let Some(prose) = after.strip_prefix("; ") {
         return Some(prose);

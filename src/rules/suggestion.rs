@@ -23,8 +23,10 @@ pub fn nearest<'a>(word: &str, known: impl Iterator<Item = &'a str>) -> Option<&
 /// The extension that `name` probably means, if it is not among those `available`.
 pub(crate) fn extension<'a>(name: &str, available: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     // The project's name never works, so correct it even if the server lacks the extension too.
-    let known = matches!(name, "pgvector" | "pg_vector").then_some("vector");
-    known.or_else(|| nearest(name, available)).filter(|meant| *meant != name)
+    if matches!(name, "pgvector" | "pg_vector") {
+        return Some("vector");
+    }
+    nearest(name, available).filter(|meant| *meant != name)
 }
 
 /// For a field that users expect on the wrong kind, says where it belongs.

@@ -55,7 +55,9 @@ impl ExternalSecretFacts {
     /// Extracts the fields from an ExternalSecret in JSON. A field of the wrong type is treated as absent.
     pub fn of_object(object: &Value) -> Self {
         let part = |name| raw::object(Some(object), name);
-        let (metadata, spec, status) = (part("metadata"), part("spec"), part("status"));
+        let metadata = part("metadata");
+        let spec = part("spec");
+        let status = part("status");
         let target = raw::object(spec, "target");
         let ready = raw::items(status, "conditions")
             .find(|item| raw::text(Some(item.value), "type") == Some("Ready"));

@@ -65,7 +65,8 @@ impl Findings {
         let mut kept: Vec<Finding> = Vec::with_capacity(keyed.len());
         // Remove duplicates by comparing the messages of each field. Formatting is skipped for fields with only one finding,
         // which is the common case.
-        let (mut place, mut lines) = (None, HashSet::new());
+        let mut place = None;
+        let mut lines = HashSet::new();
         for (position, finding) in keyed {
             if place.as_ref() == Some(&position) {
                 if lines.is_empty() {

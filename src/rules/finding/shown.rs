@@ -36,10 +36,10 @@ impl Shown {
     pub fn json(value: &Value) -> Self {
         match value {
             Value::String(text) => Self::text(text),
-            Value::Number(number) => Self::Plain(match number.as_f64().filter(|_| number.is_f64()) {
-                Some(float) => go_float(float),
-                None => number.to_string(),
-            }),
+            Value::Number(number) => match number.as_f64() {
+                Some(float) if number.is_f64() => Self::Plain(go_float(float)),
+                _ => Self::Plain(number.to_string()),
+            },
             other => Self::Plain(quote::json(other)),
         }
     }

@@ -51,6 +51,9 @@ impl Contract {
 
     /// Converts an already validated SecretContract. Returns `None` if it does not enable injection.
     pub fn of_valid(contract: &EffectiveContract<'_>) -> Option<Self> {
+        if !contract.injects() {
+            return None;
+        }
         let variable = |key: &EffectiveKey<'_>| {
             Some(Variable {
                 name: key.env_name.or(key.name)?.to_owned(),
@@ -67,7 +70,7 @@ impl Contract {
                 include_init_containers: workload.include_init_containers,
             })
         };
-        contract.injects().then(|| Self {
+        Some(Self {
             variables: contract.keys.iter().filter_map(variable).collect(),
             targets: contract.workloads.iter().filter_map(target).collect(),
             error: None,

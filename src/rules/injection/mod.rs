@@ -77,7 +77,9 @@ pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Cont
         let listing =
             contracts.iter().filter(|(_, it)| owner.is_some_and(|owner| it.target(owner).is_some()));
         let mut errors: Vec<_> = listing.map(|(name, _)| Error::NoAnnotation(name.clone())).collect();
-        errors.extend(errors.is_empty().then_some(Error::NoContracts));
+        if errors.is_empty() {
+            errors.push(Error::NoContracts);
+        }
         plan.errors.extend(errors);
     }
     // Maps each (container, variable) pair to the contract that injects it, to detect conflicts.
@@ -120,9 +122,14 @@ pub fn missing_opt_in(request: &InjectionRequest, contract: &str) -> Vec<Error> 
     if request.is_labelled() && request.contracts.is_empty() {
         return vec![Error::NoAnnotation(contract.to_owned())];
     }
-    let is_named = request.contracts.iter().any(|name| name == contract);
-    let label = (!request.is_labelled()).then(|| Error::NoLabel(contract.to_owned()));
-    label.into_iter().chain((!is_named).then(|| Error::NotNamed(contract.to_owned()))).collect()
+    let mut errors = Vec::new();
+    if !request.is_labelled() {
+        errors.push(Error::NoLabel(contract.to_owned()));
+    }
+    if !request.contracts.iter().any(|name| name == contract) {
+        errors.push(Error::NotNamed(contract.to_owned()));
+    }
+    errors
 }
 
 /// Looks up the contract `name` and its `workloadRefs` entry for the Pod's workload.
@@ -151,12 +158,13 @@ fn container<'p>(
     name: &str,
 ) -> Result<&'p Container, Error> {
     let find = |containers: &'p [Container]| containers.iter().find(|container| container.name == name);
-    let (contract, container) = (|| contract.to_owned(), || name.to_owned());
     match (find(&pod.containers), find(&pod.init_containers)) {
         (Some(regular), _) => Ok(regular),
         (None, Some(init)) if target.include_init_containers => Ok(init),
-        (None, Some(_)) => Err(Error::InitContainer { contract: contract(), container: container() }),
-        (None, None) => Err(Error::NoContainer { contract: contract(), container: container() }),
+        (None, Some(_)) => {
+            Err(Error::InitContainer { contract: contract.to_owned(), container: name.to_owned() })
+        }
+        (None, None) => Err(Error::NoContainer { contract: contract.to_owned(), container: name.to_owned() }),
     }
 }
 

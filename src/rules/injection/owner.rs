@@ -28,7 +28,8 @@ impl<'a> Owner<'a> {
         let metadata = raw::object(Some(pod), "metadata");
         let mut owners = raw::items(metadata, "ownerReferences").map(|item| Some(item.value));
         let controller = owners.find(|owner| raw::flag(*owner, "controller") == Some(true))?;
-        let (kind, name) = (raw::text(controller, "kind")?, raw::text(controller, "name")?);
+        let kind = raw::text(controller, "kind")?;
+        let name = raw::text(controller, "name")?;
         // A Deployment names its ReplicaSets NAME-HASH, and shortens NAME if that would be too long.
         let hash = raw::text(raw::object(metadata, "labels"), "pod-template-hash");
         Some(match hash.and_then(|hash| name.strip_suffix(hash)?.strip_suffix('-')) {
@@ -45,7 +46,10 @@ impl<'a> Owner<'a> {
 
     /// Infers the CronJob from a Job's name of the form `<cronjob>-<timestamp in minutes>`.
     pub(super) fn cron_job(self) -> Option<Self> {
-        let (name, minutes) = self.name.rsplit_once('-').filter(|_| self.kind == "Job")?;
+        if self.kind != "Job" {
+            return None;
+        }
+        let (name, minutes) = self.name.rsplit_once('-')?;
         minutes.bytes().all(|byte| byte.is_ascii_digit()).then_some(Self::new("CronJob", name))
     }
 }

@@ -23,7 +23,8 @@ pub(crate) fn decode_base64(value: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
 /// secrets are base64 by design.
 pub(crate) fn is_encoded_twice(key: &str, value: &[u8]) -> bool {
     let Some(decoded) = decode_base64(value) else { return false };
-    let (key, inner) = (key.to_ascii_lowercase(), decoded.trim_ascii());
+    let key = key.to_ascii_lowercase();
+    let inner = decoded.trim_ascii();
     let is_json = || inner.starts_with(b"{") && serde_json::from_slice::<IgnoredAny>(inner).is_ok();
     let is_url = || inner.windows(3).any(|window| window == b"://") && uri::is_valid(inner);
     !ENCODED_ON_PURPOSE.iter().any(|part| key.contains(part))

@@ -120,8 +120,10 @@ fn blocks<'a>(pem: &'a [u8], label: &'a str) -> impl Iterator<Item = Option<Zero
             lines.find(|line| line.starts_with(b"-----BEGIN ") && line.ends_with(label.as_bytes()))?;
         let body: Vec<&[u8]> = lines.by_ref().take_while(|line| !line.starts_with(b"-")).collect();
         let body = Zeroizing::new(body.concat());
-        let is_encrypted = begin.starts_with(b"-----BEGIN ENCRYPTED");
-        Some(STANDARD.decode(&*body).ok().map(Zeroizing::new).filter(|_| !is_encrypted))
+        if begin.starts_with(b"-----BEGIN ENCRYPTED") {
+            return Some(None);
+        }
+        Some(STANDARD.decode(&*body).ok().map(Zeroizing::new))
     })
 }
 

@@ -34,10 +34,12 @@ pub fn database(object: &Value, world: &dyn World) -> Findings {
     taken(object, &claim, stored::tenant_uid(object), world, &mut findings);
     on_instance(&claim, world, &mut findings);
     if let Some(credential) = database.credential.filter(|credential| credential.path.is_some()) {
-        let (mount, path) = (credential.mount.unwrap_or_default(), credential.path.unwrap_or_default());
+        let mount = credential.mount.unwrap_or_default();
+        let path = credential.path.unwrap_or_default();
         let key = Key::Credential(mount.to_owned(), path.to_owned());
         let holders = world.having(Kind::PostgreSQLDatabase, &key).filter(|&other| !is_same(object, other));
-        let (rule, field) = (RuleId::DatabaseDuplicateCredential, "spec.credentialRef.path");
+        let rule = RuleId::DatabaseDuplicateCredential;
+        let field = "spec.credentialRef.path";
         if let Some(finding) = duplicate(rule, field, path, texts::CREDENTIAL_IS_TAKEN, holders) {
             findings.push(finding);
         }
@@ -91,7 +93,8 @@ pub fn instance(object: &Value, world: &dyn World) -> Findings {
     }
     let key = Key::Database(stored::name(object).to_owned(), own.to_owned());
     let holders = world.having(Kind::PostgreSQLDatabase, &key).chain(unbound_tenants(&key, world));
-    let (rule, field) = (RuleId::InstanceOwnDatabase, "spec.endpoint.database");
+    let rule = RuleId::InstanceOwnDatabase;
+    let field = "spec.endpoint.database";
     duplicate(rule, field, own, texts::OWN_DATABASE_IS_TAKEN, holders).into_iter().collect()
 }
 
@@ -274,8 +277,10 @@ fn delivered_names(object: &Value, tenant: &EffectiveTenant<'_>, world: &dyn Wor
     let delivery = taken(external_secret_name, source, texts::DELIVERY_IS_TAKEN);
     // Without `spec.secretName`, the Secret has the same name as the ExternalSecret. Do not report a conflict on that name
     // twice.
-    let is_reported = delivery.is_some() && tenant.declared_secret_name.is_none();
-    let secret = taken(secret_name, "spec.secretName", texts::SECRET_IS_TAKEN).filter(|_| !is_reported);
+    if delivery.is_some() && tenant.declared_secret_name.is_none() {
+        return delivery.into_iter().collect();
+    }
+    let secret = taken(secret_name, "spec.secretName", texts::SECRET_IS_TAKEN);
     delivery.into_iter().chain(secret).collect()
 }
 

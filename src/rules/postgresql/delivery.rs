@@ -75,8 +75,10 @@ fn ca_path(path: &str) -> Option<Finding> {
     if !path.starts_with('/') || file.is_empty() || path.contains(char::is_control) {
         return Some(finding("must be the absolute path of the file (e.g. '/bindings/db/ca.crt')"));
     }
-    (!file.contains('.'))
-        .then(|| finding("must name the file; if this is a folder, add '/ca.crt'").as_warning())
+    if !file.contains('.') {
+        return Some(finding("must name the file; if this is a folder, add '/ca.crt'").as_warning());
+    }
+    None
 }
 
 fn placeholder_error(segment: Segment<'_>) -> Option<String> {

@@ -68,7 +68,8 @@ pub fn shape(object: &Value) -> Findings {
 fn address_policy(object: &Value, instance: &EffectiveInstance<'_>) -> Option<Finding> {
     let endpoint = object.pointer("/spec/endpoint")?.as_object()?;
     let has_address = endpoint.get("hostaddr").is_some_and(|address| !address.is_null());
-    let (rule, field) = (RuleId::InstanceHostAddress, FieldPath::dotted("spec.endpoint.hostaddr"));
+    let rule = RuleId::InstanceHostAddress;
+    let field = FieldPath::dotted("spec.endpoint.hostaddr");
     match (instance.address_policy, has_address) {
         (AddressPolicy::Pinned, false) => Some(Finding::required(rule, field, texts::PINNED_NEEDS_HOSTADDR)),
         (AddressPolicy::Resolve, true) => {

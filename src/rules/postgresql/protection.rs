@@ -50,6 +50,9 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
         .filter(|&tenant| !stored::is_deleting(tenant))
         .map(stored::uid)
         .collect();
+    if users.is_empty() {
+        return None;
+    }
     // Tell the user which Tenants to delete first. Normally that is only the Tenant in `spec.tenantRef`. If other Tenants
     // also refer to this Database, show a kubectl command that lists them all.
     let is_named = users.iter().all(|user| *user == stored::tenant_uid(object));
@@ -61,7 +64,7 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
             Kind::PostgreSQLTenant.resource()
         )
     };
-    (!users.is_empty()).then(|| Refusal {
+    Some(Refusal {
         rule: RuleId::DatabaseDeletion,
         message: format!(
             "PostgreSQLDatabase {:?} is bound and in use. {CHECK_POLICY}. Then delete {whom}, and this one if it is left",

@@ -92,7 +92,9 @@ fn names(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
         (Purpose::Role, provision.login_role, "spec.provision.loginRole"),
     ] {
         identifier::check(RuleId::TenantReservedName, purpose, name, field, findings);
-        if let (None, Some(default)) = (name, tenant.name) {
+        if name.is_none()
+            && let Some(default) = tenant.name
+        {
             identifier::check_default(purpose, default, field, findings);
         }
     }
@@ -110,7 +112,8 @@ pub(super) fn delivered_name(
 ) {
     let characters = |name: Option<&str>| name.map_or(0, |name| name.chars().count());
     if characters(instance) + characters(tenant.name) > limits::DELIVERED_NAMES_CHARACTERS {
-        let (rule, field) = (RuleId::TenantDeliveredName, FieldPath::dotted(field));
+        let rule = RuleId::TenantDeliveredName;
+        let field = FieldPath::dotted(field);
         findings.push(Finding::invalid(rule, field, Shown::omitted(), texts::DELIVERED_NAME));
     }
 }

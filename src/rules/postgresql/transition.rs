@@ -54,7 +54,8 @@ pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
 /// Whether the Tenant's spec asks for this Database. If the Tenant has a `databaseRef`, that must name the Database.
 /// Otherwise the Instance, database and login role must match.
 fn is_target(tenant: &Value, database: &Value) -> bool {
-    let (tenant, effective) = (EffectiveTenant::of_object(tenant), EffectiveDatabase::of_object(database));
+    let tenant = EffectiveTenant::of_object(tenant);
+    let effective = EffectiveDatabase::of_object(database);
     if let Some(name) = tenant.source.database_ref() {
         return name == stored::name(database);
     }
@@ -76,7 +77,8 @@ fn removed_extensions<'a>(object: &Value, old: &'a Value) -> Vec<&'a str> {
 
 /// Validates an update of a Database.
 pub fn database(object: &Value, old: &Value, world: &dyn World) -> Findings {
-    let (before, after) = (EffectiveDatabase::of_object(old), EffectiveDatabase::of_object(object));
+    let before = EffectiveDatabase::of_object(old);
+    let after = EffectiveDatabase::of_object(object);
     let mut findings = Vec::new();
     if changes(object, old, "spec.instanceRef") {
         let rule = RuleId::DatabaseInstanceImmutable;
@@ -158,8 +160,11 @@ fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dy
             && raw::text(record, "namespace") == tenant.namespace
     };
     if stored::release(old).is_none() && !stored::recorded_uid(old, "tenantRef").is_empty() {
+        if is_in(stored::status(old)) {
+            return None;
+        }
         let text = "may only be restored to the value recorded in status.tenantRef; the database is released from there";
-        return (!is_in(stored::status(old))).then(|| refused_binding(text));
+        return Some(refused_binding(text));
     }
     if stored::is_deleting(old) {
         return Some(refused_binding(Message::new("cannot be set while the database is being deleted", "")));
@@ -214,8 +219,10 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
         Message::new("cannot be removed while the tenant still exists", "wait until it is gone")
     } else if !only_tenant_ref_differs(object, old) {
         "must be removed alone: make the other changes in a separate edit".into()
+    } else if released {
+        return old_password_warning(old);
     } else {
-        return released.then(|| old_password_warning(old)).flatten();
+        return None;
     };
     Some(refused_binding(text))
 }
@@ -229,6 +236,9 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
 /// - An administrator kept the password on purpose, with the `hand-back` annotation.
 fn old_password_warning(old: &Value) -> Option<Finding> {
     let has = |field| raw::field(stored::status(old), field).is_some();
+    if has("twinRole") || has("handBackPending") {
+        return None;
+    }
     let remedy = if raw::field(stored::spec(old), "credentialRef").is_some() {
         "change it on the server and where spec.credentialRef points before another tenant binds"
     } else {
@@ -244,7 +254,7 @@ fn old_password_warning(old: &Value) -> Option<Finding> {
         Shown::omitted(),
         text,
     );
-    (!has("twinRole") && !has("handBackPending")).then(|| finding.as_warning())
+    Some(finding.as_warning())
 }
 
 /// Guesses whether someone bypassed admission to set `spec.tenantRef` to the Tenant `uid`. Such a reference is safe to

@@ -16,12 +16,10 @@ const RULE: RuleId = RuleId::ContractInjection;
 /// reported by other checks.
 pub(super) fn validate(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     if !contract.injection_mode.is_known() {
-        let (field, shown) =
-            (FieldPath::dotted("spec.injection.mode"), Shown::text(contract.injection_mode.as_str()));
         findings.push(Finding::invalid(
             RuleId::ContractInjectionMode,
-            field,
-            shown,
+            FieldPath::dotted("spec.injection.mode"),
+            Shown::text(contract.injection_mode.as_str()),
             "must be Disabled or EnvVars",
         ));
     }

@@ -35,7 +35,8 @@ pub(super) fn check(key: &EffectiveKey<'_>, findings: &mut Findings) {
         }
     }
     if let Some(validity) = key.min_validity {
-        let (rule, field) = (RuleId::ContractMinValidity, || path(key).child("minValidity"));
+        let rule = RuleId::ContractMinValidity;
+        let field = || path(key).child("minValidity");
         duration::validate(validity, Zero::Allowed, rule, field, findings);
         if !may_hold_certificates(key.format) {
             let detail =

@@ -68,7 +68,8 @@ pub fn shape(object: &Value, installation: &Installation) -> Findings {
 }
 
 fn restarts(contract: &EffectiveContract<'_>, has_workloads: bool, findings: &mut Findings) {
-    let (rule, field) = (RuleId::ContractRestartOnChange, FieldPath::dotted("spec.rotation.restartOnChange"));
+    let rule = RuleId::ContractRestartOnChange;
+    let field = FieldPath::dotted("spec.rotation.restartOnChange");
     if !has_workloads {
         let detail = "must be false unless spec.workloadRefs names a workload to restart";
         findings.push(Finding::invalid(rule, field, Shown::plain(true), detail));

@@ -143,7 +143,8 @@ impl EnvSource {
         let from = raw::object(Some(item), "valueFrom");
         let secret = raw::object(from, "secretKeyRef");
         if secret.is_some() {
-            let (name, key) = (text(secret, "name"), text(secret, "key"));
+            let name = text(secret, "name");
+            let key = text(secret, "key");
             return Self::SecretKey { name, key, optional: optional(secret) };
         }
         let is_optional = |source| optional(raw::object(from, source));

@@ -68,7 +68,8 @@ pub enum ProjectedSource {
 impl Volume {
     pub(super) fn of_item(item: &Value) -> Self {
         let item = Some(item);
-        let (secret, projected) = (raw::object(item, "secret"), raw::object(item, "projected"));
+        let secret = raw::object(item, "secret");
+        let projected = raw::object(item, "projected");
         let source = if secret.is_some() {
             let mode = raw::integer(secret, "defaultMode");
             VolumeSource::Secret(SecretSource::of_object(secret, "secretName", mode))

@@ -20,7 +20,8 @@ pub(super) fn evaluate(contract: &EffectiveContract<'_>, facts: &ContractFacts, 
     let Some(reference) = contract.external_secret else {
         return Verdict::yes(ContractReason::NotConfigured, "The contract declares no ExternalSecret").into();
     };
-    let (name, secret_name) = (reference.name.unwrap_or_default(), contract.secret_name.unwrap_or_default());
+    let name = reference.name.unwrap_or_default();
+    let secret_name = contract.secret_name.unwrap_or_default();
     match check(name, secret_name, facts, now) {
         Ok(next_change) => {
             let message = format!("ExternalSecret \"{name}\" is ready and produces Secret \"{secret_name}\"");
@@ -91,7 +92,7 @@ fn other_target(name: &str, secret_name: &str, producer: &ExternalSecretFacts) -
     } else {
         // `status.binding` names the Secret from the last successful sync. Only trust it if that sync is current.
         let is_current = reports(producer, "True") && freshness::is_synced(producer);
-        let bound = producer.bound_name.as_deref().filter(|_| is_current);
+        let bound = if is_current { producer.bound_name.as_deref() } else { None };
         let target = bound.or(producer.target_name.as_deref()).unwrap_or(name);
         if target == secret_name {
             return None;

@@ -91,11 +91,13 @@ pub(super) fn evaluate<'a>(
 
 /// Returns an error message if the Secret's type is known and differs from `secretRef.type`.
 pub(super) fn type_mismatch(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Option<String> {
-    let (required, actual) = (contract.secret_type?, secret::type_(facts)?);
+    let required = contract.secret_type?;
+    let actual = secret::type_(facts)?;
+    if actual == required {
+        return None;
+    }
     let name = contract.secret_name.unwrap_or_default();
-    (actual != required).then(|| {
-        format!("Secret \"{name}\" has the type {}, not {}", quote_bounded(actual), quote_bounded(required))
-    })
+    Some(format!("Secret \"{name}\" has the type {}, not {}", quote_bounded(actual), quote_bounded(required)))
 }
 
 /// Returns an error message if Linux cannot pass `value` to a process in the environment variable named `variable`.

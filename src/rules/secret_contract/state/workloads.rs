@@ -348,7 +348,10 @@ impl Outcome {
 
 /// Explains why a workload's lookup failed. Returns `None` if the workload was found, or is known not to exist.
 pub fn doubt(reference: &EffectiveWorkload<'_>, lookup: &Lookup<WorkloadFacts>) -> Option<Message> {
-    (!matches!(lookup, Lookup::Found(_) | Lookup::Absent)).then(|| not_found(reference, lookup).text)
+    if matches!(lookup, Lookup::Found(_) | Lookup::Absent) {
+        return None;
+    }
+    Some(not_found(reference, lookup).text)
 }
 
 fn not_found(reference: &EffectiveWorkload<'_>, lookup: &Lookup<WorkloadFacts>) -> Verdict {

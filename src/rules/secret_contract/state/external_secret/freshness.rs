@@ -78,6 +78,8 @@ pub(super) fn is_synced(facts: &ExternalSecretFacts) -> bool {
 /// The generation that was last synced. It is the number before the first dash in `status.syncedResourceVersion`.
 fn synced_generation(facts: &ExternalSecretFacts) -> Option<i64> {
     let (number, _) = facts.synced_resource_version.as_deref()?.split_once('-')?;
-    let digits = number.bytes().all(|byte| byte.is_ascii_digit());
-    digits.then(|| number.parse().ok()).flatten()
+    if !number.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    number.parse().ok()
 }

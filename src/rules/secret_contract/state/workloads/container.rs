@@ -98,7 +98,8 @@ impl<'a> Ways<'a> {
         name: &'a str,
         consumption: Consumption<'a>,
     ) -> Self {
-        let (variables, file) = (environment.variables(name), files.file(name));
+        let variables = environment.variables(name);
+        let file = files.file(name);
         let has_mandatory_variable = environment.mandatory(name).is_some();
         Self { env_name: key.env_name, consumption, variables, file, has_mandatory_variable }
     }

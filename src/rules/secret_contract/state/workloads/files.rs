@@ -186,8 +186,10 @@ impl<'a> Files<'a> {
         }
         let Some(part) = mount.literal_sub_path() else { return none(Miss::NotLiteral) };
         // The kubelet rejects an absolute subPath.
-        let relative = components(&part).filter(|_| !part.starts_with('/'));
-        let Some(rest) = relative.and_then(|part| path.strip_prefix(part.as_slice())) else {
+        if part.starts_with('/') {
+            return none(Miss::OtherPart);
+        }
+        let Some(rest) = components(&part).and_then(|part| path.strip_prefix(part.as_slice())) else {
             return none(Miss::OtherPart);
         };
         if self.is_covered(mount, rest) || self.is_a_folder(mount, &path) {

@@ -8,7 +8,7 @@ use super::files::secrets;
 use super::message::NAMES;
 use super::start::Variables;
 use crate::go::quote::quote_bounded;
-use crate::rules::facts::{Container, EnvFromSource, EnvSource, EnvVar, PodTemplate, SecretFacts, Volume};
+use crate::rules::facts::{Container, EnvFromSource, EnvSource, PodTemplate, SecretFacts, Volume};
 use crate::rules::text::listed;
 
 /// The file mode bits for read access by group and others. Without them, only root can read a mounted file.
@@ -19,15 +19,16 @@ const READABLE: i64 = 0o044;
 pub(super) fn not_utf_8(variables: &Variables<'_>, secret: &SecretFacts) -> Option<String> {
     let is_text = |key: &str| secret.value(key).is_none_or(|value| std::str::from_utf8(value).is_ok());
     let mut keys: Vec<&str> = variables.set.values().flatten().copied().filter(|key| !is_text(key)).collect();
+    if keys.is_empty() {
+        return None;
+    }
     keys.sort_unstable();
     keys.dedup();
-    (!keys.is_empty()).then(|| {
-        format!(
-            "the value of {} is not UTF-8 text, and as a variable it keeps the container from starting on nodes with \
-             Kubernetes 1.34.0 to 1.34.8, 1.35.0 to 1.35.5 and 1.36.0 to 1.36.1 (kubernetes issue 139132)",
-            listed(keys.into_iter(), NAMES)
-        )
-    })
+    Some(format!(
+        "the value of {} is not UTF-8 text, and as a variable it keeps the container from starting on nodes with \
+         Kubernetes 1.34.0 to 1.34.8, 1.35.0 to 1.35.5 and 1.36.0 to 1.36.1 (kubernetes issue 139132)",
+        listed(keys.into_iter(), NAMES)
+    ))
 }
 
 /// Warns if a non-root container mounts Secret files that only root may read.
@@ -74,9 +75,11 @@ pub(super) fn literals(container: &Container, declared: &Declared<'_>) -> Vec<St
             of_secret.insert(&variable.name, (index, key));
         }
     }
-    let note = |(index, variable): (usize, &EnvVar)| {
+    let mut notes = Vec::new();
+    for (index, variable) in container.env.iter().enumerate() {
         let uses = variable.uses.iter().filter_map(|used| Some((used, *of_secret.get(used.name.as_str())?)));
-        let (mut early, mut raw) = (Vec::new(), Vec::new());
+        let mut early = Vec::new();
+        let mut raw = Vec::new();
         for (used, (set, key)) in uses {
             let name = used.name.as_str();
             let is_set = first.get(name).is_some_and(|first| *first < index);
@@ -90,20 +93,21 @@ pub(super) fn literals(container: &Container, declared: &Declared<'_>) -> Vec<St
             }
         }
         let name = quote_bounded(&variable.name);
-        let early = (!early.is_empty()).then(|| {
+        if !early.is_empty() {
             let names = listed(early.into_iter(), NAMES);
-            format!("environment variable {name} uses {names} from further down in env, so it gets the text $(…) and no value")
-        });
-        let raw = (!raw.is_empty()).then(|| {
+            notes.push(format!(
+                "environment variable {name} uses {names} from further down in env, so it gets the text $(…) and no value"
+            ));
+        }
+        if !raw.is_empty() {
             let keys = listed(raw.into_iter(), NAMES);
-            format!(
+            notes.push(format!(
                 "environment variable {name} puts the value of {keys} into a URI, where some of its characters must be \
                  percent-encoded"
-            )
-        });
-        [early, raw]
-    };
-    container.env.iter().enumerate().flat_map(note).flatten().collect()
+            ));
+        }
+    }
+    notes
 }
 
 /// Whether one of the container's `envFrom` entries might set the variable `name`.

@@ -10,8 +10,11 @@ use crate::rules::text::first_of;
 
 /// Returns the Pod's regular containers, plus its init containers if `includeInitContainers` is set.
 fn candidates<'a>(reference: &EffectiveWorkload<'_>, pod: &'a PodTemplate) -> Vec<&'a Container> {
-    let init = pod.init_containers.iter().filter(|_| reference.include_init_containers);
-    pod.containers.iter().chain(init).collect()
+    let mut containers: Vec<&Container> = pod.containers.iter().collect();
+    if reference.include_init_containers {
+        containers.extend(&pod.init_containers);
+    }
+    containers
 }
 
 /// Returns the containers that the contract applies to: those in `workloadRefs[].containers`, or all if that list is empty.

@@ -136,11 +136,13 @@ impl Declared<'_> {
     /// Reports `key` if the Secret lacks it. `place` describes the variable or volume that needs it. Keys that the contract
     /// requires are skipped, because `KeysValid` already reports them.
     fn absent(&self, key: &str, place: &str) -> Option<Finding> {
-        let is_skipped = !self.lacks(key) || self.required(key) == Some(true);
+        if !self.lacks(key) || self.required(key) == Some(true) {
+            return None;
+        }
         let secret = self.secret;
         let problem =
-            || format!("is not in Secret \"{secret}\", and {place} needs it, so the container cannot start");
-        (!is_skipped).then(|| (Some(key.to_owned()), WorkloadFindingReason::KeyNotInSecret, problem()))
+            format!("is not in Secret \"{secret}\", and {place} needs it, so the container cannot start");
+        Some((Some(key.to_owned()), WorkloadFindingReason::KeyNotInSecret, problem))
     }
 }
 
@@ -154,7 +156,8 @@ fn missing_variable(mounts: &[VolumeMount], variables: &Variables<'_>) -> Option
     mounts.iter().find_map(|mount| {
         let used = references(mount.sub_path_expr.as_deref()?);
         let missing = used.into_iter().find(|used| variables.lack(&used.name))?;
-        let (variable, volume) = (quote_bounded(&missing.name), quote_bounded(&mount.name));
+        let variable = quote_bounded(&missing.name);
+        let volume = quote_bounded(&mount.name);
         Some(format!("the subPathExpr for volume {volume} uses variable {variable}, which it does not have"))
     })
 }
@@ -188,10 +191,12 @@ fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'
                 && !is_folder
                 && mounts_single_file(inner, source, declared)
         };
-        fails.then(|| {
-            let (path, volume) = (quote_bounded(&inner.mount_path), quote_bounded(&outer.name));
-            format!("the mount at {path} is inside volume {volume}, which is read-only")
-        })
+        if !fails {
+            return None;
+        }
+        let path = quote_bounded(&inner.mount_path);
+        let volume = quote_bounded(&outer.name);
+        Some(format!("the mount at {path} is inside volume {volume}, which is read-only"))
     })
 }
 
