@@ -131,7 +131,8 @@ pub fn role_not_reserved() -> Rule {
 /// Do not shorten the rule by comparing the old and new values with `.?`. That would exceed the CEL cost limit, because the
 /// API server cannot estimate the size of a `.?` result.
 fn frozen_unless(free: &str, name: &str, message: impl Into<String>) -> Rule {
-    let (new, old) = (format!("self.spec.{name}"), format!("oldSelf.spec.{name}"));
+    let new = format!("self.spec.{name}");
+    let old = format!("oldSelf.spec.{name}");
     rule(
         format!(
             "({free}) || !has(self.spec) || !has(oldSelf.spec) \

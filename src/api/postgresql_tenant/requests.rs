@@ -53,8 +53,8 @@ impl Requests {
     /// Returns the requests that are still pending. `answered` holds the last completed requests.
     pub(crate) fn unanswered(&self, answered: &Self) -> Self {
         Self {
-            rotate: self.rotate.clone().filter(|_| self.wants_rotation(answered)),
-            revoke: self.revoke.clone().filter(|_| self.wants_revocation(answered)),
+            rotate: if self.wants_rotation(answered) { self.rotate.clone() } else { None },
+            revoke: if self.wants_revocation(answered) { self.revoke.clone() } else { None },
         }
     }
 
@@ -76,7 +76,9 @@ impl super::PostgreSQLTenantStatus {
     /// `status.pendingRequests`. A pending `rotate` in the status is ignored if the Tenant no longer has `spec.rotation`.
     pub(crate) fn requests(&self, tenant: &Value) -> Requests {
         let mut recorded = self.pending_requests.clone();
-        recorded.rotate.take_if(|_| tenant.pointer("/spec/rotation").is_none());
+        if tenant.pointer("/spec/rotation").is_none() {
+            recorded.rotate = None;
+        }
         Requests::in_force(tenant, &recorded, &self.answered())
     }
 }

@@ -248,8 +248,11 @@ impl<'a> EffectiveContract<'a> {
 
 impl<'a> EffectiveKey<'a> {
     fn of_item(item: Indexed<&'a Value>) -> Option<Self> {
+        if !item.value.is_object() {
+            return None;
+        }
         let key = Some(item.value);
-        item.value.is_object().then(|| Self {
+        Some(Self {
             index: item.index,
             name: raw::text(key, "name"),
             required: raw::flag(key, "required").unwrap_or(true),
@@ -274,8 +277,11 @@ impl<'a> EffectiveWorkload<'a> {
     }
 
     fn of_item(item: Indexed<&'a Value>) -> Option<Self> {
+        if !item.value.is_object() {
+            return None;
+        }
         let workload = Some(item.value);
-        item.value.is_object().then(|| Self {
+        Some(Self {
             index: item.index,
             api_version: raw::text(workload, "apiVersion"),
             kind: raw::text(workload, "kind").map(WorkloadKind::from_word),
