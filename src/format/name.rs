@@ -56,11 +56,12 @@ pub fn secret_key(value: &str) -> Vec<String> {
             &["key.name", "KEY_NAME", "key-name"],
         ));
     }
-    match value {
-        "." => messages.push("must not be '.'".to_owned()),
-        ".." => messages.push("must not be '..'".to_owned()),
-        _ if value.starts_with("..") => messages.push("must not start with '..'".to_owned()),
-        _ => {}
+    if value == "." {
+        messages.push("must not be '.'".to_owned());
+    } else if value == ".." {
+        messages.push("must not be '..'".to_owned());
+    } else if value.starts_with("..") {
+        messages.push("must not start with '..'".to_owned());
     }
     messages
 }

@@ -38,7 +38,8 @@ pub fn is_valid(value: &[u8]) -> bool {
 
 /// Whether `body` is padded base64. Only checks and counts the characters, without decoding them.
 fn is_base64(body: impl Iterator<Item = u8>) -> bool {
-    let (mut letters, mut padding) = (0_usize, 0);
+    let mut letters = 0_usize;
+    let mut padding = 0;
     for byte in body.filter(|&byte| !is_space(byte)) {
         match byte {
             b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'+' | b'/' if padding == 0 => letters += 1,

@@ -182,7 +182,8 @@ fn unsigned_text(nanoseconds: u64) -> String {
         MILLISECOND..SECOND => format!("{}ms", decimal(nanoseconds, MILLISECOND, 6)),
         _ => {
             let seconds = decimal(nanoseconds % MINUTE, SECOND, 9);
-            let (hours, minutes) = (nanoseconds / HOUR, nanoseconds / MINUTE % 60);
+            let hours = nanoseconds / HOUR;
+            let minutes = nanoseconds / MINUTE % 60;
             match (hours, minutes) {
                 (0, 0) => format!("{seconds}s"),
                 (0, _) => format!("{minutes}m{seconds}s"),

@@ -39,7 +39,8 @@ impl Certificate {
     /// Parses a DER certificate. Returns `None` if it is malformed.
     pub(super) fn of(der: &CertificateDer<'static>) -> Option<Self> {
         let (_, parsed) = X509Certificate::from_der(der).ok()?;
-        let (key_usage, extended_usage) = (parsed.key_usage().ok().flatten(), parsed.extended_key_usage());
+        let key_usage = parsed.key_usage().ok().flatten();
+        let extended_usage = parsed.extended_key_usage();
         Some(Self {
             not_before: Timestamp::from_second(parsed.validity().not_before.timestamp()).ok()?,
             not_after: Timestamp::from_second(parsed.validity().not_after.timestamp()).ok()?,

@@ -59,8 +59,10 @@ pub(super) fn classes(sets: &[Set], code: &mut [Instruction]) -> Vec<Class> {
 /// Compiles the syntax node `this`, and returns the address of its first instruction. `next` is the address of the
 /// instruction to run after the node has matched.
 fn node(code: &mut Vec<Instruction>, this: &Node, mut next: Address) -> Address {
+    if this.instructions == 0 {
+        return next;
+    }
     match &this.kind {
-        _ if this.instructions == 0 => next,
         &Kind::CodePoint(code_point) => emit(code, Instruction::CodePoint { code_point, next }),
         &Kind::Set(class) => emit(code, Instruction::Class { class, next }),
         &Kind::Look(look) => emit(code, Instruction::Look { look, next }),

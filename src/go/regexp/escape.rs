@@ -53,7 +53,8 @@ pub(super) fn code_point(cursor: &mut Cursor<'_>) -> Result<u32, PatternError> {
         'v' => Some(0x0B),
         'x' => hexadecimal(cursor),
         '0'..='7' => octal(cursor, letter),
-        _ => Some(u32::from(letter)).filter(|_| letter.is_ascii() && !letter.is_ascii_alphanumeric()),
+        '\0'..='\x7f' if !letter.is_ascii_alphanumeric() => Some(u32::from(letter)),
+        _ => None,
     };
     value.ok_or_else(|| PatternError::new(PatternCode::InvalidEscape, cursor.since(start)))
 }
@@ -87,8 +88,10 @@ fn hexadecimal(cursor: &mut Cursor<'_>) -> Option<u32> {
             character => {
                 let digit = character.to_digit(16)?;
                 let next = value.unwrap_or(0) * 16 + digit;
-                value = Some(next).filter(|&next| next <= class::MAX_CODE_POINT);
-                value?;
+                if next > class::MAX_CODE_POINT {
+                    return None;
+                }
+                value = Some(next);
             }
         }
     }

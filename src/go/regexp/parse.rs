@@ -202,7 +202,10 @@ impl Parser<'_> {
                 } else {
                     Some(integer(&mut ahead)?)
                 };
-                self.cursor = ahead.take("}").then_some(ahead)?;
+                if !ahead.take("}") {
+                    return None;
+                }
+                self.cursor = ahead;
                 Some((min, max))
             }
             _ => None,

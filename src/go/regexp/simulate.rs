@@ -13,7 +13,8 @@ pub(super) fn is_match(program: &Program, value: &[u8], steps: &mut u64) -> Resu
     // once per position.
     let mut entered = vec![usize::MAX; program.instructions.len()];
     // `waiting` has the instructions to run at the current position, and `following` those for the next position.
-    let (mut waiting, mut following) = (Vec::new(), Vec::new());
+    let mut waiting = Vec::new();
+    let mut following = Vec::new();
     let mut previous = None;
     for (position, current) in decode::code_points(value).map(Some).chain([None]).enumerate() {
         if position == 0 || !program.anchored {

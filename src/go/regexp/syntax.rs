@@ -57,7 +57,9 @@ impl Node {
             Kind::Repeat { of, .. } => std::slice::from_ref(&**of),
             Kind::Concat(of) | Kind::Alternate(of) => of,
         };
-        let (mut instructions, mut height, mut copies) = (0, 1, 1);
+        let mut instructions = 0;
+        let mut height = 1;
+        let mut copies = 1;
         for child in children {
             instructions += child.instructions;
             height = height.max(child.height + 1);
