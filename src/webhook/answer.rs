@@ -110,15 +110,20 @@ pub fn answer(review: &Review, decision: &Decision) -> Vec<u8> {
     } else if decision.findings.has_errors() {
         // Use the same format as for invalid built-in objects. The message repeats all causes, because `kubectl` shows only
         // the message when it applies several objects.
-        let (group, kind, name) = (&review.kind.group, &review.kind.kind, review.shown_name());
+        let group = &review.kind.group;
+        let kind = &review.kind.kind;
+        let name = review.shown_name();
         let details = Details { group, kind, name, causes: causes(&decision.findings) };
         let message = details.message();
         Some(Status { status: "Failure", code: 422, reason: "Invalid", message, details: Some(details) })
     } else {
         None
     };
-    let patch = (!decision.patch.is_empty())
-        .then(|| STANDARD.encode(serde_json::to_vec(&decision.patch).unwrap_or_default()));
+    let patch = if decision.patch.is_empty() {
+        None
+    } else {
+        Some(STANDARD.encode(serde_json::to_vec(&decision.patch).unwrap_or_default()))
+    };
     let is_decided = decision.kind.is_some() || decision.refusal.is_some();
     let response = Response {
         patch_type: patch.as_ref().map(|_| "JSONPatch"),
@@ -149,7 +154,8 @@ fn causes(findings: &Findings) -> Vec<Cause> {
         if causes.len() >= CAUSES {
             break;
         }
-        let (field, message) = (finding.field.to_string(), finding.body());
+        let field = finding.field.to_string();
+        let message = finding.body();
         let line = json_len(&field) + ": ".len() + json_len(&message);
         if length + line <= TEXT / 2 {
             length += line;

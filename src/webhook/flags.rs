@@ -104,7 +104,9 @@ impl Arguments {
                 return Ok(Source::Files { certificate: certificate.clone(), key: key.clone() });
             }
             (None, None, Some(SecretName { namespace, name })) => {
-                let (client, namespace, name) = (self.connect().await?, namespace.clone(), name.clone());
+                let client = self.connect().await?;
+                let namespace = namespace.clone();
+                let name = name.clone();
                 return Ok(Source::Secret { client, namespace, name });
             }
             (_, _, Some(_)) => "--tls-secret together with --tls-cert-file or --tls-key-file",

@@ -150,7 +150,8 @@ impl Handler {
     /// Registers the liveness and readiness check `judging`, which fails when a review hangs.
     #[must_use]
     pub fn with_health(self, liveness: &Checks, readiness: &Checks) -> Self {
-        let (ready, alive) = (readiness.register("judging", HANGS), liveness.register("judging", HANGS));
+        let ready = readiness.register("judging", HANGS);
+        let alive = liveness.register("judging", HANGS);
         ready.pass();
         alive.pass();
         Self { ready, alive, ..self }
@@ -240,8 +241,10 @@ impl Handler {
 
     /// Reserves a queue slot and `size` bytes of the memory limit. Fails immediately if either is unavailable.
     fn share(&self, size: usize) -> Result<[OwnedSemaphorePermit; 2], Failure> {
-        let bytes = u32::try_from(size).ok().filter(|_| size <= self.limits.body_bytes);
-        let bytes = bytes.ok_or(Failure::TooLarge(self.limits.body_bytes))?;
+        let bytes = match u32::try_from(size) {
+            Ok(bytes) if size <= self.limits.body_bytes => bytes,
+            _ => return Err(Failure::TooLarge(self.limits.body_bytes)),
+        };
         let slot = self.slots.clone().try_acquire_owned().map_err(|_| Failure::Full("reviews"))?;
         let memory = self.memory.clone().try_acquire_many_owned(bytes).map_err(|_| Failure::Full("bytes"))?;
         Ok([slot, memory])
@@ -264,7 +267,8 @@ impl Handler {
         drop(queued);
         let handler = self.clone();
         let work = move || {
-            let (_worker, _in_flight) = (worker, Counted::new(&handler.metrics.in_flight));
+            let _worker = worker;
+            let _in_flight = Counted::new(&handler.metrics.in_flight);
             let mut review = Review::read(&received.body)?;
             let decision = evaluate(&review, &handler.installation, &handler.view);
             let answer = answer(&review, &decision);

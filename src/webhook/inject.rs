@@ -24,7 +24,10 @@ const LISTED: usize = 4;
 pub fn inject(review: &Review, _: &Installation, view: &View) -> Decision {
     let is_new_pod =
         review.is_of_pod() && review.operation == Operation::Create && review.sub_resource.is_empty();
-    let Some(pod) = review.object.as_ref().filter(|_| is_new_pod) else { return Decision::default() };
+    if !is_new_pod {
+        return Decision::default();
+    }
+    let Some(pod) = &review.object else { return Decision::default() };
     let facts = WorkloadFacts::of_object(pod).pod;
     if !facts.injection.is_labelled() {
         return Decision::default();
@@ -56,10 +59,12 @@ fn refuse(message: String) -> Decision {
 }
 
 fn describe(errors: &[Error]) -> String {
-    let sentences = errors.iter().take(LISTED).map(|error| format!("The Pod {error}; {}.", error.remedy()));
-    let rest =
-        (errors.len() > LISTED).then(|| format!("And {}.", counted(errors.len() - LISTED, "more error")));
-    sentences.chain(rest).collect::<Vec<_>>().join(" ")
+    let mut sentences: Vec<_> =
+        errors.iter().take(LISTED).map(|error| format!("The Pod {error}; {}.", error.remedy())).collect();
+    if errors.len() > LISTED {
+        sentences.push(format!("And {}.", counted(errors.len() - LISTED, "more error")));
+    }
+    sentences.join(" ")
 }
 
 /// Builds the JSON patch. It adds each variable separately instead of replacing the whole `env` list. A replacement would

@@ -35,12 +35,14 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let client = arguments.connect().await?;
     let signals = signals::termination()?;
 
-    let (liveness, readiness) = (Checks::new(), Checks::new());
+    let liveness = Checks::new();
+    let readiness = Checks::new();
     let serving = readiness.register("serving", "starting");
     let view = Arc::<View>::default();
     let _watches = view.watch(&client, &readiness);
     let spans = arguments.otlp_endpoint.clone().map(|endpoint| Spans::start(endpoint, metrics.clone()));
-    let (limits, timeouts) = (arguments.limits(), arguments.timeouts());
+    let limits = arguments.limits();
+    let timeouts = arguments.timeouts();
     let installation = arguments.shared.rules.installation();
     tokio::spawn(view.clone().watch_contracts(&client, &readiness, installation.clone()));
     let server = Server {

@@ -61,8 +61,10 @@ impl Server {
     pub async fn run(self, listener: TcpListener, stop: CancellationToken) {
         let server = Arc::new(self);
         let slots = Arc::new(Semaphore::new(server.connections));
-        let (connections, closing) = (TaskTracker::new(), CancellationToken::new());
-        let (runtime, ended) = (Handle::current(), closing.clone());
+        let connections = TaskTracker::new();
+        let closing = CancellationToken::new();
+        let runtime = Handle::current();
+        let ended = closing.clone();
         std::thread::spawn(move || {
             while !ended.is_cancelled() {
                 std::thread::sleep(WAKE_INTERVAL);
@@ -90,7 +92,9 @@ impl Server {
                 server.metrics.shed.get_or_create(&[("reason", "connections")]).inc();
                 continue;
             };
-            let (server, stop, closing) = (server.clone(), stop.clone(), closing.clone());
+            let server = server.clone();
+            let stop = stop.clone();
+            let closing = closing.clone();
             connections.spawn(async move {
                 let _slot = slot;
                 server.serve(stream, &stop, &closing).await;

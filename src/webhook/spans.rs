@@ -53,7 +53,8 @@ impl TraceContext {
                 && text.bytes().any(|byte| byte != b'0');
             is_valid.then(|| text.to_owned())
         };
-        let (trace_id, span_id) = (identifier(32)?, identifier(16)?);
+        let trace_id = identifier(32)?;
+        let span_id = identifier(16)?;
         let flags = u8::from_str_radix(parts.next()?, 16).ok()?;
         Some(Self { trace_id, span_id, is_sampled: flags & 1 == 1 })
     }
