@@ -132,12 +132,18 @@ impl Release {
             });
         }
         let version = asked.or(own).unwrap_or(DEFAULT);
-        Self { version, assets: assets.filter(|_| own == Some(version)) }
+        let assets = if own == Some(version) { assets } else { None };
+        Self { version, assets }
     }
 
     fn installed(&self, name: &str) -> Option<PathBuf> {
-        let on_path = machine::on_path(name).filter(|_| name == "kubectl");
-        on_path.or_else(|| Some(self.assets.as_ref()?.join(name)).filter(|path| machine::is_program(path)))
+        if name == "kubectl"
+            && let Some(path) = machine::on_path(name)
+        {
+            return Some(path);
+        }
+        let path = self.assets.as_ref()?.join(name);
+        machine::is_program(&path).then_some(path)
     }
 
     fn cache_entry(&self) -> String {

@@ -74,8 +74,10 @@ pub(super) fn has(name: &str) -> bool {
 
 /// Reports a conda-forge package, under `title`, if it is not cached and cannot be downloaded.
 pub(super) fn missing(title: &str, package: &str, version: &str) -> Option<Missing> {
-    let is_available = has(&format!("{package}-{version}")) || machine::conda().is_some();
-    (!is_available).then(|| Missing::new(&format!("{title} {version}"), Remedy::InstallMicromamba))
+    if has(&format!("{package}-{version}")) || machine::conda().is_some() {
+        return None;
+    }
+    Some(Missing::new(&format!("{title} {version}"), Remedy::InstallMicromamba))
 }
 
 /// Returns the `bin` folder of a conda-forge package. Downloads the package unless it is already cached.

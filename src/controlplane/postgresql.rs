@@ -65,7 +65,10 @@ fn is_complete(folder: &Path) -> bool {
 /// Reports a major version that [`obtain`] cannot get.
 pub(super) fn missing(major: u32) -> Option<Missing> {
     let missing = cache::missing("PostgreSQL", "postgresql", &major.to_string())?;
-    find(major).is_none().then(|| missing.or(&format!("put the programs of PostgreSQL {major} on the PATH")))
+    if find(major).is_some() {
+        return None;
+    }
+    Some(missing.or(&format!("put the programs of PostgreSQL {major} on the PATH")))
 }
 
 /// Returns the folder with the binaries of a PostgreSQL major version. Downloads them if they are not installed.
@@ -131,8 +134,8 @@ impl PostgreSql {
             copy.processes.output(cp, "")?.or_fail("copying the data folder").map(drop)
         };
         retry(|| {
-            let (administrator, superuser) =
-                (self.administrator_password.clone(), self.superuser_password.clone());
+            let administrator = self.administrator_password.clone();
+            let superuser = self.superuser_password.clone();
             let server = Self::prepare(&self.programs, &options, administrator, superuser, copy_data)?;
             server.launch()?;
             Ok(server)
@@ -158,7 +161,8 @@ impl PostgreSql {
             programs: programs.to_owned(),
             processes: Processes::new()?,
         };
-        let (folder, data) = (server.processes.folder(), server.data());
+        let folder = server.processes.folder();
+        let data = server.data();
         fs::create_dir(&data).map_err(Error::file(&data))?;
         chown_to_server(&data)?;
         if runs_as_root() {

@@ -37,7 +37,8 @@ impl ControlPlane {
         let processes = Processes::new()?;
         let authority = LocalCa::new("covenant-control-plane")?;
         parts::write_files(processes.folder(), &authority)?;
-        let (etcd, port) = (free_port()?, free_port()?);
+        let etcd = free_port()?;
+        let port = free_port()?;
         let plane = Self {
             server: format!("https://127.0.0.1:{port}"),
             authority: authority.cert_pem(),
@@ -108,7 +109,8 @@ impl ControlPlane {
 
     fn write_kubeconfig(&self, name: &str, credential: &str) -> Result<PathBuf, Error> {
         let path = self.folder().join(format!("{name}.kubeconfig"));
-        let (server, authority) = (&self.server, STANDARD.encode(&self.authority));
+        let server = &self.server;
+        let authority = STANDARD.encode(&self.authority);
         let text = format!(
             "apiVersion: v1
 kind: Config
@@ -166,7 +168,8 @@ current-context: covenant
 }
 
 fn by_certificate(pair: &Pair) -> String {
-    let (certificate, key) = (STANDARD.encode(&pair.cert_pem), STANDARD.encode(pair.key_pem.pem()));
+    let certificate = STANDARD.encode(&pair.cert_pem);
+    let key = STANDARD.encode(pair.key_pem.pem());
     format!("client-certificate-data: {certificate}, client-key-data: {key}")
 }
 
