@@ -98,7 +98,9 @@ pub(crate) async fn discover(client: &Client) -> Result<Discovery, ReadFailure> 
                 }));
             }
         }
-        discovery.unavailable.extend((!stale.is_empty()).then_some(metadata.name));
+        if !stale.is_empty() {
+            discovery.unavailable.push(metadata.name);
+        }
     }
     Ok(discovery)
 }

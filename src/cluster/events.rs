@@ -69,7 +69,8 @@ struct Recorded {
 impl Events {
     /// Creates a recorder. `controller` and `instance` become each Event's `reportingController` and `reportingInstance`.
     pub fn new(client: Client, controller: &str, instance: &str) -> Self {
-        let (controller, instance) = (controller.to_owned(), instance.to_owned());
+        let controller = controller.to_owned();
+        let instance = instance.to_owned();
         Self(Arc::new(Recorder {
             client,
             controller,

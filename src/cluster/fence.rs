@@ -105,7 +105,8 @@ where
         if !self.fence.is_open() {
             return Box::pin(async { Err("not sent: this process may no longer be the leader".into()) });
         }
-        let (write, fence) = (self.inner.call(request), self.fence.clone());
+        let write = self.inner.call(request);
+        let fence = self.fence.clone();
         Box::pin(async move {
             tokio::select! {
                 answer = write => answer.map_err(Into::into),

@@ -25,7 +25,9 @@ pub const MUTATING_WEBHOOK_CONFIGURATIONS: &str =
 /// The API path of a collection: `/apis/GROUP/VERSION/namespaces/NAMESPACE/PLURAL`, or the cluster-wide path
 /// without a namespace.
 pub fn collection(kind: Kind, namespace: Option<&str>) -> String {
-    let (group, version, plural) = (kind.group(), kind.version(), kind.plural());
+    let group = kind.group();
+    let version = kind.version();
+    let plural = kind.plural();
     match namespace {
         Some(namespace) => format!("/apis/{group}/{version}/namespaces/{namespace}/{plural}"),
         None => format!("/apis/{group}/{version}/{plural}"),

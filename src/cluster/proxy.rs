@@ -54,8 +54,8 @@ fn matches(entry: &str, host: &str, port: u16) -> bool {
     if entry == "*" {
         return true;
     }
-    let entry = match entry.rsplit_once(':').filter(|_| address(entry).is_none()) {
-        Some((name, only)) if only.parse() == Ok(port) => name,
+    let entry = match entry.rsplit_once(':') {
+        Some((name, only)) if address(entry).is_none() && only.parse() == Ok(port) => name,
         _ => entry,
     };
     if let Some(host) = address(host) {

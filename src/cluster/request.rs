@@ -202,7 +202,9 @@ pub(super) async fn exchange(
     media_types: [&'static str; 2],
     body: Option<Zeroizing<Vec<u8>>>,
 ) -> Result<(u16, Zeroizing<Vec<u8>>), RequestError> {
-    let reply = if let Some(policy) = Policy::current().filter(|_| method == Method::GET) {
+    let reply = if method == Method::GET
+        && let Some(policy) = Policy::current()
+    {
         // Boxed, so that it does not enlarge every future of the controller.
         Box::pin(policy.read(target, |target| send_once(client, Method::GET, target, media_types, None)))
             .await?

@@ -179,7 +179,8 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                 Some(Ok(event)) => {
                     self.transient = 0;
                     if matches!(event, Event::InitDone) {
-                        (self.is_listed, self.is_served) = (true, true);
+                        self.is_listed = true;
+                        self.is_served = true;
                         self.check.pass();
                     }
                     if (self.is_optional || self.logged.is_some()) && is_new(&mut self.logged, name) {
@@ -206,7 +207,8 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
     }
 
     fn not_served(&mut self) {
-        (self.version, self.transient) = (0, 0);
+        self.version = 0;
+        self.transient = 0;
         self.check.pass();
         if is_new(&mut self.logged, "not served") {
             let names = self.versions.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(" or ");
