@@ -19,6 +19,7 @@ mod problems;
 mod run;
 #[cfg(feature = "controller")]
 mod runtime;
+mod write_time;
 
 #[cfg(feature = "controller")]
 #[doc(hidden)]

@@ -7,12 +7,11 @@ use crate::api::conditions::RotationReason;
 use crate::api::postgresql_tenant::rotation::OverlapLimits;
 use crate::controller::database::rotation::{Method, Overlap, Retirement, Rotation, Waiting, name_blocker};
 use crate::controller::database::server::other_login;
+use crate::controller::write_time;
 use crate::format::rfc3339;
 
 /// How soon to look again at a login that is open although no rotation uses it.
 const UNEXPECTED_LOGIN_PAUSE: SignedDuration = SignedDuration::from_secs(5);
-/// The longest time for which the API server works on a write, including admission.
-const LONGEST_WRITE: SignedDuration = SignedDuration::from_secs(60);
 
 const READ_SECRET: State = State::Runnable(Action::ReadSecret { tries_other: false });
 const AFTER_LOGIN: State = State::Blocked(Cause::After(Duty::Provision));
@@ -144,7 +143,7 @@ fn delivery_time(secret: &SecretLogin, now: Timestamp) -> Timestamp {
     let seen_at = secret.seen_at.unwrap_or(now);
     let seen_at = Timestamp::from_second(seen_at.as_second()).unwrap_or(seen_at);
     let Some(stamp) = secret.written_at else { return seen_at };
-    seen_at.clamp(stamp, stamp.saturating_add(LONGEST_WRITE).unwrap_or(stamp))
+    write_time::visible_from(stamp, seen_at)
 }
 
 /// Closes a retired login that is open again, as after a restore of the server. Nobody has asked for this, so the current
