@@ -10,15 +10,13 @@ use crate::go::quote::quote_bounded;
 use crate::rules::conditions::Wanted;
 use crate::rules::facts::{Obstacle, Rollout};
 use crate::rules::restart_advice::{self, NO_SURGE};
-use crate::rules::text;
+use crate::rules::text::{self, NOTE_SEPARATOR};
 
 pub(super) const KEYS_IN_MESSAGE: usize = 5;
 pub(super) const NO_PODS: &str = "it has no Pods";
 pub(super) const REPLACING: &str = "its Pods are being replaced";
 pub(super) const ALLOW_RESTARTS: &str =
     "an administrator allows restarts with manifests/restarts or the Helm value restarts.enabled";
-/// The separator between a message and its note.
-pub(super) const NOTE: &str = ". Note: ";
 
 impl Workload<'_> {
     /// Says who manages the Pods, if they must be restarted through an Argo Rollout or an owner.
@@ -163,7 +161,9 @@ pub fn condition(plan: &Plan) -> Option<Wanted<'static>> {
         status: reason.status(),
         reason: reason.as_str(),
         message: match note {
-            Some((_, note)) => format!("{message}{NOTE}for {} \"{}\", {note}.", workload.kind, workload.name),
+            Some((_, note)) => {
+                format!("{message}.{NOTE_SEPARATOR}for {} \"{}\", {note}.", workload.kind, workload.name)
+            }
             None => message.sentence(),
         },
     })

@@ -7,14 +7,15 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::count::Count;
 pub use super::messages::condition;
-use super::messages::{self, ALLOW_RESTARTS, NO_PODS, NOTE, REPLACING, emptied, stuck, with_rollout_advice};
+use super::messages::{self, ALLOW_RESTARTS, NO_PODS, REPLACING, emptied, stuck, with_rollout_advice};
 use super::waits::Wait;
 use super::{order, progress};
 use crate::api::Message;
 use crate::api::conditions::{MAX_MESSAGE_BYTES, PodsReason};
 use crate::api::secret_contract::{Block, Content, Restart, RestartState, WorkloadStatus};
+use crate::rules::commands;
 use crate::rules::facts::Rollout;
-use crate::rules::{commands, text};
+use crate::rules::text::{self, NOTE_SEPARATOR};
 
 /// The controller-wide settings for restarts.
 #[derive(Clone, Copy, Debug)]
@@ -151,7 +152,7 @@ impl Planner<'_> {
             && let Some(note) = messages::note(workload)
         {
             self.plan.notes.insert(index, (message.clone(), note.clone()));
-            message = format!("{message}{NOTE}{note}");
+            message = format!("{message}.{NOTE_SEPARATOR}{note}");
         }
         WorkloadStatus {
             kind: workload.kind.to_owned(),

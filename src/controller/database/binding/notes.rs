@@ -3,9 +3,7 @@
 //! The backend's warnings arrive already joined into one note. The module `pending` appends its note to the rendered text.
 
 use crate::rules::commands;
-
-/// What introduces each note. `covenant status` starts a new line there.
-pub(super) const SEPARATOR: &str = " Note: ";
+use crate::rules::text::NOTE_SEPARATOR;
 
 /// A warning that does not decide the condition.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,7 +31,7 @@ pub(super) fn render(message: &str, notes: &[Note]) -> String {
     let mut rendered = message.to_owned();
     for Note { text, advice } in notes {
         let has_command = commands::has_shell_command(&rendered);
-        rendered.extend([SEPARATOR, text]);
+        rendered.extend([NOTE_SEPARATOR, text]);
         if !has_command && let Some(Advice { purpose, command }) = advice {
             rendered.extend([" ", purpose, ": ", command]);
         }

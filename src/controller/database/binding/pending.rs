@@ -5,12 +5,12 @@
 
 use jiff::Timestamp;
 
-use super::notes::SEPARATOR;
 use crate::api::conditions::{
     Condition, ConditionStatus, DatabaseCondition, MAX_MESSAGE_BYTES, PasswordChangeReason, READY,
 };
 use crate::rules::commands;
 use crate::rules::conditions::{Wanted, merged};
+use crate::rules::text::NOTE_SEPARATOR;
 
 const TYPE: &str = DatabaseCondition::PasswordChangePending.as_str();
 /// The size limit for a note. It leaves room for the start of the Ready message.
@@ -29,8 +29,9 @@ impl PendingChange {
 
     /// Adds the note of a less urgent change, if both fit after `message`.
     pub(super) fn and(self, other: &Self, message: &str) -> Self {
-        let note = format!("{}{SEPARATOR}{}", self.note, commands::yield_to(other.note.clone(), &self.note));
-        if message.len() + SEPARATOR.len() + note.len() <= MAX_MESSAGE_BYTES {
+        let other_note = commands::yield_to(other.note.clone(), &self.note);
+        let note = format!("{}{NOTE_SEPARATOR}{other_note}", self.note);
+        if message.len() + NOTE_SEPARATOR.len() + note.len() <= MAX_MESSAGE_BYTES {
             Self { note, ..self }
         } else {
             self
@@ -39,9 +40,9 @@ impl PendingChange {
 
     /// Appends the note. It is more urgent than `message`, which gives up its command and its end if necessary.
     pub(super) fn append_to(&self, message: &mut String) {
-        let room = MAX_MESSAGE_BYTES.saturating_sub(SEPARATOR.len() + self.note.len());
+        let room = MAX_MESSAGE_BYTES.saturating_sub(NOTE_SEPARATOR.len() + self.note.len());
         *message = commands::cut(commands::yield_to(std::mem::take(message), &self.note), room);
-        message.extend([SEPARATOR, &self.note]);
+        message.extend([NOTE_SEPARATOR, &self.note]);
     }
 
     /// Adds the condition, with its transition time from `stored`. Ready stays the first condition.
@@ -72,8 +73,8 @@ pub(super) fn find(conditions: &[Condition]) -> Option<&Condition> {
 pub(super) fn plain_message(conditions: &[Condition]) -> String {
     let ready = conditions.iter().find(|condition| condition.type_ == READY);
     let message = ready.map_or("", |ready| &ready.message);
-    let plain =
-        find(conditions).and_then(|pending| message.strip_suffix(&pending.message)?.strip_suffix(SEPARATOR));
+    let plain = find(conditions)
+        .and_then(|pending| message.strip_suffix(&pending.message)?.strip_suffix(NOTE_SEPARATOR));
     plain.unwrap_or(message).to_owned()
 }
 

@@ -7,7 +7,7 @@ use super::files::Miss;
 use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::api::secret_contract::effective::Consumption;
 use crate::go::quote::quote_bounded;
-use crate::rules::text::{counted, cut};
+use crate::rules::text::{NOTE_SEPARATOR, counted, cut};
 
 /// The maximum number of names listed in a message. The rest are only counted.
 pub(super) const NAMES: usize = 5;
@@ -64,7 +64,7 @@ pub fn of_findings(first: impl IntoIterator<Item = String>, total: usize) -> Str
 }
 
 /// The prefix that marks a note in a condition's message.
-const NOTE: &str = "Note: ";
+const NOTE: &str = NOTE_SEPARATOR.trim_ascii_start();
 
 /// Formats a note for the end of a condition's message.
 pub(in super::super) fn note(text: &str) -> String {
