@@ -1,6 +1,8 @@
 //! Tests of the restart decisions. Times are seconds since the epoch.
 
 mod arrival;
+#[cfg(feature = "controller")]
+mod fault_times;
 mod managed;
 #[cfg(feature = "controller")]
 mod model;
