@@ -20,37 +20,67 @@ pub(super) fn record(
     report: &Report,
     mac: &impl Mac,
 ) {
-    let fingerprint = |key: &str, time: Option<Timestamp>| {
-        let code = reading.code(time.unwrap_or_default(), |other| other == key, mac);
-        // The code of a missing key does not depend on its name.
-        mac.of(&[code.as_bytes(), key.as_bytes()])
-    };
     let stamp = reading.stamp(stored);
-    let fault = |key: &str| {
-        let known = content.faults.iter().find(|fault| fault.key == key);
-        if let Some(known) = known.filter(|known| known.fingerprint == fingerprint(key, known.time)) {
-            return known.clone();
+    let mut faults = Vec::new();
+    for key in faulty(content, reading.secret, report) {
+        let previous = content.faults.iter().find(|fault| fault.key == key);
+        if let Some(previous) = previous
+            && previous.fingerprint == fingerprint(reading, key, previous.time, mac)
+        {
+            // The key has not changed since its fault was recorded.
+            faults.push(previous.clone());
+            continue;
         }
-        // A Pod that started after the stamp most likely has the fault already.
-        let changed = last_change(content, key).map(|time| stamp.map_or(time, |stamp| stamp.min(time)));
-        let time = if known.is_some() {
+        let changed = fault_start(content, key, stamp);
+        let time = if previous.is_some() {
+            // The key has changed, and is still faulty.
             changed
         } else if content.faulty_keys.iter().any(|faulty| faulty == key) {
-            // An earlier release has stored the key without a fingerprint, so an invalid value may have changed since.
-            let is_invalid = invalid(report).any(|invalid| invalid == key);
-            if is_invalid { content.fault_time.max(changed) } else { content.fault_time }
+            time_without_fingerprint(content, report, key, changed)
         } else if is_new_to_pods(stored, reading.secret, key) {
+            // No Pod has a value to lose.
             None
         } else {
             changed
         };
-        KeyChange { key: key.to_owned(), time, fingerprint: fingerprint(key, time) }
-    };
-    let mut faults: Vec<KeyChange> = faulty(content, reading.secret, report).into_iter().map(fault).collect();
+        let fingerprint = fingerprint(reading, key, time, mac);
+        faults.push(KeyChange { key: key.to_owned(), time, fingerprint });
+    }
+    // `faultTime` also covers the faults for which the status has no room.
     content.fault_time = faults.iter().filter_map(|fault| fault.time).max();
     faults.truncate(limits::KEYS);
     content.faulty_keys = faults.iter().map(|fault| fault.key.clone()).collect();
     content.faults = faults;
+}
+
+/// The fingerprint of the current value of `key`, for a fault that dates from `time`.
+fn fingerprint(reading: &Reading<'_>, key: &str, time: Option<Timestamp>, mac: &impl Mac) -> String {
+    let code = reading.code(time.unwrap_or_default(), |other| other == key, mac);
+    // The code of a missing key does not depend on its name.
+    mac.of(&[code.as_bytes(), key.as_bytes()])
+}
+
+/// The time from which new Pods get the faulty value of `key`. `None` if no change was seen.
+fn fault_start(content: &Content, key: &str, stamp: Option<Timestamp>) -> Option<Timestamp> {
+    let changed = last_change(content, key)?;
+    let Some(stamp) = stamp else { return Some(changed) };
+    // A Pod that started after the stamp most likely has the fault already.
+    Some(changed.min(stamp))
+}
+
+/// The time of a fault that an earlier release has stored in `faultyKeys`, without a fingerprint.
+fn time_without_fingerprint(
+    content: &Content,
+    report: &Report,
+    key: &str,
+    changed: Option<Timestamp>,
+) -> Option<Timestamp> {
+    if invalid(report).any(|invalid| invalid == key) {
+        // An invalid value may have changed unnoticed, so take the later of the times that are known.
+        content.fault_time.max(changed)
+    } else {
+        content.fault_time
+    }
 }
 
 /// The latest time at which `key` may have changed.
