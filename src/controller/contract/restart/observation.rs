@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::content::{Mac, Reading};
 use super::count::Count;
-use super::plan::{Verdict, Workload};
+use super::plan::{ReasonAndMessage, Workload};
 use super::{faults, keys};
 use crate::api::conditions::PodsReason;
 use crate::api::names::TENANT_SECRET_TYPE;
@@ -94,7 +94,7 @@ impl<'a> Observation<'a> {
     pub(super) fn plan_input(
         &self,
         reference: &EffectiveWorkload<'a>,
-        count: Result<Count, Verdict>,
+        count: Result<Count, ReasonAndMessage>,
         content: Option<&Content>,
         delay: SignedDuration,
     ) -> Workload<'a> {

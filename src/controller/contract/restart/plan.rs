@@ -29,7 +29,9 @@ pub struct Settings {
 }
 
 /// The reason and the message for a workload's entry in `status.workloads`.
-pub type Verdict = (PodsReason, String);
+pub type ReasonAndMessage = (PodsReason, String);
+/// Another name for [`ReasonAndMessage`], kept for old callers.
+pub type Verdict = ReasonAndMessage;
 
 /// Why `restartOnChange` has no effect on a workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,7 +69,7 @@ pub struct Workload<'a> {
     /// The state of the workload's rollout. `None` if the workload is missing, is being deleted, or could not be read.
     pub rollout: Option<&'a Rollout>,
     /// The counts of the workload's Pods, or the reason why they could not be counted.
-    pub count: Result<Count, Verdict>,
+    pub count: Result<Count, ReasonAndMessage>,
     /// Whether the Secret satisfies the contract and has every key that the Pods need to start.
     pub is_secret_usable: bool,
     /// The unlisted keys that the workload takes and that have become empty.
@@ -172,7 +174,7 @@ impl Planner<'_> {
         }
     }
 
-    fn evaluate(&mut self, index: usize, workload: &Workload<'_>) -> Verdict {
+    fn evaluate(&mut self, index: usize, workload: &Workload<'_>) -> ReasonAndMessage {
         let (count, rollout) = match (&workload.count, workload.rollout) {
             (Ok(count), Some(rollout)) => (count, rollout),
             (Err(verdict), _) => return verdict.clone(),
@@ -220,7 +222,7 @@ impl Planner<'_> {
         rollout: &Rollout,
         count: &Count,
         changed: Timestamp,
-    ) -> Verdict {
+    ) -> ReasonAndMessage {
         use PodsReason as R;
         let of_change = workload.restart.filter(|restart| restart.for_change == changed);
         let restarts = self.content.restarts
