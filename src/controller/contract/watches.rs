@@ -91,13 +91,14 @@ pub(crate) fn contracts(
     let mut is_first_list = true;
     let triggers = events.flat_map(move |event| {
         let queued = contracts.follow(&event, &mut listed);
-        match (&event, &queued) {
-            (_, Some(contract)) if is_first_list => contracts.pods.slots.expect(contract),
-            (Event::InitDone, _) if std::mem::take(&mut is_first_list) => {
+        if is_first_list {
+            if let Some(contract) = &queued {
+                contracts.pods.slots.expect(contract);
+            } else if matches!(event, Event::InitDone) {
+                is_first_list = false;
                 contracts.peers.listed();
                 contracts.pods.slots.listed();
             }
-            _ => {}
         }
         let priority = if is_first_list { Priority::Routine } else { Priority::Urgent };
         let dependent = |it: &ObjectName| {

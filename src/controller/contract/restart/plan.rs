@@ -175,44 +175,48 @@ impl Planner<'_> {
     }
 
     fn evaluate(&mut self, index: usize, workload: &Workload<'_>) -> ReasonAndMessage {
-        let (count, rollout) = match (&workload.count, workload.rollout) {
-            (Ok(count), Some(rollout)) => (count, rollout),
-            (Err(verdict), _) => return verdict.clone(),
-            (_, None) => return (PodsReason::NotEvaluated, "it is missing or cannot be read".to_owned()),
+        let count = match &workload.count {
+            Ok(count) => count,
+            Err(cause) => return cause.clone(),
+        };
+        let Some(rollout) = workload.rollout else {
+            return (PodsReason::NotEvaluated, "it is missing or cannot be read".to_owned());
         };
         self.requeue_at(count.expires);
         let running = workload.restart.filter(|restart| restart.state == RestartState::Running);
         self.requeue_at(running.map(|restart| progress::deadline(rollout, restart.progress_time)));
         let Count { pods, outdated, unknown, uninjected, .. } = *count;
-        if let Some(changed) = self.content.changed_time.filter(|_| outdated > 0) {
+        if outdated > 0
+            && let Some(changed) = self.content.changed_time
+        {
             let (reason, more) = self.evaluate_outdated(index, workload, rollout, count, changed);
             let found = format!("{outdated} of {pods} Pods started before the Secret changed at {changed}");
             return (reason, Message { summary: found.into(), remedy: more.into() }.to_string());
         }
-        match workload.restart {
-            Some(restart) if restart.state == RestartState::Stuck => {
-                (PodsReason::RolloutStuck, stuck(restart))
-            }
-            _ if running.is_some() => {
-                (PodsReason::RestartRunning, "the new Pods are not all available yet".to_owned())
-            }
-            _ if uninjected > 0 => {
-                let reason =
-                    if rollout.is_running { PodsReason::RestartRunning } else { PodsReason::PodsOutdated };
-                (reason, format!("{uninjected} of {pods} Pods lack variables that the contract injects now"))
-            }
-            _ if unknown > 0 => {
-                let since = self.content.known_since;
-                (
-                    PodsReason::NoRecord,
-                    format!("{unknown} of {pods} Pods started before the Secret was written at {since}"),
-                )
-            }
-            _ if rollout.wants_no_pods && workload.argo_rollout.is_none() => {
-                (PodsReason::AllPodsCurrent, NO_PODS.to_owned())
-            }
-            _ => (PodsReason::AllPodsCurrent, "no Pod runs with replaced content".to_owned()),
+        if let Some(restart) = workload.restart
+            && restart.state == RestartState::Stuck
+        {
+            return (PodsReason::RolloutStuck, stuck(restart));
         }
+        if running.is_some() {
+            return (PodsReason::RestartRunning, "the new Pods are not all available yet".to_owned());
+        }
+        if uninjected > 0 {
+            let reason =
+                if rollout.is_running { PodsReason::RestartRunning } else { PodsReason::PodsOutdated };
+            let message = format!("{uninjected} of {pods} Pods lack variables that the contract injects now");
+            return (reason, message);
+        }
+        if unknown > 0 {
+            let since = self.content.known_since;
+            let message =
+                format!("{unknown} of {pods} Pods started before the Secret was written at {since}");
+            return (PodsReason::NoRecord, message);
+        }
+        if rollout.wants_no_pods && workload.argo_rollout.is_none() {
+            return (PodsReason::AllPodsCurrent, NO_PODS.to_owned());
+        }
+        (PodsReason::AllPodsCurrent, "no Pod runs with replaced content".to_owned())
     }
 
     fn evaluate_outdated(
@@ -308,7 +312,8 @@ impl Planner<'_> {
             return messages::held_by_later(self.workloads.get(later));
         }
         let due = self.plan.due.map(|(due, _)| due);
-        if let Some(first) = if is_revoked { due } else { due.or(self.next) } {
+        let goes_first = if is_revoked { due } else { due.or(self.next) };
+        if let Some(first) = goes_first {
             return messages::goes_after(self.workloads.get(first));
         }
         let superseded = workload.restart.filter(|restart| restart.state.is_unfinished());

@@ -42,7 +42,8 @@ pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) ->
         };
     }
     if rollout.updated > restart.updated_pods {
-        (restart.updated_pods, restart.progress_time) = (rollout.updated, now);
+        restart.updated_pods = rollout.updated;
+        restart.progress_time = now;
     }
     restart.state = if rollout.is_complete {
         RestartState::Done

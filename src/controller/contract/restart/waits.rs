@@ -39,7 +39,8 @@ impl fmt::Display for Wait<'_> {
 impl Workload<'_> {
     /// Whether Pods lack the change at `time`, and no restart has begun since. `None` if the Pods were not counted.
     fn awaits(&self, time: Timestamp) -> Option<bool> {
-        let (count, rollout) = (self.count.as_ref().ok()?, self.rollout?);
+        let count = self.count.as_ref().ok()?;
+        let rollout = self.rollout?;
         Some(count.lacks(Some(time)) && rollout.restarted_for < Some(time))
     }
 
@@ -84,7 +85,7 @@ impl Workload<'_> {
                 None => message.clone(),
             })
             .collect();
-        (!messages.is_empty()).then(|| messages.join("; "))
+        if messages.is_empty() { None } else { Some(messages.join("; ")) }
     }
 
     /// Whether the restart needs a person before it can begin.

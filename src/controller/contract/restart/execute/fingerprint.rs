@@ -60,7 +60,9 @@ impl KeyStore {
         let secrets = ApiResource::erase::<Secret>(&());
         let api = Api::namespaced_with(self.client.clone(), &self.namespace, &secrets);
         let mut changes = watch::changes_of(api, FINGERPRINT_SECRET, "the fingerprint key");
-        while let (Some(()), Some(key)) = (changes.next().await, self.key.get()) {
+        while changes.next().await.is_some()
+            && let Some(key) = self.key.get()
+        {
             loop {
                 match self.read_or_store(&key.bytes).await {
                     // No need to retry if the Secret is missing: the watch fires when it is recreated.
