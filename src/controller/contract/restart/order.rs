@@ -60,10 +60,11 @@ pub(super) fn earlier_release(
     now: Timestamp,
 ) -> Option<(usize, Timestamp)> {
     workloads.iter().enumerate().take(index).find_map(|(place, workload)| {
-        if workload.is_blocked(content) {
+        let deadline = workload.release_deadline(workload.waiting_since?)?;
+        let wants_restart = true;
+        if workload.why_blocked(content, workload.rollout?, wants_restart).is_some() {
             return None;
         }
-        let deadline = workload.release_deadline(workload.waiting_since?)?;
         if now < deadline { Some((place, deadline)) } else { None }
     })
 }

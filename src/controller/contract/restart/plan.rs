@@ -7,7 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::count::Count;
 pub use super::messages::condition;
-use super::messages::{self, ALLOW_RESTARTS, NO_PODS, REPLACING, emptied, stuck, with_rollout_advice};
+use super::messages::{self, ALLOW_RESTARTS, NO_PODS, REPLACING, stuck, with_rollout_advice};
 use super::waits::Wait;
 use super::{order, progress};
 use crate::api::Message;
@@ -229,7 +229,7 @@ impl Planner<'_> {
     ) -> ReasonAndMessage {
         use PodsReason as R;
         let of_change = workload.restart.filter(|restart| restart.for_change == changed);
-        let restarts = self.content.restarts
+        let wants_restart = self.content.restarts
             && self.settings.at_once > 0
             && of_change.is_none()
             && rollout.restarted_for < Some(changed);
@@ -239,26 +239,11 @@ impl Planner<'_> {
         if count.outdated == count.terminating {
             return (R::RestartRunning, "they are shutting down".to_owned());
         }
-        if !workload.is_secret_usable {
-            return (R::RestartBlocked, "new Pods would get a faulty Secret: correct that first".to_owned());
-        }
-        // A block cannot stop a rollout that is already replacing the Pods.
-        if (restarts || !rollout.is_running)
-            && let Some(message) = workload.blocked_by(self.content)
-        {
-            return (R::RestartBlocked, messages::with_manager_of_block(workload, message));
-        }
-        if !workload.emptied_keys.is_empty() {
-            return (R::RestartBlocked, emptied(&workload.emptied_keys));
-        }
-        if let Some(message) = messages::obstacle(workload, rollout) {
+        if let Some(message) = workload.why_blocked(self.content, rollout, wants_restart) {
             return (R::RestartBlocked, message);
         }
-        if restarts {
-            return match workload.restarts_off {
-                Some(off) => (R::RestartBlocked, off.to_string()),
-                None => (R::RestartPending, self.schedule(index, workload, rollout, changed)),
-            };
+        if wants_restart {
+            return (R::RestartPending, self.schedule(index, workload, rollout, changed));
         }
         if rollout.is_running {
             return (R::RestartRunning, with_rollout_advice(workload, REPLACING));

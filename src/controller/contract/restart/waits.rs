@@ -5,7 +5,7 @@ use std::fmt;
 use jiff::Timestamp;
 
 use super::plan::{Settings, Workload};
-use super::{after, progress};
+use super::{after, messages, progress};
 use crate::api::secret_contract::{Block, Content, RestartState};
 use crate::rules::facts::Rollout;
 
@@ -88,13 +88,33 @@ impl Workload<'_> {
         if messages.is_empty() { None } else { Some(messages.join("; ")) }
     }
 
-    /// Whether the restart needs a person before it can begin.
-    pub(super) fn is_blocked(&self, content: &Content) -> bool {
-        !self.is_secret_usable
-            || !self.emptied_keys.is_empty()
-            || self.blocked_by(content).is_some()
-            || self.restarts_off.is_some()
-            || self.rollout.is_some_and(|rollout| rollout.obstacle.is_some())
+    /// Says why a person must act before the outdated Pods can be replaced. `wants_restart` is whether Covenant itself is to
+    /// restart the workload.
+    pub(super) fn why_blocked(
+        &self,
+        content: &Content,
+        rollout: &Rollout,
+        wants_restart: bool,
+    ) -> Option<String> {
+        if !self.is_secret_usable {
+            return Some("new Pods would get a faulty Secret: correct that first".to_owned());
+        }
+        // A block cannot stop a rollout that is already replacing the Pods.
+        if (wants_restart || !rollout.is_running)
+            && let Some(message) = self.blocked_by(content)
+        {
+            return Some(messages::with_manager_of_block(self, message));
+        }
+        if !self.emptied_keys.is_empty() {
+            return Some(messages::emptied(&self.emptied_keys));
+        }
+        if let Some(message) = messages::obstacle(self, rollout) {
+            return Some(message);
+        }
+        if wants_restart && let Some(off) = self.restarts_off {
+            return Some(off.to_string());
+        }
+        None
     }
 
     /// When the last block of the waiting restart has ended, or will end.
