@@ -13,7 +13,6 @@ use crate::rules::restart_advice::{self, NO_SURGE};
 use crate::rules::text::{self, NOTE_SEPARATOR};
 
 pub(super) const KEYS_IN_MESSAGE: usize = 5;
-pub(super) const NO_PODS: &str = "it has no Pods";
 pub(super) const REPLACING: &str = "its Pods are being replaced";
 pub(super) const ALLOW_RESTARTS: &str =
     "an administrator allows restarts with manifests/restarts or the Helm value restarts.enabled";
@@ -144,7 +143,7 @@ pub fn condition(plan: &Plan) -> Option<Wanted<'static>> {
     let (reason, workload, note) = reasons.min_by_key(|(reason, _, note)| (*reason, note.is_none()))?;
     let summary = match (reason, note) {
         (PodsReason::AllPodsCurrent, _) => {
-            let empty = plan.workloads.iter().filter(|workload| workload.message.starts_with(NO_PODS));
+            let empty = plan.without_pods.iter().filter_map(|index| plan.workloads.get(*index));
             let empty = empty.map(|workload| format!("{} \"{}\" has no Pods", workload.kind, workload.name));
             let current = "No Pod of the declared workloads runs with replaced content".to_owned();
             [current].into_iter().chain(empty).collect::<Vec<_>>().join("; ")

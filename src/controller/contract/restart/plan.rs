@@ -1,13 +1,13 @@
 //! Computes the status of each workload of a contract, and chooses the workload to restart next.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use jiff::{SignedDuration, Timestamp};
 
 use super::count::Count;
 pub use super::messages::condition;
-use super::messages::{self, ALLOW_RESTARTS, NO_PODS, REPLACING, stuck, with_rollout_advice};
+use super::messages::{self, ALLOW_RESTARTS, REPLACING, stuck, with_rollout_advice};
 use super::waits::Wait;
 use super::{order, progress};
 use crate::api::Message;
@@ -104,6 +104,8 @@ pub struct Plan {
     pub next_change: Option<Timestamp>,
     /// The workloads whose message has a note, by index: the message before the note, and the note.
     pub(super) notes: BTreeMap<usize, (String, String)>,
+    /// The indexes of the workloads that are current only because they have no Pods.
+    pub(super) without_pods: BTreeSet<usize>,
     /// The message of the workload in `due`, once its restart has begun.
     running_message: String,
 }
@@ -214,7 +216,8 @@ impl Planner<'_> {
             return (PodsReason::NoRecord, message);
         }
         if rollout.wants_no_pods && workload.argo_rollout.is_none() {
-            return (PodsReason::AllPodsCurrent, NO_PODS.to_owned());
+            self.plan.without_pods.insert(index);
+            return (PodsReason::AllPodsCurrent, "it has no Pods".to_owned());
         }
         (PodsReason::AllPodsCurrent, "no Pod runs with replaced content".to_owned())
     }
