@@ -73,6 +73,7 @@ mod tests {
     fn unescaped_passwords_are_found() {
         for url in [
             "postgresql://portal:1234#abc@db.example.test:5432/portal",
+            "postgresql://app:1234#x@db/app",
             "postgresql://app:pa#ss@db/app",
             "postgresql+asyncpg://app:Zm9v/YmFy@db/app?ssl=true",
             "postgresql://app:12/ab@db:5432/app",
@@ -108,6 +109,8 @@ mod tests {
             "redis://:secret@a:6379,redis://:secret@b:6379",
             "jdbc:sqlserver://db:1433;user=app@db;password=p@ss",
             "mysql://app:pa#ss@tcp(db:3306)/app",
+            "mysql://app:p@ss@tcp(db:3306)/app",
+            "app:p@ss@db/app",
             "see https://app:a b@db",
             "a: https://app:a\nb: me@example.com",
         ] {

@@ -137,3 +137,141 @@ impl<'a> UnknownsDiff<'a> {
         was_not_evaluated(&finding.object)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    /// A Deployment that takes the key `token` from the Secret `mail`.
+    fn deployment(name: &str) -> Value {
+        let variable = json!({"name": "V", "valueFrom": {"secretKeyRef": {"name": "mail", "key": "token"}}});
+        json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name},
+            "spec": {"template": {"spec": {"containers": [{"name": "app", "env": [variable]}]}}}})
+    }
+
+    fn root_with(id: &str, objects: &[Value]) -> Root {
+        let mut root = Root { id: id.to_owned(), ..Root::default() };
+        for (number, object) in objects.iter().enumerate() {
+            root.estate.add(object, &ObjectRef::new(object, "shop", number));
+            root.inventory.insert(object, "shop", &BTreeMap::new());
+        }
+        root
+    }
+
+    fn base_with(objects: &[Value]) -> BaseRoot {
+        Roots::single(root_with("app", objects)).to_baseline().roots.into_values().next().unwrap()
+    }
+
+    /// A base revision in which the reference of `web` was compared with the Secret's maker.
+    fn evaluated_base() -> BaseRoot {
+        let maker = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret",
+            "metadata": {"name": "mail"}, "spec": {"data": [{"secretKey": "token"}]}});
+        base_with(&[deployment("web"), maker])
+    }
+
+    fn diff_of(resolved: Resolved<'_>) -> UnknownsDiff<'_> {
+        let resolved = HashMap::from([(resolved.root.id.as_str(), resolved)]);
+        UnknownsDiff { added: Vec::new(), resolved, new_makers: Index::default() }
+    }
+
+    /// A change after which `root` no longer has this unknown.
+    fn resolving(root: &Root, unknown: Unknown) -> UnknownsDiff<'_> {
+        let mut unknowns = Unknowns::default();
+        unknowns.insert(unknown, &"cause");
+        diff_of(Resolved { root, unknowns, texts: Vec::new() })
+    }
+
+    /// A finding at the Deployment `name`, about the key `token` of the Secret `mail`.
+    fn finding_at(name: &str, reason: ScanReason) -> Finding {
+        let object = ObjectRef::new(&deployment(name), "shop", 0);
+        let secret = SecretName::new("shop", "mail");
+        Finding::error(reason, &object, String::new(), "").about(&secret, Some("token"))
+    }
+
+    #[test]
+    fn a_finding_may_be_older_only_if_a_resolved_unknown_can_have_hidden_it() {
+        use ScanReason::{KeyNotMade, MakerLeftOut, MakerRemoved};
+        use Unknown::{Chart, Fields, File, Names, Secrets};
+
+        let app = root_with("app", &[deployment("web")]);
+        let lender = root_with("secrets", &[]);
+        let alternative = root_with("staging", &[deployment("web")]);
+        let evaluated = evaluated_base();
+        let unevaluated = base_with(&[deployment("web")]);
+        let without_web = base_with(&[deployment("api")]);
+        let new_root = BaseRoot::default();
+        let cases = [
+            (&app, Fields, &evaluated, KeyNotMade, true),
+            (&app, Secrets, &evaluated, KeyNotMade, true),
+            (&app, Fields, &unevaluated, MakerRemoved, false),
+            (&app, File, &evaluated, KeyNotMade, false),
+            (&lender, Fields, &evaluated, KeyNotMade, false),
+            (&app, File, &unevaluated, KeyNotMade, true),
+            (&lender, File, &unevaluated, KeyNotMade, true),
+            (&alternative, File, &unevaluated, KeyNotMade, false),
+            (&alternative, File, &unevaluated, MakerLeftOut, true),
+            (&app, Chart, &without_web, KeyNotMade, true),
+            (&lender, File, &without_web, KeyNotMade, false),
+            (&lender, File, &new_root, KeyNotMade, true),
+            (&alternative, Names, &new_root, KeyNotMade, true),
+            (&lender, Chart, &new_root, KeyNotMade, false),
+        ];
+        for (number, (root, unknown, base, reason, expected)) in cases.into_iter().enumerate() {
+            let finding = finding_at("web", reason);
+            let diff = resolving(root, unknown);
+            assert_eq!(diff.may_be_older(&app, base, &finding, None), expected, "case {number}");
+        }
+    }
+
+    #[test]
+    fn an_unevaluated_reference_must_be_to_the_same_secret() {
+        let app = root_with("app", &[deployment("web")]);
+        let diff = resolving(&app, Unknown::File);
+        let mut base = base_with(&[deployment("web")]);
+        let about = |namespace: &str, name: &str| {
+            finding_at("web", ScanReason::KeyNotMade).about(&SecretName::new(namespace, name), None)
+        };
+        assert!(!diff.may_be_older(&app, &base, &about("shop", "db"), None));
+        assert!(!diff.may_be_older(&app, &base, &about("billing", "mail"), None));
+        base.unplaced.insert("mail".to_owned());
+        assert!(diff.may_be_older(&app, &base, &about("billing", "mail"), None));
+    }
+
+    #[test]
+    fn a_placeholder_hides_only_a_key_that_it_may_stand_for() {
+        let app = root_with("app", &[deployment("web")]);
+        let base = base_with(&[deployment("api")]);
+        let finding = finding_at("web", ScanReason::KeyNotMade);
+        for (text, expected) in [("to${REST}", true), ("pin${REST}", false)] {
+            let texts = vec![text.to_owned()];
+            let diff = diff_of(Resolved { root: &app, unknowns: Unknowns::default(), texts });
+            assert_eq!(diff.may_be_older(&app, &base, &finding, None), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_finding_without_a_secret_does_not_depend_on_references() {
+        let app = root_with("app", &[deployment("web")]);
+        let lender = root_with("secrets", &[]);
+        let unevaluated = base_with(&[deployment("web")]);
+        let finding = Finding { secret: None, key: None, ..finding_at("web", ScanReason::InvalidReference) };
+        assert!(resolving(&app, Unknown::File).may_be_older(&app, &evaluated_base(), &finding, None));
+        assert!(!resolving(&lender, Unknown::File).may_be_older(&app, &unevaluated, &finding, None));
+    }
+
+    #[test]
+    fn a_missing_secret_may_be_older_for_any_of_its_users() {
+        let app = root_with("app", &[deployment("web"), deployment("api")]);
+        let lender = root_with("secrets", &[]);
+        let diff = resolving(&lender, Unknown::File);
+        let base = base_with(&[deployment("web")]);
+        let rows = app.estate.rows();
+        for (reason, expected) in [(ScanReason::SecretNotMade, true), (ScanReason::KeyNotMade, false)] {
+            assert_eq!(diff.may_be_older(&app, &base, &finding_at("api", reason), rows.first()), expected);
+        }
+    }
+}

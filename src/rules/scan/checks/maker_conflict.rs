@@ -90,3 +90,87 @@ pub(super) fn of_tenants(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
     let tenants = facts.makers.iter().filter(|it| it.reach == Reach::Namespace && it.object.is_tenant());
     tenants.filter_map(finding).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::rules::scan::{Estate, ObjectRef, SecretName};
+
+    /// An ExternalSecret that writes `key` into the Secret `db`.
+    fn writer(name: &str, policy: &str, key: &str) -> Value {
+        json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": name},
+            "spec": {"target": {"name": "db", "creationPolicy": policy}, "data": [{"secretKey": key}]}})
+    }
+
+    /// A Deployment that takes `key` from the Secret `db`.
+    fn reader(key: &str, optional: bool) -> Value {
+        let source = json!({"secretKeyRef": {"name": "db", "key": key, "optional": optional}});
+        let container = json!({"name": "app", "env": [{"name": "V", "valueFrom": source}]});
+        json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": key},
+            "spec": {"template": {"spec": {"containers": [container]}}}})
+    }
+
+    /// Two ExternalSecrets that write the keys `a` and `b`, a Deployment that needs `a`, and `more`.
+    fn rivals(policy_of_second: &str, more: &[Value]) -> Estate {
+        let objects = [writer("one", "Owner", "a"), writer("two", policy_of_second, "b"), reader("a", false)];
+        let mut estate = Estate::default();
+        for (id, object) in objects.iter().chain(more).enumerate() {
+            estate.add(object, &ObjectRef::new(object, "shop", id));
+        }
+        estate
+    }
+
+    fn conflict(estate: &Estate) -> Finding {
+        second_owner(&estate.facts, &estate.rows()[0]).unwrap()
+    }
+
+    #[test]
+    fn a_conflict_is_an_error_only_if_every_owner_lacks_a_needed_key() {
+        let needs_b = || reader("b", false);
+        let template = json!({"apiVersion": "example.com/v1", "kind": "AppTemplate", "metadata": {"name": "old"},
+            "spec": {"secretKeyRef": {"name": "db", "key": "b"}}});
+        let mut extracting = writer("three", "Owner", "c");
+        extracting["spec"]["dataFrom"] = json!([{"extract": {"key": "db"}}]);
+        for (what, more, expected) in [
+            ("one owner has the key", vec![], Severity::Warning),
+            ("each owner has one of two keys", vec![needs_b()], Severity::Error),
+            ("the second key is optional", vec![reader("b", true)], Severity::Warning),
+            ("the second reference may be unused", vec![template], Severity::Warning),
+            ("the second key is merged", vec![needs_b(), writer("three", "Merge", "b")], Severity::Warning),
+            ("another key is merged", vec![needs_b(), writer("three", "Merge", "c")], Severity::Error),
+            ("a placeholder", vec![needs_b(), writer("three", "Merge", "${KEY}")], Severity::Warning),
+            ("an owner has unknown keys", vec![needs_b(), extracting], Severity::Warning),
+        ] {
+            assert_eq!(conflict(&rivals("Owner", &more)).severity, expected, "{what}");
+        }
+    }
+
+    #[test]
+    fn the_message_says_how_the_owners_collide() {
+        let both = r#"ExternalSecret "two" and ExternalSecret "one" both"#;
+        assert_eq!(
+            conflict(&rivals("Owner", &[])).text.summary,
+            format!("{both} own Secret \"db\". Only one of them can write it")
+        );
+        assert_eq!(
+            conflict(&rivals("Orphan", &[reader("b", false)])).text.summary,
+            format!(
+                "{both} write Secret \"db\". Each removes the keys of the other, and neither has all the keys that are taken"
+            )
+        );
+    }
+
+    #[test]
+    fn a_secret_that_is_stored_or_in_an_unknown_namespace_has_no_conflict() {
+        let estate = rivals("Owner", &[]);
+        let anywhere = SecretName::new(SecretName::ANY_NAMESPACE, "db");
+        let mut row = estate.rows().remove(0);
+        row.presence = Presence::Stored;
+        assert!(second_owner(&estate.facts, &row).is_none());
+        row.presence = Presence::Made;
+        row.secret = &anywhere;
+        assert!(second_owner(&estate.facts, &row).is_none());
+    }
+}

@@ -107,6 +107,45 @@ fn mounts_nested_in_a_read_only_volume() {
 }
 
 #[test]
+fn only_the_innermost_enclosing_mount_can_block_another() {
+    let volumes = json!([{"name": "v", "secret": {"secretName": "web"}}, {"name": "e", "emptyDir": {}}]);
+    for (what, read_only, writable, file, expected) in [
+        ("the read-only one is innermost", "/m/v", "/m", "/m/v/new", FAILS),
+        ("the writable one is innermost", "/m", "/m/e", "/m/e/new", &[]),
+        ("the same path is not inside", "/m", "/e", "/m", &[]),
+        ("an inner path with .. is not followed", "/m", "/e", "/m/../new", &[]),
+        ("an outer path with .. is not followed", "/m/..", "/e", "/m/new", &[]),
+    ] {
+        let mounts = json!([
+            {"name": "v", "mountPath": read_only},
+            {"name": "e", "mountPath": writable},
+            {"name": "v", "mountPath": file, "subPath": "K"},
+        ]);
+        let container = json!([{"name": "app", "volumeMounts": mounts}]);
+        assert_eq!(found(container, volumes.clone()), expected, "{what}");
+    }
+}
+
+#[test]
+fn the_message_of_a_blocked_mount_names_its_path_and_the_volume_around_it() {
+    let mounts = json!([
+        {"name": "c", "mountPath": "/m"},
+        {"name": "v", "mountPath": "/m/new", "subPath": "K"},
+    ]);
+    let volumes = json!([
+        {"name": "c", "configMap": {"name": "c"}},
+        {"name": "v", "secret": {"secretName": "web"}},
+    ]);
+    let pod = json!({"containers": [{"name": "app", "volumeMounts": mounts}], "volumes": volumes});
+    let there = present(&["K"]);
+    assert_eq!(
+        evaluated_with(&json!([]), json!({}), &pod, Some(&there)).verdict.message(),
+        "Deployment \"web\" has a container \"app\" that cannot start: the mount at \"/m/new\" is inside volume \"c\", \
+         which is read-only; correct the volumes and volumeMounts of the pod template."
+    );
+}
+
+#[test]
 fn variables_of_sub_path_expr() {
     let others = || json!([{"configMapRef": {"name": "c"}}]);
     for (what, expression, env, env_from, expected) in [
