@@ -6,6 +6,7 @@ mod compat;
 #[cfg(feature = "controller")]
 mod objects;
 mod parts;
+mod retire;
 mod server;
 mod steps;
 
