@@ -7,30 +7,59 @@
 pub(super) fn has_unescaped_password(text: &str) -> bool {
     let Some((scheme, rest)) = text.split_once("://") else { return false };
     let is_template = ["{{", "${", "$(", "%(", ":%s@"].iter().any(|opening| rest.contains(opening));
-    if !is_scheme(scheme) || is_template || rest.contains('\n') || rest.contains("://") {
+    let is_more_than_one_url = rest.contains('\n') || rest.contains("://");
+    if !is_scheme(scheme) || is_template || is_more_than_one_url {
         return false;
     }
     let (authority, tail) = split_authority(rest);
-    let Some((user, after_user)) = authority.split_once(':') else { return false };
-    if user.starts_with('[') || starts_with_port(after_user) {
+    let Some((user, after_colon)) = authority.split_once(':') else { return false };
+    // In `[::1]:5432` and `a:5432,b:5432`, the first colon does not begin a password.
+    if user.starts_with('[') || starts_with_port(after_colon) {
         return false;
     }
-    // A URL parser takes a `/`, `?` or `#` in the password for the end of `user:password@host`. The real `@host` is then in
-    // `tail`, so look for it there.
-    let overrun = tail.rsplit_once('@').map(|(before, after)| (before, split_authority(after).0));
-    let overrun = overrun.filter(|(_, host)| is_host(host));
-    match (after_user.rsplit_once('@'), overrun) {
-        // Not a mistake: this is a list of hosts with a login each, such as `user:pw@a,user:pw@b`.
-        (Some((password, _)), _) if password.contains('@') && password.contains(',') => false,
-        (Some((password, host)), _) if needs_escaping(password) && is_host(host) => true,
-        (Some(_), Some((before, _))) => before.starts_with('#'),
-        (None, Some(_)) if !is_number(after_user) => true,
-        (None, Some((before, host))) => {
-            let has_port = host.rsplit_once(':').is_some_and(|(_, port)| is_number(port));
-            before.starts_with('#') || has_port && !before.contains('=')
-        }
-        (_, None) => false,
+    match after_colon.rsplit_once('@') {
+        Some((password, host)) => is_parsed_password_unescaped(password, host, tail),
+        None => is_password_taken_for_port(after_colon, tail),
     }
+}
+
+/// Checks a URL that a parser reads as `user:password@host`, followed by `tail`.
+fn is_parsed_password_unescaped(password: &str, host: &str, tail: &str) -> bool {
+    // A list of hosts with a login each is no mistake: `user:pw@a,user:pw@b`.
+    if password.contains('@') && password.contains(',') {
+        return false;
+    }
+    if needs_escaping(password) && is_host(host) {
+        return true;
+    }
+    // The password may go on in the tail, as in `app:p@ss#word@db`. After a `/` or `?`, a second `@` is too common to
+    // report: `app:pw@db/app?user=me@example.com`.
+    tail.starts_with('#') && split_at_later_host(tail).is_some()
+}
+
+/// Checks a URL that a parser reads as `host:port`, followed by `tail`. A parser reads `user:password@host` that way if the
+/// password has a `/`, `?` or `#`. The real `@host` is then in the tail.
+fn is_password_taken_for_port(port: &str, tail: &str) -> bool {
+    let Some((before_host, host)) = split_at_later_host(tail) else { return false };
+    // `app:pa#ss@db` has no valid port, so it can only be a login.
+    if !is_number(port) {
+        return true;
+    }
+    // In `app:1234#x@db`, a fragment would follow the port directly. A real URL has a path there.
+    if tail.starts_with('#') {
+        return true;
+    }
+    // A second port gives `app:12/ab@db:5432` away, unless it is in a parameter: `db:5432/app?name=a@b:1`.
+    let has_second_port = host.rsplit_once(':').is_some_and(|(_, digits)| is_number(digits));
+    let is_in_parameter = before_host.contains('=');
+    has_second_port && !is_in_parameter
+}
+
+/// If a host follows the last `@` of `tail`, returns the text before that `@` and the host.
+fn split_at_later_host(tail: &str) -> Option<(&str, &str)> {
+    let (before, after) = tail.rsplit_once('@')?;
+    let (host, _) = split_authority(after);
+    is_host(host).then_some((before, host))
 }
 
 /// Whether the text is a URL scheme, including compound ones such as `postgresql+asyncpg` and `jdbc:postgresql`.

@@ -100,42 +100,74 @@ impl<'a> UnknownsDiff<'a> {
         finding: &Finding,
         row: Option<&Row<'_>>,
     ) -> bool {
-        let own = self.resolved.get(root.id.as_str());
         if self.resolved.is_empty() || finding.reason == ScanReason::MakerRemoved {
             return false;
         }
-        if own.is_some_and(|own| own.unknowns.may_change_objects() || own.unknowns.has(&[Unknown::Secrets])) {
+        if self.may_have_misread(root) {
             return true;
         }
-        let mut others = self.resolved.values();
-        // `MakerLeftOut` rests on a maker in a root that this one does not borrow from.
-        let rests_on_any_root = finding.reason == ScanReason::MakerLeftOut;
-        let was_hidden_nearby =
-            own.is_some() || rests_on_any_root || others.any(|other| root.borrows_from(other.root));
+        let Some(secret) = &finding.secret else { return self.may_have_overlooked(root, base, finding) };
+        let secret = root.unhashed(secret);
+        let users = affected_users(finding, row);
+
+        // A user that the base revision did not show is either new, or was overlooked.
+        let has_unseen_user = users.iter().any(|user| base.references_of(user).is_none());
+        if has_unseen_user && self.may_have_overlooked(root, base, finding) {
+            return true;
+        }
+
+        // A user that it did show can have had the problem only if its reference could not be evaluated.
+        let has_unevaluated_user = users.iter().any(|user| had_unevaluated_reference(base, user, &secret));
+        has_unevaluated_user && self.may_have_hidden_maker_for(root, finding)
+    }
+
+    /// Whether the objects or Secrets of `root` may have been different in the base revision from what the scan read there.
+    fn may_have_misread(&self, root: &Root) -> bool {
+        let Some(own) = self.resolved.get(root.id.as_str()) else { return false };
+        own.unknowns.may_change_objects() || own.unknowns.has(&[Unknown::Secrets])
+    }
+
+    /// Whether the subject of `finding` may have existed in the base revision without the scan seeing it.
+    fn may_have_overlooked(&self, root: &Root, base: &BaseRoot, finding: &Finding) -> bool {
+        if let Some(own) = self.resolved.get(root.id.as_str())
+            && own.may_have_hidden(finding.secret.as_ref(), finding.key.as_deref())
+        {
+            return true;
+        }
         // The scan of the base revision missed a root altogether if it could not read the object that deploys it.
         let is_new_root = base.inventory.is_empty();
-        let was_unread =
-            |it: &Resolved<'_>| it.unknowns.has(&[Unknown::File, Unknown::Names, Unknown::Namespaces]);
-        let was_unseen = own
-            .is_some_and(|own| own.may_have_hidden(finding.secret.as_ref(), finding.key.as_deref()))
-            || is_new_root && self.resolved.values().any(was_unread);
-        let secret = finding.secret.as_ref().map(|secret| root.unhashed(secret));
-        let was_not_evaluated = |object: &ObjectRef| match (base.references_of(object), &secret) {
-            (Some(references), Some(secret)) => {
-                let was_unplaced = base.unplaced.contains(&secret.name);
-                let is_same =
-                    |old: &SecretName| old.may_be(secret) || was_unplaced && old.name == secret.name;
-                was_hidden_nearby && references.iter().any(|it| !it.is_evaluated && is_same(&it.secret))
-            }
-            _ => was_unseen,
-        };
-        if let Some(row) = row
-            && finding.is_about_missing_secret()
-        {
-            return row.users.iter().any(|(user, _)| was_not_evaluated(&user.object));
-        }
-        was_not_evaluated(&finding.object)
+        let hiding_deployers = [Unknown::File, Unknown::Names, Unknown::Namespaces];
+        is_new_root && self.resolved.values().any(|other| other.unknowns.has(&hiding_deployers))
     }
+
+    /// Whether something was unknown in a root that can have the maker on which `finding` rests.
+    fn may_have_hidden_maker_for(&self, root: &Root, finding: &Finding) -> bool {
+        // `MakerLeftOut` rests on a maker in a root that this one does not borrow from, so any root counts.
+        if finding.reason == ScanReason::MakerLeftOut {
+            return !self.resolved.is_empty();
+        }
+        self.resolved.contains_key(root.id.as_str())
+            || self.resolved.values().any(|other| root.borrows_from(other.root))
+    }
+}
+
+/// The objects that have the problem of `finding`. A missing Secret is reported at one user, but affects all of them.
+fn affected_users<'a>(finding: &'a Finding, row: Option<&'a Row<'_>>) -> Vec<&'a ObjectRef> {
+    if let Some(row) = row
+        && finding.is_about_missing_secret()
+    {
+        return row.users.iter().map(|(user, _)| &user.object).collect();
+    }
+    vec![&finding.object]
+}
+
+/// Whether `user` may have referred to `secret` in the base revision, with a reference that could not be evaluated.
+fn had_unevaluated_reference(base: &BaseRoot, user: &ObjectRef, secret: &SecretName) -> bool {
+    let Some(references) = base.references_of(user) else { return false };
+    // If the Secret's namespace was unknown, only the names can be compared.
+    let was_namespace_unknown = base.unplaced.contains(&secret.name);
+    let is_same = |old: &SecretName| old.may_be(secret) || (was_namespace_unknown && old.name == secret.name);
+    references.iter().any(|reference| !reference.is_evaluated && is_same(&reference.secret))
 }
 
 #[cfg(test)]

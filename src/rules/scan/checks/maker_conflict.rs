@@ -23,20 +23,12 @@ fn second_owner(facts: &Facts, row: &Row<'_>) -> Option<Finding> {
     let (mut owners, others): (Vec<_>, Vec<_>) = facts.own_makers(row.secret).into_iter().partition(is_owner);
     owners.sort_by_key(|maker| maker.object.id);
     let [first, second, ..] = owners.as_slice() else { return None };
-    let taken = row.uses().filter(|used| !used.optional && used.severity() == Severity::Error);
-    let taken: BTreeSet<_> = taken.filter_map(|used| used.key.as_ref()).collect();
-    let suffices = |owner: &&Maker| {
-        let has = |key: &&String| {
-            let may_have = |keys: &BTreeSet<String>| keys.iter().any(|written| may_be(written, key));
-            others.iter().chain([owner]).any(|it| it.keys.as_ref().is_none_or(may_have))
-        };
-        taken.iter().all(has)
-    };
-    let (severity, effect) = if owners.iter().any(suffices) {
-        (Severity::Warning, "")
-    } else {
-        (Severity::Error, ", and neither has all the keys that are taken")
-    };
+
+    // Whichever owner wins, the keys of the other are lost. That is sure to break a user only if no owner has enough keys.
+    let needed = needed_keys(row);
+    let may_work = owners.iter().any(|owner| may_provide_all(owner, &others, &needed));
+    let severity = if may_work { Severity::Warning } else { Severity::Error };
+    let effect = if may_work { "" } else { ", and neither has all the keys that are taken" };
     let conflict = if first.role == Role::Owns && second.role == Role::Owns {
         format!("both own {}. Only one of them can write it", row.secret)
     } else {
@@ -46,6 +38,23 @@ fn second_owner(facts: &Facts, row: &Row<'_>) -> Option<Finding> {
     let remedy = "combine them, give each its own Secret, or let one merge its keys into the other's";
     let finding = Finding::error(ScanReason::MakerConflict, &second.object, summary, remedy);
     Some(finding.with_severity(severity).about(row.secret, None).related_to(Some(&first.object)))
+}
+
+/// The keys without which a user is sure to fail.
+fn needed_keys<'a>(row: &'a Row<'_>) -> BTreeSet<&'a str> {
+    let needed = row.uses().filter(|used| !used.optional && used.severity() == Severity::Error);
+    needed.filter_map(|used| used.key.as_deref()).collect()
+}
+
+/// Whether the Secret may have all `keys` if `owner` wins. The makers in `others` are no owners, and add their keys to it.
+fn may_provide_all(owner: &Maker, others: &[&Maker], keys: &BTreeSet<&str>) -> bool {
+    keys.iter().all(|key| may_write(owner, key) || others.iter().any(|other| may_write(other, key)))
+}
+
+fn may_write(maker: &Maker, key: &str) -> bool {
+    // A maker whose keys are unknown may write any key.
+    let Some(keys) = &maker.keys else { return true };
+    keys.iter().any(|written| may_be(written, key))
 }
 
 /// Reports the makers that compete with one in another root of the same cluster.

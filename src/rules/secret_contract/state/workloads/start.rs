@@ -95,11 +95,8 @@ pub(super) fn evaluate(
     let absent = absent.into_iter().filter_map(|(key, variable)| {
         declared.absent(key, &format!("environment variable {}", quote_bounded(variable)))
     });
-    let mounts: Vec<(&VolumeMount, &VolumeSource)> = container
-        .volume_mounts
-        .iter()
-        .filter_map(|mount| Some((mount, &pod.volume(&mount.name)?.source)))
-        .collect();
+    let mounts: Vec<Mount<'_>> =
+        container.volume_mounts.iter().filter_map(|spec| Mount::resolve(spec, pod)).collect();
     let problem =
         missing_variable(&container.volume_mounts, variables).or_else(|| blocked_mount(&mounts, declared));
     absent.chain(problem.map(|problem| cannot_start(container, &problem))).collect()
@@ -162,42 +159,61 @@ fn missing_variable(mounts: &[VolumeMount], variables: &Variables<'_>) -> Option
     })
 }
 
+/// A volume mount, with the volume that it shows.
+struct Mount<'a> {
+    spec: &'a VolumeMount,
+    volume: &'a VolumeSource,
+    /// The components of `mountPath`.
+    path: Vec<&'a str>,
+}
+
+impl<'a> Mount<'a> {
+    /// Returns `None` if the Pod has no such volume, or if the path contains `..`.
+    fn resolve(spec: &'a VolumeMount, pod: &'a PodTemplate) -> Option<Self> {
+        let volume = &pod.volume(&spec.name)?.source;
+        let path = components(&spec.mount_path)?;
+        Some(Self { spec, volume, path })
+    }
+
+    /// The path of this mount relative to `outer`. `None` if it is not inside `outer`.
+    fn path_inside(&self, outer: &Self) -> Option<&[&'a str]> {
+        self.path.strip_prefix(outer.path.as_slice()).filter(|rest| !rest.is_empty())
+    }
+}
+
 /// Finds a mount that fails because it lies inside another mount, of a read-only Secret or projected volume.
-///
-/// If the outer mount has no `subPath`, the kubelet creates the inner mount point as a directory. Mounting a single file
-/// there fails.
-///
-/// If the outer mount has a `subPath`, the inner mount point is not created. The inner mount fails unless that path already
-/// exists.
-fn blocked_mount(mounts: &[(&VolumeMount, &VolumeSource)], declared: &Declared<'_>) -> Option<String> {
-    let places: Vec<Option<Vec<&str>>> =
-        mounts.iter().map(|(mount, _)| components(&mount.mount_path)).collect();
-    mounts.iter().zip(&places).find_map(|((inner, source), place)| {
-        let place = place.as_ref()?;
-        let around = mounts.iter().zip(&places).filter_map(|((outer, volume), around)| {
-            let rest = place.strip_prefix(around.as_ref()?.as_slice()).filter(|rest| !rest.is_empty())?;
-            Some((rest, *outer, *volume))
-        });
+fn blocked_mount(mounts: &[Mount<'_>], declared: &Declared<'_>) -> Option<String> {
+    for inner in mounts {
         // The mount point is created in the innermost enclosing mount, so only check that one.
-        let (rest, outer, volume) = around.min_by_key(|(rest, ..)| rest.len())?;
-        let fails = if outer.has_sub_path() {
-            lacks_mount_point(volume, &part_of(outer), rest, declared)
-        } else {
-            // Exception: both mounts use the same volume, and the inner one mounts a file onto itself. The kubelet replaces
-            // that file with a directory first, so the mount succeeds.
-            let is_folder = outer.name == inner.name
-                && part_of(inner).first().map(String::as_str) == rest.first().copied();
-            !matches!(volume, VolumeSource::Other)
-                && !is_folder
-                && mounts_single_file(inner, source, declared)
-        };
-        if !fails {
-            return None;
+        let enclosing = mounts.iter().filter_map(|outer| Some((outer, inner.path_inside(outer)?)));
+        let Some((outer, rest)) = enclosing.min_by_key(|(_, rest)| rest.len()) else { continue };
+        if fails_inside(inner, outer, rest, declared) {
+            let path = quote_bounded(&inner.spec.mount_path);
+            let volume = quote_bounded(&outer.spec.name);
+            return Some(format!("the mount at {path} is inside volume {volume}, which is read-only"));
         }
-        let path = quote_bounded(&inner.mount_path);
-        let volume = quote_bounded(&outer.name);
-        Some(format!("the mount at {path} is inside volume {volume}, which is read-only"))
-    })
+    }
+    None
+}
+
+/// Whether `inner` cannot be mounted at the path `rest` inside `outer`.
+fn fails_inside(inner: &Mount<'_>, outer: &Mount<'_>, rest: &[&str], declared: &Declared<'_>) -> bool {
+    // The kubelet creates no mount point inside a `subPath`, so the path must already exist.
+    if outer.spec.has_sub_path() {
+        return lacks_mount_point(outer.volume, &part_of(outer.spec), rest, declared);
+    }
+    // Other kinds of volumes are not known to be read-only.
+    if matches!(outer.volume, VolumeSource::Other) {
+        return false;
+    }
+    // If a file is mounted onto itself, the kubelet replaces it with a directory first, so the mount succeeds.
+    let is_mounted_onto_itself = outer.spec.name == inner.spec.name
+        && part_of(inner.spec).first().map(String::as_str) == rest.first().copied();
+    if is_mounted_onto_itself {
+        return false;
+    }
+    // The kubelet creates the mount point as a directory, and a single file cannot be mounted on a directory.
+    mounts_single_file(inner.spec, inner.volume, declared)
 }
 
 /// Whether the mount point of a nested mount is known to be missing. The outer mount shows the directory `part` of `volume`.
