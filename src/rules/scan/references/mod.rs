@@ -7,6 +7,7 @@ mod grammar;
 mod ingress;
 mod keys;
 mod schema;
+mod scope;
 mod walk;
 
 use serde_json::Value;

@@ -4,8 +4,9 @@ use serde_json::{Map, Value};
 
 use super::grammar::{self, Field, HELM_VALUES, HelmValues, Meaning, OTHER_STORES, Shape, normalize};
 use super::keys::{self, Key};
+use super::scope::{Below, Scope, confidence, expand_release_name, valid_namespace};
 use super::{Confidence, Mentions, Reference, ingress};
-use crate::format::{dns_label, dns_subdomain};
+use crate::format::dns_subdomain;
 use crate::rules::scan::collect::user::controller;
 use crate::rules::scan::makers::{self, Maker};
 use crate::rules::scan::unknown::is_unknown;
@@ -51,28 +52,6 @@ fn deploys_to_other_cluster(object: &Value) -> bool {
     object.pointer("/spec/kubeConfig").is_some()
         || word_at(object, "/spec/destination/name").is_some_and(|name| name != "in-cluster")
         || word_at(object, "/spec/destination/server").is_some_and(|it| !it.contains("kubernetes.default"))
-}
-
-/// The context that a field inherits from its enclosing fields.
-#[derive(Clone, Copy, Default)]
-struct Scope<'a> {
-    namespace: &'a str,
-    /// The name of the Helm release, set only inside Helm values.
-    release: Option<&'a str>,
-    may_be_unused: bool,
-    below: Below,
-}
-
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-enum Below {
-    #[default]
-    Other,
-    /// Inside a cloud provider's secret store settings, where a "secret" is not a Kubernetes Secret.
-    OtherStore,
-    /// Inside a `configMaps` field, where `{name, key}` refers to a ConfigMap.
-    ConfigMaps,
-    /// Inside a field that describes outputs, where every name is a Secret that the object writes.
-    Output,
 }
 
 enum Step<'a> {
@@ -348,15 +327,6 @@ impl<'a> Walk<'a> {
     }
 }
 
-const fn confidence(meaning: Meaning, scope: Scope<'_>) -> Confidence {
-    match meaning {
-        Meaning::Sure if scope.may_be_unused => Confidence::MaybeUnused,
-        Meaning::Sure => Confidence::Sure,
-        Meaning::SecretOrConfigMap => Confidence::SecretOrConfigMap,
-        Meaning::Weak | Meaning::Output => Confidence::Weak,
-    }
-}
-
 /// Whether a map has `enabled: false`, or configures TLS passthrough, which needs no certificate.
 fn is_switched_off(map: &Fields) -> bool {
     map.get("enabled") == Some(&Value::Bool(false))
@@ -370,31 +340,6 @@ fn text<'a>(map: &'a Fields, field: &str) -> Option<&'a str> {
 fn namespace_in<'a>(map: &'a Fields, scope: Scope<'a>) -> &'a str {
     let written = text(map, "secretNamespace").or_else(|| text(map, "namespace"));
     written.map_or(scope.namespace, |namespace| valid_namespace(namespace, scope))
-}
-
-/// Resolves a namespace that is written in a manifest. Returns `ANY_NAMESPACE` for an invalid name, such as an unexpanded
-/// variable.
-fn valid_namespace<'a>(written: &'a str, scope: Scope<'a>) -> &'a str {
-    if written == scope.namespace || written.contains(".Release.Namespace") {
-        scope.namespace
-    } else if dns_label(written).is_empty() {
-        written
-    } else {
-        SecretName::ANY_NAMESPACE
-    }
-}
-
-/// Replaces `{{ .Release.Name }}`, which many charts expand in their values.
-fn expand_release_name(name: &str, scope: Scope<'_>) -> String {
-    let filled = || {
-        let (before, rest) = name.split_once("{{")?;
-        let (action, after) = rest.split_once("}}")?;
-        if action.trim_matches([' ', '-', '$']) != ".Release.Name" {
-            return None;
-        }
-        Some(format!("{before}{}{after}", scope.release?))
-    };
-    filled().unwrap_or_else(|| name.to_owned())
 }
 
 fn pointer(path: &[Step<'_>]) -> String {
