@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use super::database::DatabaseState;
 use super::routine::Routine;
 use super::{Affected, RETRY, Store};
 use crate::api::conditions::InstanceReason;
 use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::backend::{Inspection, Unusable};
 use crate::controller::database::binding::{InstanceObservation, LoginResult};
-use crate::controller::database::objects::{Database, Instance, tenant_key};
+use crate::controller::database::objects::{Database, Instance, Tenant, tenant_key};
 use crate::controller::database::ownership;
 use crate::controller::database::server::{Endpoint, ServerInfo, group_name, setup_notes, twin_name};
 use crate::process::clock;
@@ -44,11 +45,85 @@ pub(super) struct ServerState {
     pub(super) next_check: Option<Instant>,
 }
 
+/// How an inspection differs from the one before.
+#[derive(Default)]
+struct Changes {
+    /// Whether the server has another endpoint.
+    has_moved: bool,
+    /// Whether something has changed that concerns every database on the server.
+    affects_all: bool,
+    /// The roles that Covenant manages and that are gone.
+    dropped_roles: BTreeSet<String>,
+    /// The databases and groups whose privileges or members have changed.
+    changed_access: BTreeSet<String>,
+}
+
 impl ServerState {
-    /// Counts a failed inspection, and returns the delay until the next. Each outage and each recovery changes the status of
+    /// Compares a new inspection with the recorded one.
+    fn changes_in(&self, instance: &Instance, inspection: &Inspection) -> Changes {
+        let Inspection { endpoint, result } = inspection;
+        let has_moved = endpoint.is_some() && *endpoint != self.endpoint;
+        let is_recreated = self.inspected.0 != instance.metadata.uid;
+        let affects_all = has_moved || is_recreated || self.differs_in_usability(result);
+        let Ok(info) = result else { return Changes { has_moved, affects_all, ..Changes::default() } };
+
+        // Recheck all databases when the server has restarted. It may have been restored from a backup, which can bring back
+        // old passwords without changing the system identifier.
+        let has_restarted = self.started_at.as_ref().is_some_and(|before| *before != info.started_at);
+        let changed_access = self.access.symmetric_difference(&info.access).map(|(name, _)| name.clone());
+        Changes {
+            has_moved,
+            affects_all: affects_all || has_restarted,
+            dropped_roles: &self.roles - &role_names(info),
+            changed_access: changed_access.collect(),
+        }
+    }
+
+    /// Whether `result` gives another answer to one of three questions: is the server usable, can logins be closed on it, and
+    /// is its certificate trusted?
+    fn differs_in_usability(&self, result: &Result<ServerInfo, Unusable>) -> bool {
+        self.error().is_none() != result.is_ok()
+            || self.can_end_access != can_end_access(result)
+            || self.certificate_error.is_some() != self.certificate_error_after(result).is_some()
+    }
+
+    /// Records what every inspection shows, whether or not it succeeds.
+    fn record_connection(&mut self, instance: &Instance, inspection: &Inspection) {
+        self.inspected = version(instance);
+        if inspection.endpoint.is_some() {
+            self.endpoint.clone_from(&inspection.endpoint);
+        }
+        self.certificate_error = self.certificate_error_after(&inspection.result);
+        self.can_end_access = can_end_access(&inspection.result);
+    }
+
+    /// Records a successful inspection. `known` has the UIDs of all Databases.
+    fn record_success(&mut self, instance: &Instance, info: &ServerInfo, known: &BTreeSet<String>) {
+        // The notes need the markers of the inspection before, so they come first.
+        let mut notes = ownership::server_notes(info, known, &self.markers);
+        if let Some(endpoint) = &self.endpoint {
+            notes.extend(setup_notes(info, endpoint, clock::now()));
+        }
+        self.observation = InstanceObservation::Ready {
+            generation: instance.metadata.generation,
+            version: info.version.clone(),
+            system_identifier: info.server.clone(),
+            extensions: info.extensions.clone(),
+            note: (!notes.is_empty()).then(|| notes.join("; ")),
+        };
+        self.started_at = Some(info.started_at.clone());
+        self.markers = ownership::markers(info);
+        self.roles = role_names(info);
+        self.access.clone_from(&info.access);
+    }
+
+    /// Records a failed inspection, and returns the delay until the next. Each outage and each recovery changes the status of
     /// all Tenants, so a server that flaps is left alone for the whole `interval`.
-    fn record_failure(&mut self, reason: InstanceReason, interval: Duration, now: Instant) -> Duration {
-        if reason == InstanceReason::ServerUnreachable && self.error().is_none() {
+    fn record_failure(&mut self, unusable: &Unusable, interval: Duration, now: Instant) -> Duration {
+        let reason = unusable.reason;
+        let is_new_outage = reason == InstanceReason::ServerUnreachable && self.error().is_none();
+        self.observation = InstanceObservation::Failed { reason, message: unusable.message.clone() };
+        if is_new_outage {
             self.outages.retain(|began| now < *began + FLAP_WINDOW);
             self.outages.push(now);
             if self.outages.len() > MAX_OUTAGES {
@@ -56,12 +131,6 @@ impl ServerState {
             }
         }
         RETRY.min(interval)
-    }
-
-    /// Returns the names of the databases and groups whose access has changed since the last inspection.
-    fn record_access(&mut self, info: &ServerInfo) -> BTreeSet<String> {
-        let before = std::mem::replace(&mut self.access, info.access.clone());
-        before.symmetric_difference(&self.access).map(|(name, _)| name.clone()).collect()
     }
 
     fn certificate_error_after(&self, inspection: &Result<ServerInfo, Unusable>) -> Option<String> {
@@ -111,96 +180,94 @@ impl Store {
         inspection: Inspection,
         now: Instant,
     ) -> Affected {
-        let Inspection { endpoint, result } = inspection;
         let server = self.servers.entry(instance.metadata.name.clone()).or_default();
-        let has_moved = endpoint.is_some() && endpoint != server.endpoint;
-        let certificate_error = server.certificate_error_after(&result);
-        // Recheck all databases when the server has restarted. It may have been restored from a backup, which can bring back
-        // old passwords without changing the system identifier.
-        let has_restarted = result.as_ref().is_ok_and(|info| {
-            server.started_at.replace(info.started_at.clone()).is_some_and(|before| before != info.started_at)
-        });
-        let can_end_access = result.as_ref().err().is_none_or(Unusable::can_end_access);
-        let is_recreated = server.inspected.0 != instance.metadata.uid;
-        let has_changed = has_moved
-            || is_recreated
-            || server.can_end_access != can_end_access
-            || has_restarted
-            || server.error().is_none() != result.is_ok()
-            || server.certificate_error.is_some() != certificate_error.is_some();
-        server.certificate_error = certificate_error;
-        server.can_end_access = can_end_access;
-        let mut dropped_roles = BTreeSet::new();
-        if let Ok(info) = &result {
-            dropped_roles = std::mem::replace(
-                &mut server.roles,
-                info.roles.iter().map(|role| role.name.clone()).collect(),
-            );
-            dropped_roles.retain(|name| !server.roles.contains(name));
-        }
-        server.inspected = version(instance);
-        server.endpoint = endpoint.or(server.endpoint.take());
-        let (pause, changed_access) = match &result {
-            Ok(info) => (self.inspect_interval, server.record_access(info)),
-            Err(unusable) => {
-                (server.record_failure(unusable.reason, self.inspect_interval, now), BTreeSet::new())
-            }
-        };
-        server.next_check = Some(now + pause);
-        server.observation = match &result {
-            Err(Unusable { reason, message, .. }) => {
-                InstanceObservation::Failed { reason: *reason, message: message.clone() }
-            }
+        let changes = server.changes_in(instance, &inspection);
+        server.record_connection(instance, &inspection);
+        let pause = match &inspection.result {
             Ok(info) => {
                 let known = self.graph.databases().map(|database| database.metadata.uid.clone()).collect();
-                let mut notes = ownership::server_notes(info, &known, &server.markers);
-                notes.extend(
-                    server.endpoint.iter().flat_map(|endpoint| setup_notes(info, endpoint, clock::now())),
-                );
-                server.markers = ownership::markers(info);
-                InstanceObservation::Ready {
-                    generation: instance.metadata.generation,
-                    version: info.version.clone(),
-                    system_identifier: info.server.clone(),
-                    extensions: info.extensions.clone(),
-                    note: (!notes.is_empty()).then(|| notes.join("; ")),
-                }
+                server.record_success(instance, info, &known);
+                self.inspect_interval
             }
+            Err(unusable) => server.record_failure(unusable, self.inspect_interval, now),
         };
+        server.next_check = Some(now + pause);
+        self.apply_to_databases(instance, &changes, inspection.result.as_ref().ok())
+    }
+
+    /// Passes the changes of a server on to its databases. `info` is `None` if the inspection has failed.
+    fn apply_to_databases(
+        &mut self,
+        instance: &Instance,
+        changes: &Changes,
+        info: Option<&ServerInfo>,
+    ) -> Affected {
         let mut affected = Affected::new();
         for database in self.graph.databases_on(&instance.metadata.name) {
             let state = self.databases.entry(database.metadata.uid.clone()).or_default();
-            let has_lost_a_role = dropped_roles.contains(&database.login_role)
-                || dropped_roles.contains(&twin_name(&database.login_role));
-            let shared =
-                self.graph.bound_tenant(database).and_then(|tenant| tenant.shared_database(database));
-            let has_other_access = shared.is_some_and(|name| changed_access.contains(name))
-                || (state.has_grants() && is_named(database, &changed_access));
-            state.must_repeat |= has_other_access && state.is_being_checked;
-            let is_replaced = result
-                .as_ref()
-                .is_ok_and(|info| !is_confirmed(state.login.as_ref(), &database.database, info));
-            // A login to the former database says nothing about this one.
-            if is_replaced {
-                state.login = None;
-            }
-            let differs = has_changed || has_other_access || has_lost_a_role || is_replaced;
-            if result.as_ref().is_ok_and(|info| differs || lacks_connect_role(database, info)) {
-                state.next_check = None;
-                affected.insert(database.metadata.key());
-            }
             // The Tenant's Secret contains the endpoint, and its status says whether that is the Instance's.
-            if has_moved {
+            if changes.has_moved {
                 state.secret.invalidate();
             }
             // Enqueue the Tenant too, because its status shows whether the server is reachable.
-            if has_changed {
+            if changes.affects_all {
                 affected.insert(database.metadata.key());
                 affected.extend(database.tenant_ref.as_ref().map(tenant_key));
+            }
+
+            // Only a successful inspection makes a check due.
+            let Some(info) = info else { continue };
+            let is_replaced = !is_confirmed(state.login.as_ref(), &database.database, info);
+            if is_replaced {
+                // A login to the former database says nothing about this one.
+                state.login = None;
+            }
+            let tenant = self.graph.bound_tenant(database);
+            let has_other_access = changes.affects_access_of(database, tenant, state);
+            if has_other_access && state.is_being_checked {
+                state.must_repeat = true;
+            }
+            let needs_check = changes.affects_all
+                || is_replaced
+                || has_other_access
+                || changes.has_dropped_role_of(database)
+                || lacks_connect_role(database, info);
+            if needs_check {
+                state.next_check = None;
+                affected.insert(database.metadata.key());
             }
         }
         affected
     }
+}
+
+impl Changes {
+    /// Whether access has changed to the shared database that the Tenant uses, or to a database that has grants itself.
+    fn affects_access_of(&self, database: &Database, tenant: Option<&Tenant>, state: &DatabaseState) -> bool {
+        let shared = tenant.and_then(|tenant| tenant.shared_database(database));
+        if shared.is_some_and(|name| self.changed_access.contains(name)) {
+            return true;
+        }
+        state.has_grants() && is_named(database, &self.changed_access)
+    }
+
+    /// Whether the database's owner or its twin is gone.
+    fn has_dropped_role_of(&self, database: &Database) -> bool {
+        self.dropped_roles.contains(&database.login_role)
+            || self.dropped_roles.contains(&twin_name(&database.login_role))
+    }
+}
+
+/// Whether logins can be closed on a server whose inspection had this result.
+fn can_end_access(result: &Result<ServerInfo, Unusable>) -> bool {
+    match result {
+        Ok(_) => true,
+        Err(unusable) => unusable.can_end_access(),
+    }
+}
+
+fn role_names(info: &ServerInfo) -> BTreeSet<String> {
+    info.roles.iter().map(|role| role.name.clone()).collect()
 }
 
 /// Whether `names` has the database or one of its groups.
