@@ -5,7 +5,9 @@ use jiff::{SignedDuration, Timestamp};
 use super::{Action, Cause, ClusterView, Duty, Scope, SecretLogin, ServerView, State, StoredLogin, password};
 use crate::api::conditions::RotationReason;
 use crate::api::postgresql_tenant::rotation::OverlapLimits;
-use crate::controller::database::rotation::{Method, Overlap, Retirement, Rotation, Waiting, name_blocker};
+use crate::controller::database::rotation::{
+    Consumer, Method, Overlap, Retirement, Rotation, Waiting, name_blocker,
+};
 use crate::controller::database::server::other_login;
 use crate::controller::write_time;
 use crate::format::rfc3339;
@@ -39,9 +41,8 @@ fn overlap(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<(Overla
     Some((Overlap { previous: reported.previous_username.clone()?, delivered_at }, tenant.rotation?.overlap))
 }
 
-/// Closes the old login.
+/// Closes the old login: as soon as nothing uses it any more, and at the latest when `maxOverlap` is over.
 pub(super) fn retire(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
-    let results = server.results;
     let Some((Overlap { previous, delivered_at }, limits)) = overlap(cluster, server) else {
         return server.login().map_or(State::Done, |login| unexpected_login(cluster, server, login));
     };
@@ -52,51 +53,93 @@ pub(super) fn retire(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Stat
     let Some(delivered_at) = delivered_at.or_else(|| released_at(cluster)) else {
         return record_delivery(cluster, server);
     };
+    let is_open = server.ownership.our_role(&previous).is_some_and(|role| role.can_login);
+    if !is_open {
+        return finish_overlap(cluster, server, &previous);
+    }
     let retirement = Retirement { previous: &previous, delivered_at, limits, now: cluster.now };
-    let role = server.ownership.our_role(&previous);
-    if !role.is_some_and(|role| role.can_login) {
-        // An earlier attempt may have closed the role without ending its sessions, or without storing that.
-        return match (server.login(), role) {
-            (None, _) => State::Done,
-            (Some(_), None) if !is_verified(cluster, server) => AFTER_LOGIN,
-            (Some(_), _) => State::Runnable(Action::Retire(role.map(|_| previous.clone()))),
-        };
+    if retirement.is_overdue() {
+        return close(cluster, server, &retirement);
     }
-    if !retirement.is_overdue() {
-        if cluster.tenant.is_none() {
-            return retirement.deadline().map_or(State::Done, |deadline| waits(until(deadline)));
-        }
-        if !is_verified(cluster, server) {
-            return AFTER_LOGIN;
-        }
-        if let Some(cause) = &results.handover_blocker {
-            let waiting = Waiting::unproven(cause, cluster.now);
-            let until = retirement.deadline().map_or(waiting.until, |deadline| deadline.min(waiting.until));
-            return waits(Waiting { until, ..waiting });
-        }
-        let Some(users) = &results.users else { return State::Runnable(Action::FindUsers(previous)) };
-        let Some(secret) = &results.secret else { return READ_SECRET };
-        // A restart for the present Secret may have come before Covenant saw that Secret here.
-        let mut pods = users.pods.clone();
-        if let Some(stamp) = secret.written_at
-            && secret.is_current
-        {
-            pods.retain(|pod| !pod.was_restarted_for(stamp));
-        }
-        if let Some(waiting) = retirement.waiting(&pods, &users.clients) {
-            return waits(waiting);
-        }
+    // Without a Tenant, Covenant cannot find out who uses the old login, so only `maxOverlap` closes it.
+    if cluster.tenant.is_none() {
+        return retirement.deadline().map_or(State::Done, |deadline| waits(until(deadline)));
     }
-    if results.secret.is_none() && cluster.tenant.is_some() {
+    close_once_unused(cluster, server, &retirement)
+}
+
+/// Ends an overlap whose old login is already closed or gone. An earlier attempt may have closed the role without ending its
+/// sessions, or without storing that.
+fn finish_overlap(cluster: &ClusterView<'_>, server: &ServerView<'_>, previous: &str) -> State {
+    // Without a stored credential, there is nowhere to store the end.
+    if server.login().is_none() {
+        return State::Done;
+    }
+    if server.ownership.our_role(previous).is_some() {
+        return State::Runnable(Action::Retire(Some(previous.to_owned())));
+    }
+    if !is_verified(cluster, server) {
+        return AFTER_LOGIN;
+    }
+    // Covenant has no role to close, so it only stores that the overlap is over.
+    State::Runnable(Action::Retire(None))
+}
+
+/// Closes the old login before `maxOverlap` is over. The new login must work, and nothing may use the old one.
+fn close_once_unused(
+    cluster: &ClusterView<'_>,
+    server: &ServerView<'_>,
+    retirement: &Retirement<'_>,
+) -> State {
+    let results = server.results;
+    if !is_verified(cluster, server) {
+        return AFTER_LOGIN;
+    }
+    if let Some(cause) = &results.handover_blocker {
+        let mut waiting = Waiting::unproven(cause, cluster.now);
+        if let Some(deadline) = retirement.deadline() {
+            waiting.until = waiting.until.min(deadline);
+        }
+        return waits(waiting);
+    }
+    let Some(users) = &results.users else {
+        return State::Runnable(Action::FindUsers(retirement.previous.to_owned()));
+    };
+    let Some(secret) = &results.secret else { return READ_SECRET };
+    let pods = not_restarted_for(secret, &users.pods);
+    if let Some(waiting) = retirement.waiting(&pods, &users.clients) {
+        return waits(waiting);
+    }
+    close(cluster, server, retirement)
+}
+
+/// Leaves out the Pods that were restarted for the new login in `secret`. Such a restart may have come before Covenant saw
+/// that Secret here, so the Pod can look older than the delivery.
+fn not_restarted_for(secret: &SecretLogin, pods: &[Consumer]) -> Vec<Consumer> {
+    let mut pods = pods.to_vec();
+    if let Some(stamp) = secret.written_at
+        && secret.is_current
+    {
+        pods.retain(|pod| !pod.was_restarted_for(stamp));
+    }
+    pods
+}
+
+/// Closes the old login, unless the Tenant's Secret still holds it. Not even `maxOverlap` overrides that.
+fn close(cluster: &ClusterView<'_>, server: &ServerView<'_>, retirement: &Retirement<'_>) -> State {
+    let previous = retirement.previous;
+    let secret = server.results.secret.as_ref();
+    if secret.is_none() && cluster.tenant.is_some() {
         return READ_SECRET;
     }
-    if results.secret.as_ref().is_some_and(|secret| secret.username == previous) {
-        return waits(Waiting::undelivered(delivered_at, cluster.now));
+    if secret.is_some_and(|secret| secret.username == previous) {
+        return waits(Waiting::undelivered(retirement.delivered_at, cluster.now));
     }
+    // With no login left, the team would look locked out by an administrator. This action records that Covenant did it.
     if previous == cluster.database.login_role && is_last_login(server) {
         return State::Runnable(Action::CloseLastLogin);
     }
-    State::Runnable(Action::Retire(Some(previous)))
+    State::Runnable(Action::Retire(Some(previous.to_owned())))
 }
 
 /// Whether the stored login's role is closed or gone, so that only the old one has LOGIN.
