@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{Application, FUTURE, LONG_AGO};
 use crate::controller::Controller;
 use crate::dataplane::advice::shell;
-use crate::fault::Rig;
+use crate::fault::{Fault, Rig};
 use crate::support::eventually;
 
 impl Application {
@@ -158,4 +158,43 @@ fn a_release_that_ends_a_long_block_is_waited_for() {
     app.fake_kubelet(FUTURE);
     app.until("True", "AllPodsCurrent");
     assert_eq!(app.generation(), 2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_release_that_comes_with_a_change_holds_back_the_stateful_set() {
+    let app = Application::with_ledger();
+    let patience = json!({"spec": {"progressDeadlineSeconds": 600}});
+    app.cluster.patch("deployment", &app.namespace, "web", &patience);
+    let _controller = app.control(&app.flags());
+    app.kubectl("set image deployment/web web=next");
+    app.set("password", "second");
+    let is_decided = |contract: &Value| {
+        let ledger = &contract["status"]["workloads"][1];
+        ledger["restart"].is_object() || ledger["message"].to_string().contains("for the rollout of Deployment")
+    };
+    app.cluster.wait_for("sctr", &app.namespace, "web", is_decided);
+    assert_eq!(app.ledger_generation(), 1);
+
+    app.fake_kubelet(FUTURE);
+    eventually("the StatefulSet restarts", || (app.ledger_generation() == 2).then_some(()));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_refused_restart_keeps_its_turn_until_a_person_restarts_the_workload() {
+    let app = Application::with_ledger();
+    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let denial = Fault::Say(400, "admission webhook \"freeze.example.com\" denied the request".to_owned());
+    rig.on(usize::MAX, denial, |write| write.target.contains("/deployments/"));
+    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    app.until("Unknown", "NoRecord");
+    app.set("password", "second");
+    app.until("False", "RestartBlocked");
+    app.until_message("freeze.example.com");
+    app.assert_ledger_is_held();
+
+    app.kubectl("rollout restart deployment/web");
+    app.fake_kubelet(FUTURE);
+    eventually("the StatefulSet restarts", || (app.ledger_generation() == 2).then_some(()));
 }
