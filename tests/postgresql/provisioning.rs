@@ -51,22 +51,17 @@ async fn a_database_is_created_closed_and_then_opened_only_to_its_owner() {
 }
 
 #[tokio::test]
-async fn the_password_and_the_marker_of_a_role_can_be_replaced() {
+async fn the_password_of_a_role_can_be_replaced() {
     for server in servers() {
         let administrator = server.administrator().await;
-        let names @ Names { database, role, uid, password } = &Names::of("replaced");
+        let names @ Names { database, role, password, .. } = &Names::of("replaced");
         server.provision(&administrator, names).await;
 
         administrator.set_password(role, "the next one").await.unwrap();
         assert_eq!(kind(server.login(role, password, database).await), PgErrorKind::PasswordRefused);
         server.login(role, "the next one", database).await.unwrap();
 
-        administrator.set_marker(role, &marker("uid-after-restore")).await.unwrap();
-        let found = administrator.inspect(database, role, uid).await.unwrap();
-        assert_eq!(found.role.unwrap().comment, Some(marker("uid-after-restore")));
-
         assert_eq!(kind(administrator.set_password("replaced x", "any").await), PgErrorKind::Missing);
-        assert_eq!(kind(administrator.set_marker("replaced x", "any").await), PgErrorKind::Missing);
     }
 }
 

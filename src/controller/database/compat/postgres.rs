@@ -1,10 +1,18 @@
 //! Functions that Covenant no longer uses, kept for code written against earlier versions of this crate.
 
-use crate::controller::database::postgres::{PgError, Session};
+use crate::controller::database::postgres::session::SHORT;
+use crate::controller::database::postgres::{PgError, Session, statements};
 use crate::controller::database::rotation::Logins;
 use crate::controller::database::server::{marker, twin_name};
 
 impl Session {
+    /// Replaces the comment on a role.
+    #[deprecated(note = "this does not check that the role is still the one that was inspected")]
+    pub async fn set_marker(&self, role: &str, marker: &str) -> Result<(), PgError> {
+        let action = format!("cannot set the comment on role \"{role}\"");
+        self.run(SHORT, &action, &statements::set_marker(role, marker)).await
+    }
+
     /// Disables the second login role of `owner`, and drops it if `drops` is set. Does nothing unless that role belongs to
     /// the PostgreSQLDatabase with this UID.
     #[deprecated(note = "use `close_for_drop` or `drop_marked_role`")]

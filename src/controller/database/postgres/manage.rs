@@ -35,16 +35,6 @@ impl Session {
         self.run(SHORT, &format!("cannot set the password of role \"{role}\""), &sql).await
     }
 
-    /// Replaces the comment on a role.
-    pub async fn set_marker(&self, role: &str, marker: &str) -> Result<(), PgError> {
-        self.run(
-            SHORT,
-            &format!("cannot set the comment on role \"{role}\""),
-            &statements::set_marker(role, marker),
-        )
-        .await
-    }
-
     /// Marks all of `roles` for the PostgreSQLDatabase with this UID, in one transaction. Fails and changes nothing if the
     /// server, or a role's OID or comment, has changed since the inspection.
     pub(crate) async fn take_over(

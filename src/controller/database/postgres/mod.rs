@@ -12,9 +12,9 @@ mod logins;
 mod manage;
 mod members;
 mod privileges;
-mod session;
+pub(super) mod session;
 mod settings;
-mod statements;
+pub(super) mod statements;
 mod stream;
 mod x509;
 

@@ -18,7 +18,7 @@ use crate::controller::database::server::{Endpoint, redact};
 /// The timeout for connecting and logging in. It is short enough to report a wrong address within ten seconds.
 const LOGIN: Duration = Duration::from_secs(7);
 /// The timeout for most statements.
-pub(super) const SHORT: Duration = Duration::from_secs(10);
+pub(crate) const SHORT: Duration = Duration::from_secs(10);
 /// The timeout for statements that copy or delete files.
 pub(super) const LONG: Duration = Duration::from_mins(2);
 
@@ -118,7 +118,7 @@ impl Session {
     }
 
     /// Runs the statements in `sql` as one transaction, and discards any rows.
-    pub(super) async fn run(&self, limit: Duration, action: &str, sql: &str) -> Result<(), PgError> {
+    pub(crate) async fn run(&self, limit: Duration, action: &str, sql: &str) -> Result<(), PgError> {
         let client = self.client.lock().await;
         self.within(limit, action, async { Ok(client.batch_execute(sql).await?) }).await
     }
