@@ -4,6 +4,8 @@
 //! versions, but with an open schema and no conversion. The ExternalSecret statuses are modelled on those that version 0.16
 //! of the real operator writes.
 
+use std::cell::Cell;
+
 use covenant::process::clock;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
@@ -344,13 +346,28 @@ fn a_sync_becomes_stale_on_time() {
     // refresh interval, then report a sync that will soon be too old.
     site.external_secret("web", V1, &json!({"refreshInterval": "1m"}));
     site.until("web", "Unknown", "ExternalSecretStale");
+    let fresh_until = Cell::new(Timestamp::MIN);
+    let sync_at =
+        |time: Timestamp| site.report("web", &status(("True", "SecretSynced"), "web", Some((2, time))));
     let report = |deadline: Timestamp| {
-        let refreshed = deadline - SignedDuration::from_mins(6);
-        site.report("web", &status(("True", "SecretSynced"), "web", Some((2, refreshed))));
+        sync_at(clock::now());
+        site.until("web", "True", "ExternalSecretReady");
+        // The time of a sync has no fractions of a second.
+        fresh_until.set(deadline - SignedDuration::from_secs(1));
+        sync_at(deadline - SignedDuration::from_mins(6));
+        // The status names the Secret's version, so this write shows when the controller has looked again.
+        let touch = json!({"metadata": {"annotations": {"deadline": deadline.to_string()}}});
+        site.plane.patch("secret", &site.namespace, "web", &touch);
     };
-    before_a_deadline("the sync counts as fresh", report, || {
+    before_a_deadline("the controller sees the old sync", report, || {
         let found = site.plane.get("secretcontract", &site.namespace, "web");
-        condition(&found, "ExternalSecretReady") == Some(("True".into(), "ExternalSecretReady".into()))
+        if clock::now() >= fresh_until.get() {
+            return false;
+        }
+        let fresh = Some(("True".into(), "ExternalSecretReady".into()));
+        assert_eq!(condition(&found, "ExternalSecretReady"), fresh, "{:#}", found["status"]);
+        let secret = site.plane.get("secret", &site.namespace, "web");
+        found["status"]["observedSecret"]["resourceVersion"] == secret["metadata"]["resourceVersion"]
     });
     site.until("web", "Unknown", "ExternalSecretStale");
 }

@@ -51,7 +51,7 @@ pub fn store(client: &kube::Client, flags: &[String]) -> CredentialStore {
 pub struct World {
     running: Mutex<Option<Running>>,
     flags: Mutex<Vec<String>>,
-    inspect_interval: Duration,
+    pub inspect_interval: Duration,
     pub server: PostgreSql,
     pub lab: Arc<Lab>,
 }

@@ -36,10 +36,16 @@ fn sync_until_healthy(cluster: &GitOpsCluster, name: &str, objects: &[Value]) {
 /// Asserts that Flux's health check times out and reports the `expected` objects as InProgress.
 #[track_caller]
 fn assert_in_progress(cluster: &GitOpsCluster, name: &str, objects: &[Value], expected: &[&str]) {
-    // Retry, because on a busy machine the two-second wait can expire before Flux has read every object.
-    eventually("Flux reports the objects as in progress", || {
+    eventually("Flux reads every object", || {
         let error = reconcile(cluster, name, objects, "2s").failure();
-        expected.iter().all(|object| error.contains(&format!("{object} status: 'InProgress'"))).then_some(())
+        // On a busy machine, the wait can expire before Flux has read an object. Only that excuses a round.
+        if error.contains("can't determine status for") || error.contains("status: 'Unknown'") {
+            return None;
+        }
+        for object in expected {
+            assert!(error.contains(&format!("{object} status: 'InProgress'")), "{object}: {error}");
+        }
+        Some(())
     });
 }
 

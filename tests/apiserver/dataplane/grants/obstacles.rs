@@ -87,20 +87,28 @@ fn the_inspection_finds_lost_access_and_needs_no_login_of_a_tenant() {
     let world = &World::inspected_often("grant-drift", majors()[0]);
     let (_, reader) = owner_and_reader(world);
     let logins = |user: &str| world.server.log().matches(&format!("authorized: user={user} ")).count();
+    // Returns how often the Tenants log in during two inspections. A repair logs in as the admin role too, so counting
+    // that role's logins alone would end too early.
+    let logins_during_inspections = || {
+        let before = logins("orders") + logins("reports");
+        for _ in 0..2 {
+            std::thread::sleep(world.inspect_interval);
+            let inspections = logins(&world.server.administrator);
+            eventually("an inspection", || (logins(&world.server.administrator) > inspections).then_some(()));
+        }
+        logins("orders") + logins("reports") - before
+    };
+    // A repair ends with test logins. While one is due, it could find the next damage in place of the inspection.
+    let until_at_rest = || eventually("the test logins end", || (logins_during_inspections() == 0).then_some(()));
     for damage in [
         r#"SET ROLE ADMIN; REVOKE "orders-readers" FROM reports"#,
         "REVOKE CONNECT ON DATABASE orders FROM reports",
         r#"DROP OWNED BY "orders-readers", "orders-writers""#,
     ] {
-        eventually("two inspections without another login", || {
-            let before = logins("orders") + logins("reports");
-            let inspections = logins(&world.server.administrator);
-            eventually("two inspections", || {
-                (logins(&world.server.administrator) >= inspections + 2).then_some(())
-            });
-            (logins("orders") + logins("reports") == before).then_some(())
-        });
+        until_at_rest();
         world.sql("orders", &damage.replace("ADMIN", &world.server.administrator));
         eventually(damage, || may(world, &reader, READ).then_some(()));
     }
+    until_at_rest();
+    assert_eq!(logins_during_inspections(), 0);
 }
