@@ -6,12 +6,14 @@ use serde_json::{Value, json};
 
 use super::tls::authority;
 use super::{CONFIGURATION, CertificateSetup};
+use crate::support::PATIENCE;
 
 /// The number of times that [`hundred`] edits the webhook configuration.
 pub const EDITS: usize = 100;
 
-/// How long to wait for the controller to revert an edit. The target is five seconds; the rest allows for a busy machine.
-const REPAIR_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long to wait for all of those repairs. A controller that missed the edits and only polled would need over an hour.
+/// The bar has the limit for a single repair.
+const PATIENCE_FOR_ALL: Duration = PATIENCE.saturating_mul(10);
 
 /// JSON patches that tamper with the webhook configuration. Each comes with a string that the controller's Event about the
 /// repair must contain.
@@ -97,8 +99,10 @@ pub fn writes(setup: &CertificateSetup) -> usize {
 pub fn hundred(setup: &CertificateSetup) -> Vec<Duration> {
     let (right, edits) = (entries(setup), edits());
     let rounds = edits.iter().cycle().take(EDITS).enumerate();
+    let begun = Instant::now();
     rounds
         .map(|(round, (patch, _))| {
+            assert!(begun.elapsed() < PATIENCE_FOR_ALL, "only {round} edits were reverted");
             edit(setup, patch);
             put_right(setup, &right, &format!("edit {round}: {patch}"))
         })
@@ -114,7 +118,7 @@ pub fn put_right(setup: &CertificateSetup, right: &[Value], what: &str) -> Durat
         if found == right {
             return begun.elapsed();
         }
-        assert!(begun.elapsed() < REPAIR_TIMEOUT, "{what}: {found:#?}");
+        assert!(begun.elapsed() < PATIENCE, "{what}: {found:#?}");
         std::thread::sleep(Duration::from_millis(50));
     }
 }
