@@ -356,6 +356,57 @@ mod tests {
     }
 
     #[test]
+    fn a_missing_secret_points_to_the_external_secret_of_the_contract() {
+        let object = serde_json::json!({
+            "spec": {"secretRef": {"name": "web"}, "externalSecretRef": {"name": "source"}},
+            "status": {"conditions": [{"type": "Ready", "status": "False", "reason": "SecretNotFound"}]},
+        });
+        let expected = Remedy {
+            step: "check the ExternalSecret that should create it",
+            command: Some("kubectl --namespace default describe externalsecret source".to_owned()),
+            is_in_messages: true,
+        };
+        assert_eq!(Report::of(Kind::SecretContract, &object).problems[0].remedy, Some(expected));
+    }
+
+    #[test]
+    fn listed_workload_findings_choose_the_remedy() {
+        for (reasons, expected) in [
+            (["Shadowed", "Shadowed"], Some(WorkloadFindingReason::Shadowed.next_step())),
+            (["Shadowed", "ReferenceMissing"], Some("do what each finding says")),
+            (["Shadowed", "MountFails"], Some(ContractReason::ReferenceMissing.next_step())),
+            (["NotInjected", "NotInjected"], None),
+        ] {
+            let findings = reasons.map(|reason| serde_json::json!({"reason": reason, "message": reason}));
+            let message = message_of_findings(reasons.map(str::to_owned), 2);
+            let object = serde_json::json!({"status": {
+                "workloadFindings": findings,
+                "workloadFindingCount": 2,
+                "conditions": [
+                    {"type": "Ready", "status": "True", "reason": "ContractSatisfied"},
+                    {"type": "WorkloadsConfigured", "status": "False", "reason": "ReferenceMissing", "message": message},
+                ],
+            }});
+            let report = Report::of(Kind::SecretContract, &object);
+            assert_eq!(report.problems[0].faults, reasons);
+            let remedy = report.problems[0].remedy.as_ref();
+            assert_eq!(remedy.map(|remedy| remedy.step), expected);
+            assert!(remedy.is_none_or(|remedy| remedy.is_in_messages));
+        }
+    }
+
+    #[test]
+    fn the_remedy_of_a_tenant_is_shown_only_if_it_adds_to_the_message() {
+        for (reason, is_in_messages) in [("CredentialRefused", false), ("Conflict", true)] {
+            let ready = serde_json::json!({"type": "Ready", "status": "False", "reason": reason});
+            let object = serde_json::json!({"status": {"conditions": [ready]}});
+            let step = next_step(Kind::PostgreSQLTenant, reason);
+            let expected = Remedy { step, command: None, is_in_messages };
+            assert_eq!(Report::of(Kind::PostgreSQLTenant, &object).problems[0].remedy, Some(expected));
+        }
+    }
+
+    #[test]
     fn ready_tenant_still_reports_an_unreachable_server() {
         let condition = |type_: &str, status: &str, reason: &str| serde_json::json!({"type": type_, "status": status, "reason": reason, "message": "no answer"});
         let conditions =

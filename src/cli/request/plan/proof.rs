@@ -101,6 +101,9 @@ mod tests {
             ("git git old, own own old, git - git", Missing),
             // The status is lost.
             ("- - old, own own old, - - -", Missing),
+            ("- - -, own - own, - - -", Answered),
+            // An earlier request is still pending, so the completed value proves nothing.
+            ("git - old, own own old, git - other", Missing),
         ] {
             let (mut proof, mut stage) = (Proof::default(), Missing);
             for version in versions.split(", ") {

@@ -5,6 +5,8 @@ mod files;
 mod findings;
 mod notes;
 mod secrets;
+#[cfg(test)]
+mod tests;
 
 use std::collections::{HashMap, HashSet};
 
