@@ -15,6 +15,17 @@ pub(super) struct Values {
     pub(super) answered: Option<String>,
 }
 
+impl Values {
+    fn all(&self) -> impl Iterator<Item = &String> {
+        [&self.annotated, &self.recorded, &self.answered].into_iter().flatten()
+    }
+
+    /// The values that are not complete yet.
+    fn pending(&self) -> impl Iterator<Item = &String> {
+        self.all().filter(move |value| Some(*value) != self.answered.as_ref())
+    }
+}
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Stage {
     #[default]
@@ -38,33 +49,61 @@ pub(super) struct Proof {
 impl Proof {
     /// Takes in the next version of the object, and returns how far the request with the value `own` is.
     pub(super) fn observe(&mut self, own: &str, values: &Values) -> Stage {
-        let Values { annotated, recorded, answered } = values;
-        let all = || [annotated, recorded, answered].into_iter().flatten().cloned();
-        let pending = || all().filter(|value| Some(value) != answered.as_ref());
-        if self.later.is_empty() && all().all(|value| value != own) {
-            self.earlier.extend(all());
-            self.unfinished = pending().collect();
+        let is_before_ours = self.later.is_empty() && values.all().all(|value| value != own);
+        if is_before_ours {
+            self.earlier.extend(values.all().cloned());
+            self.unfinished = values.pending().cloned().collect();
             return Stage::Missing;
         }
         self.later.insert(own.to_owned());
-        self.later.extend(annotated.clone().filter(|value| !self.earlier.contains(value)));
-        let is_later =
-            |value: &Option<String>| value.as_ref().is_some_and(|value| self.later.contains(value));
-        // The controller drops a recorded request only for a value that was annotated after it. That value causes a new
-        // password too, unless it was under way already.
-        let is_successor = |value: &String| self.stage == Stage::Recorded && !self.unfinished.contains(value);
-        self.stage = if self.stage == Stage::Answered || is_later(answered) {
-            Stage::Answered
-        } else if is_later(recorded) || pending().any(|value| is_successor(&value)) {
-            Stage::Recorded
-        } else if pending().next().is_none() && answered.as_ref().is_some_and(is_successor) {
-            Stage::Answered
-        } else if is_later(annotated) {
-            Stage::Annotated
-        } else {
-            Stage::Missing
-        };
+        // A GitOps tool may put an earlier value back, which does not make it a later request.
+        if let Some(annotated) = &values.annotated
+            && !self.earlier.contains(annotated)
+        {
+            self.later.insert(annotated.clone());
+        }
+        self.stage = self.next_stage(values);
         self.stage
+    }
+
+    /// The furthest stage that `values` prove, given the stage of the version before.
+    fn next_stage(&self, values: &Values) -> Stage {
+        if self.stage == Stage::Answered || self.is_ours_or_later(values.answered.as_deref()) {
+            return Stage::Answered;
+        }
+        if self.is_ours_or_later(values.recorded.as_deref()) {
+            return Stage::Recorded;
+        }
+        // Our request was recorded, and is not any more.
+        if self.stage == Stage::Recorded
+            && let Some(stage) = self.stage_of_successor(values)
+        {
+            return stage;
+        }
+        if self.is_ours_or_later(values.annotated.as_deref()) {
+            return Stage::Annotated;
+        }
+        Stage::Missing
+    }
+
+    fn is_ours_or_later(&self, value: Option<&str>) -> bool {
+        value.is_some_and(|value| self.later.contains(value))
+    }
+
+    /// How far the request is that has replaced our recorded one, or `None` if no value can stand for ours.
+    ///
+    /// The controller drops a recorded request only for a value that was annotated after it. That value causes a new
+    /// password too, unless it was under way already.
+    fn stage_of_successor(&self, values: &Values) -> Option<Stage> {
+        let causes_new_password = |value: &String| !self.unfinished.contains(value);
+        if values.pending().any(causes_new_password) {
+            return Some(Stage::Recorded);
+        }
+        let is_all_complete = values.pending().next().is_none();
+        if is_all_complete && values.answered.as_ref().is_some_and(causes_new_password) {
+            return Some(Stage::Answered);
+        }
+        None
     }
 }
 
