@@ -45,6 +45,18 @@ enum Effect {
     MayAdd,
 }
 
+/// What becomes of a Secret in the cluster once all its makers in the input are applied.
+enum Fate {
+    /// What the cluster shows now still holds.
+    Kept,
+    /// The Secret stays as it is, because its ExternalSecret cannot update it.
+    Frozen { advice: String },
+    /// The Secret will not exist. If it exists now, `deleted_by` names the maker whose operator deletes it.
+    Missing { deleted_by: Option<String> },
+    /// A maker may write the Secret, so its values are unknown.
+    Written,
+}
+
 /// A maker of the input that was looked up in the cluster.
 struct Compared {
     effect: Effect,
@@ -109,8 +121,9 @@ impl Commit {
         commit
     }
 
-    /// Changes `stored`, the cluster's facts of a contract, to what will hold after the input is applied. `facts` are those of
-    /// the input, which does not have the Secret's values.
+    /// Predicts the facts of a contract after the input, `given`, is applied. `facts` are the contract's facts in the input,
+    /// which does not have the Secret's values, and `stored` are those in the cluster. This changes both, and the caller then
+    /// fills the gaps of `facts` from `stored`.
     ///
     /// If the Secret's ExternalSecret cannot update it, returns the advice for a rule that the Secret breaks.
     pub fn apply(
@@ -122,56 +135,93 @@ impl Commit {
         stored: &mut ContractFacts,
     ) -> Option<String> {
         let makers = given.makers(namespace, contract.secret_name.unwrap_or_default());
-        let has = |effect| makers.iter().any(|maker| self.effect(maker) == effect);
-        let is_created = makers.iter().any(|maker| maker.role != Role::Merges);
-        let mut renamed = None;
-        let mut frozen = None;
         if let Lookup::Found(secret) = &stored.secret {
-            renamed = self.renamed_owner(namespace, secret);
-            if let Some(keys) = &mut facts.produced_keys {
-                keys.extend(self.foreign_keys(&makers, namespace, secret));
-            }
-            let is_patched =
-                secret.annotations.get(PATCH_ANNOTATION).is_some_and(|it| it.expose() == b"true");
-            if is_patched
-                && let Some(keys) = &mut facts.sealed_keys
-                && makers.iter().any(|maker| maker.object.kind == "SealedSecret")
-            {
-                keys.extend(secret.data.keys().cloned());
-            }
-            facts.may_lack_ca = !secret.data.contains_key("ca.crt")
-                && makers.iter().all(|maker| maker.object.kind == "Certificate");
-            if renamed.is_none() {
-                frozen = self.advice_if_frozen(&makers, namespace, secret);
-            }
+            self.correct_predicted_keys(facts, &makers, namespace, secret);
         }
-        let is_missing = renamed.is_some() || matches!(stored.secret, Lookup::Absent);
-        let may_be_created = has(Effect::MayAdd) || has(Effect::MayCreate);
-        if frozen.is_some() {
-            facts.produced_keys = None;
-        } else if is_missing && !is_created {
-            stored.secret = Lookup::Absent;
-            facts.deleted_by = renamed.map(ObjectRef::to_string);
-            facts.made_by = None;
-        } else if renamed.is_some() || has(Effect::Rewrites) || is_missing && may_be_created {
-            stored.secret = Lookup::NotInInput;
-            // These kinds can create the contract's ExternalSecret too.
-            let is_indirect = |maker: &&Maker| {
-                matches!(maker.object.kind.as_str(), "PostgreSQLTenant" | "ClusterExternalSecret")
-            };
-            if makers.iter().any(is_indirect) && matches!(stored.external_secret, Some(Lookup::Absent)) {
-                stored.external_secret = Some(Lookup::NotInInput);
+        let mut advice_for_rules = None;
+        match self.fate(&makers, namespace, &stored.secret) {
+            Fate::Kept => {}
+            Fate::Frozen { advice } => {
+                facts.produced_keys = None;
+                advice_for_rules = Some(advice);
+            }
+            Fate::Missing { deleted_by } => {
+                stored.secret = Lookup::Absent;
+                facts.deleted_by = deleted_by;
+                facts.made_by = None;
+            }
+            Fate::Written => {
+                stored.secret = Lookup::NotInInput;
+                let lacks_external_secret = matches!(stored.external_secret, Some(Lookup::Absent));
+                if lacks_external_secret && may_create_external_secret(&makers) {
+                    stored.external_secret = Some(Lookup::NotInInput);
+                }
             }
         }
         // A manifest has no status. That of the cluster holds as long as the spec is the same.
-        let external = contract.external_secret.and_then(|reference| reference.name);
-        let is_external = |maker: &Maker| {
-            maker.object.kind == "ExternalSecret" && Some(maker.object.name.as_str()) == external
-        };
-        if makers.iter().any(|maker| is_external(maker) && self.effect(maker) == Effect::Unchanged) {
+        if self.is_external_secret_unchanged(contract, &makers) {
             facts.external_secret = stored.external_secret.take();
         }
-        frozen
+        advice_for_rules
+    }
+
+    /// Corrects the keys that `facts` predict from the manifests with what `secret`, the Secret in the cluster, shows.
+    fn correct_predicted_keys(
+        &self,
+        facts: &mut ContractFacts,
+        makers: &[&Maker],
+        namespace: &str,
+        secret: &SecretFacts,
+    ) {
+        if let Some(keys) = &mut facts.produced_keys {
+            keys.extend(self.foreign_keys(makers, namespace, secret));
+        }
+        let is_patched = secret.annotations.get(PATCH_ANNOTATION).is_some_and(|it| it.expose() == b"true");
+        if is_patched
+            && let Some(keys) = &mut facts.sealed_keys
+            && makers.iter().any(|maker| maker.object.kind == "SealedSecret")
+        {
+            keys.extend(secret.data.keys().cloned());
+        }
+        facts.may_lack_ca = !secret.data.contains_key("ca.crt")
+            && makers.iter().all(|maker| maker.object.kind == "Certificate");
+    }
+
+    /// Decides what `makers`, the Secret's makers in the input, do to `stored`, the Secret in the cluster.
+    fn fate(&self, makers: &[&Maker], namespace: &str, stored: &Lookup<SecretFacts>) -> Fate {
+        let has_effect = |effect| makers.iter().any(|maker| self.effect(maker) == effect);
+        let has_creator = makers.iter().any(|maker| maker.role != Role::Merges);
+        if let Lookup::Found(secret) = stored {
+            if let Some(owner) = self.renamed_owner(namespace, secret) {
+                // The owner's operator deletes the Secret, and only another maker can bring it back.
+                if has_creator {
+                    return Fate::Written;
+                }
+                return Fate::Missing { deleted_by: Some(owner.to_string()) };
+            }
+            if let Some(advice) = self.advice_if_frozen(makers, namespace, secret) {
+                return Fate::Frozen { advice };
+            }
+        }
+        if matches!(stored, Lookup::Absent) {
+            if !has_creator {
+                return Fate::Missing { deleted_by: None };
+            }
+            if has_effect(Effect::MayAdd) || has_effect(Effect::MayCreate) {
+                return Fate::Written;
+            }
+        }
+        if has_effect(Effect::Rewrites) { Fate::Written } else { Fate::Kept }
+    }
+
+    /// Whether the ExternalSecret that `contract` names is among `makers`, and is the same as in the cluster.
+    fn is_external_secret_unchanged(&self, contract: &EffectiveContract<'_>, makers: &[&Maker]) -> bool {
+        let Some(name) = contract.external_secret.and_then(|reference| reference.name) else { return false };
+        makers.iter().any(|maker| {
+            maker.object.kind == "ExternalSecret"
+                && maker.object.name == name
+                && self.effect(maker) == Effect::Unchanged
+        })
     }
 
     /// Explains why `secret` stays as it is, if its only maker is an ExternalSecret that cannot update it.
@@ -242,6 +292,13 @@ impl Commit {
             before.iter().filter_map(|maker| maker.keys.as_ref()).flatten().collect();
         secret.data.keys().filter(|key| !own.contains(key)).cloned().collect()
     }
+}
+
+/// Whether one of `makers` is of a kind that can make its Secret by creating an ExternalSecret.
+fn may_create_external_secret(makers: &[&Maker]) -> bool {
+    makers
+        .iter()
+        .any(|maker| matches!(maker.object.kind.as_str(), "PostgreSQLTenant" | "ClusterExternalSecret"))
 }
 
 /// Compares the manifest of a maker with `stored`, the result of looking it up in the cluster.
