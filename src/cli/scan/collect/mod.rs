@@ -4,24 +4,24 @@ mod changed_end;
 mod files;
 mod findings;
 mod notes;
+mod problems;
 mod secrets;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{HashMap, HashSet};
-
 use self::findings::MergedFindings;
+use self::problems::Problems;
 use self::secrets::MergedSecrets;
 use super::indexer::Sources;
-use super::report::{Gap, JsonFinding, ScanReport, ScanSummary};
-use super::side::{Built, Side};
-use crate::cli::config::Config;
-use crate::cli::gaps::{self, Effect, Gaps};
-use crate::cli::report::{self as shared, API_VERSION, Entry};
-use crate::cli::repository::ProblemKind;
+use super::report::{Gap, JsonFinding, ScanReport, ScanSummary, Secret};
+use super::side::Side;
+use crate::cli::config::{Config, Listed};
+use crate::cli::gaps::{self, Gaps};
+use crate::cli::report::{self as shared, API_VERSION, Entry, Finding};
 use crate::rules::finding::Severity;
 use crate::rules::scan::Tally;
 use crate::rules::scan::base::Baseline;
+use crate::rules::scan::grade::Ignore;
 use crate::rules::scan::roots::Roots;
 
 /// Everything that a scan has read, ready to be evaluated.
@@ -51,93 +51,61 @@ pub struct Base {
     pub side: Side,
 }
 
+/// The results of all roots together, without duplicates.
+struct Merged {
+    /// The findings about objects, and the notes about unused settings.
+    entries: Vec<Entry>,
+    /// The Secrets that the report lists. With `--base`, these are not all that are in use.
+    secrets: Vec<Secret>,
+    secrets_in_use: usize,
+    references: Tally,
+    /// The number of findings that the `--base` revision has too.
+    older: usize,
+    /// The number of findings that `.covenant.yaml` ignores.
+    ignored: usize,
+}
+
 impl Scan {
     /// Evaluates the objects and builds the report. With `names_all`, notes list all skipped files and steps instead of a
     /// few.
     pub fn report(mut self, config: &Config, names_all: bool) -> ScanReport {
-        let mut findings = MergedFindings::new(&self.sources);
-        let mut secrets = MergedSecrets::new(&self.sources);
-        let mut older = MergedFindings::new(&self.sources);
-        let mut references = Tally::default();
-        let ignore: Vec<_> = config.ignore.iter().map(|entry| &entry.value).collect();
-        let mut unused_ignores: Vec<_> = config.ignore.iter().collect();
-        let mut ignored = MergedFindings::new(&self.sources);
-        let baseline = self.base.as_ref().map(|base| &base.baseline);
-        for (root, evaluated) in self.roots.iter().zip(self.roots.evaluate(baseline, &ignore)) {
-            references += Tally::of(&evaluated.rows);
-            secrets.add(root, &evaluated);
-            for finding in &evaluated.graded.ignored {
-                unused_ignores.retain(|entry| !entry.value.matches(finding));
-                ignored.add(root, &evaluated, finding);
-                secrets.mark_ignored(finding);
-            }
-            findings.add_users(&evaluated);
-            evaluated.graded.findings.iter().for_each(|finding| findings.add(root, &evaluated, finding));
-            evaluated.graded.older.iter().for_each(|finding| older.add(root, &evaluated, finding));
-        }
-        let ignored = ignored.len();
-        let mut older = older.len();
-        let mut entries = findings.into_entries();
-        if self.base.is_none() {
-            entries
-                .extend(gaps::unused_excludes(self.side.unused_excludes.iter().map(Vec::as_slice), config));
-            let unused =
-                config.made_elsewhere.iter().filter(|it| config.is_whole && !secrets.has_any(&it.value));
-            entries
-                .extend(unused.map(|it| gaps::unused_setting("made-elsewhere", &it.text, Some(&it.place))));
-            if config.is_whole {
-                entries.extend(
-                    unused_ignores.iter().map(|it| gaps::unused_setting("ignore", &it.text, Some(&it.place))),
-                );
-            }
-        }
-        let (in_use, secrets) = secrets.finish();
-        let gaps = self.gaps(&mut older);
-        entries.extend(gaps.errors().chain(self.unreadable_objects(&mut older)));
-        let pod_templates = self.roots.iter().map(|root| root.estate.pod_templates()).sum();
-        let mut notes = gaps.notes(!self.is_complete, names_all);
-        let is_new =
-            |chart: &&String| self.base.as_ref().is_none_or(|base| !base.side.charts.contains(*chart));
-        notes.extend(notes::charts(self.side.charts.iter().filter(is_new).collect()));
+        let merged = self.evaluate_roots(config);
+        let pod_templates: usize = self.roots.iter().map(|root| root.estate.pod_templates()).sum();
+        let Problems { gaps, unreadable, older_errors } =
+            Problems::take_new(&mut self.side, self.base.as_ref().map(|base| &base.side));
+
+        let mut entries = merged.entries;
+        entries.extend(gaps.errors());
+        entries.extend(unreadable);
         let mut not_read = Vec::new();
         if let Some(base) = &self.base {
             changed_end::locate(&mut entries, &base.side.changes, &self.side.roots);
-            if base.side.changes.has_diverged {
-                notes.push(notes::diverged(&base.name));
-            }
             not_read = files::not_read(&self.side, &base.side, &gaps);
-            notes.extend(files::not_read_note(&not_read, names_all));
-            notes.extend(files::untracked_note(&self.side, &base.side, names_all));
         }
-        notes.extend(files::sparse_note(&self.side.outside_checkout));
-        notes.extend(files::submodule_note(&self.side.empty_submodules));
-        notes.extend(notes::unchecked(&secrets, self.base.is_some()));
-        // Skip the "no Pod template" finding if some input is unreadable. The Pod templates may be in that input, which
-        // already has an error.
-        if pod_templates == 0
-            && references == Tally::default()
-            && (self.is_complete || self.base.is_none())
-            && !entries.iter().any(Entry::is_unreadable)
-        {
+
+        let mut notes = self.notes(&gaps, &not_read, &merged.secrets, names_all);
+        let has_checked_nothing = pod_templates == 0 && merged.references == Tally::default();
+        if has_checked_nothing && self.expects_pod_template(&entries) {
             notes.push(notes::no_pod_template(self.is_complete));
         }
         if !notes.is_empty() {
             entries.push(Entry { findings: notes, ..Entry::default() });
         }
         entries.sort_by(|left, right| order(left).cmp(&order(right)));
+
         let count = |severity| entries.iter().flat_map(|entry| entry.with_severity(severity)).count();
         let summary = ScanSummary {
             pod_templates,
-            secrets: in_use,
-            references,
+            secrets: merged.secrets_in_use,
+            references: merged.references,
             errors: count(Severity::Error),
             warnings: count(Severity::Warning),
             skipped: self.skipped,
             unreadable: entries.iter().filter(|entry| entry.is_unreadable()).count(),
             roots: self.side.roots.len(),
             base: self.base.map(|base| base.name),
-            older,
-            ignored,
+            older: merged.older + older_errors,
+            ignored: merged.ignored,
             changed_not_read: not_read.len(),
             ignored_by_git: self.side.ignored,
         };
@@ -149,94 +117,108 @@ impl Scan {
                 entry.roots.clear();
             }
         }
-        let gaps = gaps.iter().map(|(_, problem, roots)| Gap::new(problem, roots)).chain(not_read).collect();
-        ScanReport { api_version: API_VERSION, secrets, findings, gaps, summary, entries }
-    }
-
-    /// Collects the build problems that are new since the `--base` revision. Errors that are not new are counted in `older`.
-    fn gaps(&self, older: &mut usize) -> Gaps {
-        let base = self.base.iter().map(|base| &base.side);
-        let of_roots = base.clone().flat_map(|side| &side.roots).flat_map(|root| &root.problems);
-        let known: HashSet<_> =
-            of_roots.chain(base.clone().flat_map(|side| &side.problems)).map(|(_, it)| it.cause()).collect();
-        let digests: HashMap<_, _> =
-            base.clone().flat_map(|side| &side.roots).map(|root| (&root.id, root.digest)).collect();
-        let built = base.flat_map(|side| &side.roots).filter(|root| root.builds);
-        let built_ids: HashSet<_> = built.clone().map(|root| &root.id).collect();
-        let built_by: HashSet<_> = built.flat_map(|root| &root.deployers).collect();
-        let did_build = |root: &Built| {
-            built_ids.contains(&root.id) || root.deployers.iter().any(|it| built_by.contains(it))
-        };
-        let of_roots =
-            self.side.roots.iter().flat_map(|root| root.problems.iter().map(move |it| (it, Some(root))));
-        let mut new = Gaps::default();
-        let mut old = Gaps::default();
-        for ((effect, problem), root) in of_roots.chain(self.side.problems.iter().map(|it| (it, None))) {
-            // Decide whether this problem broke a build that worked at the `--base` revision. A file encrypted with
-            // git-crypt does not count, because the build still works for anyone who has the key.
-            let is_newly_broken = root.is_some_and(|root| !root.builds && did_build(root))
-                && problem.kind != ProblemKind::Encrypted
-                && (!problem.kind.is_of_chart() || problem.kind == ProblemKind::Render)
-                && (*effect != Effect::NotFollowed || problem.kind == ProblemKind::Patch);
-            let name = root.map(|root| root.name.as_str());
-            if is_newly_broken {
-                let is_stray = root.is_some_and(|root| root.is_stray);
-                let broken = if is_stray { Effect::NewlyBrokenStray } else { Effect::NewlyBroken };
-                new.insert(broken.min(*effect), problem, name);
-            } else {
-                // If the overlay changed, report its skipped build steps, even those that the `--base` revision also skips.
-                // The user needs to know that the change was only partly checked.
-                let hides_change =
-                    matches!(effect, Effect::NotFollowed | Effect::NotRendered | Effect::Broken)
-                        && root.is_some_and(|root| digests.get(&root.id) != Some(&root.digest));
-                if known.contains(&problem.cause()) && !hides_change {
-                    old.insert(*effect, problem, name);
-                } else {
-                    new.insert(*effect, problem, name);
-                }
-            }
-        }
-        *older += old.errors().count();
-        self.add_unread_at_base(&mut new);
-        new
-    }
-
-    /// Adds the problems that kept a root from being read at the `--base` revision, and that the root no longer has.
-    fn add_unread_at_base(&self, gaps: &mut Gaps) {
-        let current: HashMap<_, _> = self.side.roots.iter().map(|root| (&root.id, root)).collect();
-        for former in self.base.iter().flat_map(|base| &base.side.roots) {
-            let Some(root) = current.get(&former.id).filter(|root| root.builds) else { continue };
-            for (effect, problem) in &former.problems {
-                let hid_objects = *effect <= Effect::Broken || problem.kind == ProblemKind::Encrypted;
-                if hid_objects && root.problems.iter().all(|(_, other)| other.cause() != problem.cause()) {
-                    gaps.insert(Effect::UnreadAtBase, problem, Some(&root.name));
-                }
-            }
+        let all_gaps = gaps.iter().map(|(_, problem, roots)| Gap::new(problem, roots)).chain(not_read);
+        ScanReport {
+            api_version: API_VERSION,
+            secrets: merged.secrets,
+            findings,
+            gaps: all_gaps.collect(),
+            summary,
+            entries,
         }
     }
 
-    /// Returns the entries for unreadable objects and files, without duplicates. Those that were already unreadable at the
-    /// `--base` revision are only counted in `older`.
-    fn unreadable_objects(&mut self, older: &mut usize) -> Vec<Entry> {
-        let messages = |entry: &Entry| entry.findings.iter().map(|it| it.message.clone()).collect::<Vec<_>>();
-        let known = self.base.iter().flat_map(|base| &base.side.entries);
-        let known: HashSet<_> =
-            known.map(|entry| (entry.file.clone(), entry.name.clone(), messages(entry))).collect();
-        let mut entries = Vec::<Entry>::new();
-        let mut indices = HashMap::new();
-        for entry in std::mem::take(&mut self.side.entries) {
-            let index =
-                *indices.entry((entry.file.clone(), entry.line, messages(&entry))).or_insert(entries.len());
-            match entries.get_mut(index) {
-                Some(first) if !entry.roots.is_empty() => first.roots.extend(entry.roots),
-                _ => entries.push(entry),
+    /// Evaluates each root, and merges the results.
+    fn evaluate_roots(&self, config: &Config) -> Merged {
+        let ignore: Vec<_> = config.ignore.iter().map(|entry| &entry.value).collect();
+        let baseline = self.base.as_ref().map(|base| &base.baseline);
+        let mut findings = MergedFindings::new(&self.sources);
+        let mut older = MergedFindings::new(&self.sources);
+        let mut ignored = MergedFindings::new(&self.sources);
+        let mut secrets = MergedSecrets::new(&self.sources);
+        let mut references = Tally::default();
+        let mut unused_ignores: Vec<_> = config.ignore.iter().collect();
+        for (root, evaluated) in self.roots.iter().zip(self.roots.evaluate(baseline, &ignore)) {
+            references += Tally::of(&evaluated.rows);
+            secrets.add(root, &evaluated);
+            for finding in &evaluated.graded.ignored {
+                unused_ignores.retain(|entry| !entry.value.matches(finding));
+                ignored.add(root, &evaluated, finding);
+                secrets.mark_ignored(finding);
+            }
+            findings.add_users(&evaluated);
+            for finding in &evaluated.graded.findings {
+                findings.add(root, &evaluated, finding);
+            }
+            for finding in &evaluated.graded.older {
+                older.add(root, &evaluated, finding);
             }
         }
-        let (old, new): (Vec<_>, _) = entries
-            .into_iter()
-            .partition(|it| known.contains(&(it.file.clone(), it.name.clone(), messages(it))));
-        *older += old.len();
-        new
+        let mut entries = findings.into_entries();
+        // With `--base`, the report is only about the change.
+        if self.base.is_none() {
+            entries.extend(self.unused_settings(config, &secrets, &unused_ignores));
+        }
+        let (secrets_in_use, listed_secrets) = secrets.finish();
+        Merged {
+            entries,
+            secrets: listed_secrets,
+            secrets_in_use,
+            references,
+            older: older.len(),
+            ignored: ignored.len(),
+        }
+    }
+
+    /// Returns a note for each pattern in the settings that matches nothing.
+    fn unused_settings(
+        &self,
+        config: &Config,
+        secrets: &MergedSecrets<'_>,
+        unused_ignores: &[&Listed<Ignore>],
+    ) -> Vec<Entry> {
+        let mut entries = gaps::unused_excludes(self.side.unused_excludes.iter().map(Vec::as_slice), config);
+        // A pattern in `.covenant.yaml` may be meant for a folder that was not scanned.
+        if !config.is_whole {
+            return entries;
+        }
+        for pattern in &config.made_elsewhere {
+            if !secrets.has_any(&pattern.value) {
+                entries.push(gaps::unused_setting("made-elsewhere", &pattern.text, Some(&pattern.place)));
+            }
+        }
+        for pattern in unused_ignores {
+            entries.push(gaps::unused_setting("ignore", &pattern.text, Some(&pattern.place)));
+        }
+        entries
+    }
+
+    /// Returns the notes about what the scan has skipped or could not check.
+    fn notes(&self, gaps: &Gaps, not_read: &[Gap], secrets: &[Secret], names_all: bool) -> Vec<Finding> {
+        let mut notes = gaps.notes(!self.is_complete, names_all);
+        if let Some(base) = &self.base {
+            notes.extend(notes::charts(self.side.charts.difference(&base.side.charts).collect()));
+            if base.side.changes.has_diverged {
+                notes.push(notes::diverged(&base.name));
+            }
+            notes.extend(files::not_read_note(not_read, names_all));
+            notes.extend(files::untracked_note(&self.side, &base.side, names_all));
+        } else {
+            notes.extend(notes::charts(self.side.charts.iter().collect()));
+        }
+        notes.extend(files::sparse_note(&self.side.outside_checkout));
+        notes.extend(files::submodule_note(&self.side.empty_submodules));
+        notes.extend(notes::unchecked(secrets, self.base.is_some()));
+        notes
+    }
+
+    /// Whether input without any Pod template deserves a finding.
+    fn expects_pod_template(&self, entries: &[Entry]) -> bool {
+        // The Pod templates may be in the unreadable input, which already has an error.
+        if entries.iter().any(Entry::is_unreadable) {
+            return false;
+        }
+        self.is_complete || self.base.is_none()
     }
 }
 
