@@ -1,7 +1,7 @@
 //! Selects the roots from the units that were built.
 
 use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::PathBuf;
 
 use super::naming::{Draft, named};
@@ -10,13 +10,58 @@ use crate::cli::repository::chart::DEFAULTS;
 use crate::cli::repository::deployment::Output;
 use crate::cli::repository::graph::sources_first;
 use crate::cli::repository::kustomize::Build;
-use crate::cli::repository::problem::ProblemKind;
+use crate::cli::repository::problem::{Problem, ProblemKind};
+use crate::cli::repository::resource::Resource;
 use crate::cli::repository::root::{Lineage, Repository, Root};
 use crate::cli::repository::segments::{join, parent};
 use crate::cli::repository::survey::is_in_kustomization;
 use crate::cli::repository::unlisted;
 use crate::rules::scan::handling::Installer;
 use crate::rules::scan::roots::Deployer;
+
+/// What the live units contribute to the repository.
+#[derive(Default)]
+struct Selection {
+    /// The roots that consist of one unit.
+    drafts: Vec<Draft>,
+    /// The manifests that nothing deploys, merged by folder. Each folder becomes one root.
+    plain_folders: BTreeMap<String, (Output, Lineage)>,
+    /// The objects of the [`Origin::LeftOut`] manifests.
+    left_out: Vec<Resource>,
+    /// The manifests that Flux or Argo CD deploys through a kustomize build.
+    kustomized_files: HashSet<String>,
+    /// The manifests that Flux or Argo CD deploys as they are.
+    directly_deployed_files: HashSet<String>,
+}
+
+impl Selection {
+    fn add_plain_file(&mut self, folder: String, mut output: Output, lineage: Lineage) {
+        let (folder_output, folder_lineage) = self.plain_folders.entry(folder).or_default();
+        folder_lineage.units.extend(lineage.units);
+        folder_lineage.deploys.extend(lineage.deploys);
+        folder_output.build.resources.append(&mut output.build.resources);
+        folder_output.build.files.append(&mut output.build.files);
+        folder_output.plain_problems.append(&mut output.plain_problems);
+    }
+
+    fn take_deployed_files(&mut self, output: &mut Output) {
+        let files = std::mem::take(&mut output.files);
+        if output.is_kustomized {
+            self.kustomized_files.extend(files);
+        } else {
+            self.directly_deployed_files.extend(files);
+        }
+    }
+
+    /// Whether a file that no kustomization lists is one of [`Repository::plain_files`]. `is_left_out` says that it is in or
+    /// below a kustomization's folder.
+    fn is_plain(&self, file: &str, is_left_out: bool) -> bool {
+        if self.directly_deployed_files.contains(file) {
+            return true;
+        }
+        !is_left_out && !self.kustomized_files.contains(file)
+    }
+}
 
 impl Finder<'_> {
     /// Returns the candidates that `unit` makes redundant. When Flux or Argo CD deploys a folder or a chart, its kustomizations,
@@ -114,16 +159,37 @@ impl Finder<'_> {
         }
     }
 
-    /// `loose` are the files that no kustomization lists. See [`Finder::add_manifests`].
+    /// Turns the selected units into named roots. `loose` are the files that no kustomization lists. See
+    /// [`Finder::add_manifests`].
     pub(super) fn into_repository(mut self, loose: Vec<(String, bool)>) -> Repository {
+        let selection = self.select_units();
+        let mut plain_files = Vec::new();
+        for (file, is_left_out) in loose {
+            if selection.is_plain(&file, is_left_out) {
+                plain_files.push(self.path(&file));
+            }
+        }
+
+        let mut drafts = selection.drafts;
+        for (folder, (output, lineage)) in selection.plain_folders {
+            drafts.push(Draft::new(Root { is_stray: true, lineage, ..self.root(&folder, output) }));
+        }
+        let mut roots = named(drafts);
+        unlisted::assign(&mut roots, &selection.left_out);
+        self.add_unrendered_charts(&roots);
+
+        let mut problems = std::mem::take(&mut self.builder.loader.paths.problems);
+        problems.extend(std::mem::take(&mut self.repository.problems));
+        Repository { roots, problems: problems.into_iter().collect(), plain_files, ..self.repository }
+    }
+
+    /// Takes the live units and sorts them by their origin. Problems that belong to no root go to `self.repository`.
+    fn select_units(&mut self) -> Selection {
+        // Maps each live unit to the name of the candidate from which it is reached.
         let live: BTreeMap<_, _> =
             self.live_units().into_iter().map(|(index, start)| (index, self.entry_name(start))).collect();
         self.excuse_defaults();
-        let mut drafts = Vec::new();
-        let mut plain_folders = BTreeMap::<String, (Output, Lineage)>::new();
-        let mut kustomized = HashSet::new();
-        let mut deployed_files = HashSet::new();
-        let mut left_out = Vec::new();
+        let mut selection = Selection::default();
         for (index, unit) in std::mem::take(&mut self.units).into_iter().enumerate() {
             let Some(reached_from) = live.get(&index).cloned() else { continue };
             let Unit { origin, folder, mut output, variant, unfollowed, deploys, replaceable, deployed_by } =
@@ -131,79 +197,71 @@ impl Finder<'_> {
             let lineage = Lineage { units: vec![index], deploys, replaceable };
             self.repository.problems.extend(unfollowed);
             match origin {
-                Origin::PlainFile => {
-                    let (all, of_all) = plain_folders.entry(folder).or_default();
-                    of_all.units.extend(lineage.units);
-                    of_all.deploys.extend(lineage.deploys);
-                    all.build.resources.append(&mut output.build.resources);
-                    all.build.files.append(&mut output.build.files);
-                    all.plain_problems.append(&mut output.plain_problems);
-                }
+                Origin::PlainFile => selection.add_plain_file(folder, output, lineage),
                 Origin::LeftOut => {
-                    self.repository
-                        .left_out
-                        .extend(output.files.iter().map(|file| self.path(file)).collect::<Vec<_>>());
-                    self.repository.problems.extend(output.plain_problems);
-                    left_out.append(&mut output.build.resources);
+                    selection.left_out.append(&mut output.build.resources);
+                    self.report_left_out(output);
                 }
                 Origin::Kustomization => {
-                    let is_stray =
-                        parent(&folder).is_some_and(|above| is_in_kustomization(&mut self.builder, above));
-                    drafts.push(Draft::new(Root { is_stray, lineage, ..self.root(&folder, output) }));
+                    selection.drafts.push(self.draft_of_kustomization(&folder, output, lineage));
                 }
-                Origin::Variant(by) => {
-                    let variant_of = Some(self.location.display(&folder));
-                    let root = Root {
-                        variant_of,
-                        lineage,
-                        installer: Installer::AnyForChart,
-                        ..self.root(&folder, output)
-                    };
-                    drafts.push(Draft { by, is_release: true, ..Draft::new(root) });
+                Origin::Variant(name) => {
+                    selection.drafts.push(self.draft_of_variant(name, &folder, output, lineage));
                 }
                 Origin::Deployed { by, charts, .. } => {
-                    let files = std::mem::take(&mut output.files);
-                    if output.is_kustomized {
-                        kustomized.extend(files);
-                    } else {
-                        deployed_files.extend(files);
-                    }
-                    let ignored = std::mem::take(&mut output.ignored).into_iter();
-                    let unscanned = ignored.filter(|(path, _)| self.candidates.contains_key(path));
-                    self.repository.problems.extend(unscanned.map(|(_, problem)| problem));
-                    let deployers = deployed_by.into_iter().filter_map(|(object, parent)| {
-                        Some(Deployer { object, environment: live.get(&parent)?.clone() })
-                    });
-                    let root = Root { lineage, deployers: deployers.collect(), ..self.root(&folder, output) };
-                    if root.is_kustomized || !root.resources.is_empty() || !root.problems.is_empty() {
+                    selection.take_deployed_files(&mut output);
+                    self.report_ignored_candidates(std::mem::take(&mut output.ignored));
+                    let deployers = live_deployers(deployed_by, &live);
+                    let root = Root { lineage, deployers, ..self.root(&folder, output) };
+                    if is_worth_reporting(&root) {
                         let is_release = !charts.is_empty();
-                        drafts.push(Draft {
-                            root,
-                            by,
-                            reached_from,
-                            is_release,
-                            is_in_variant: variant.is_some(),
-                        });
+                        let is_in_variant = variant.is_some();
+                        selection.drafts.push(Draft { root, by, reached_from, is_release, is_in_variant });
                     }
                 }
             }
         }
-        for (folder, (output, lineage)) in plain_folders {
-            drafts.push(Draft::new(Root { is_stray: true, lineage, ..self.root(&folder, output) }));
+        selection
+    }
+
+    fn draft_of_kustomization(&mut self, folder: &str, output: Output, lineage: Lineage) -> Draft {
+        // A kustomization below another one that does not include it may be unused.
+        let is_stray = parent(folder).is_some_and(|above| is_in_kustomization(&mut self.builder, above));
+        Draft::new(Root { is_stray, lineage, ..self.root(folder, output) })
+    }
+
+    fn draft_of_variant(&self, name: String, chart: &str, output: Output, lineage: Lineage) -> Draft {
+        let variant_of = Some(self.location.display(chart));
+        let installer = Installer::AnyForChart;
+        let root = Root { variant_of, lineage, installer, ..self.root(chart, output) };
+        Draft { by: name, is_release: true, ..Draft::new(root) }
+    }
+
+    fn report_left_out(&mut self, output: Output) {
+        for file in &output.files {
+            let path = self.path(file);
+            self.repository.left_out.push(path);
         }
-        let is_plain = |(file, is_left_out): &(String, bool)| {
-            deployed_files.contains(file) || !is_left_out && !kustomized.contains(file)
-        };
-        let plain_files = loose.into_iter().filter(is_plain).map(|(file, _)| self.path(&file)).collect();
-        let mut problems = std::mem::take(&mut self.builder.loader.paths.problems);
-        problems.extend(std::mem::take(&mut self.repository.problems));
-        let mut roots = named(drafts);
-        let is_unrendered = |root: &&Root| root.problems.iter().any(|it| it.kind == ProblemKind::NotRendered);
-        self.repository.charts.extend(roots.iter().filter(is_unrendered).map(|root| root.folder.clone()));
+        self.repository.problems.extend(output.plain_problems);
+    }
+
+    /// Reports the candidates among the paths that Flux ignores. The deployed folder replaces them, so no root has them.
+    fn report_ignored_candidates(&mut self, ignored: BTreeMap<String, Problem>) {
+        for (path, problem) in ignored {
+            if self.candidates.contains_key(&path) {
+                self.repository.problems.push(problem);
+            }
+        }
+    }
+
+    fn add_unrendered_charts(&mut self, roots: &[Root]) {
+        for root in roots {
+            if root.problems.iter().any(|problem| problem.kind == ProblemKind::NotRendered) {
+                self.repository.charts.push(root.folder.clone());
+            }
+        }
         self.repository.charts.sort();
         self.repository.charts.dedup();
-        unlisted::assign(&mut roots, &left_out);
-        Repository { roots, problems: problems.into_iter().collect(), plain_files, ..self.repository }
     }
 
     fn path(&self, file: &str) -> PathBuf {
@@ -242,9 +300,25 @@ impl Finder<'_> {
     }
 }
 
+/// Those of [`Unit::deployed_by`] that are in a live unit. `live` names the environment of each live unit.
+fn live_deployers(deployed_by: Vec<(String, usize)>, live: &BTreeMap<usize, String>) -> BTreeSet<Deployer> {
+    let mut deployers = BTreeSet::new();
+    for (object, unit) in deployed_by {
+        if let Some(environment) = live.get(&unit) {
+            deployers.insert(Deployer { object, environment: environment.clone() });
+        }
+    }
+    deployers
+}
+
+/// A deployed folder without a kustomize build, objects or problems makes no root.
+fn is_worth_reporting(root: &Root) -> bool {
+    root.is_kustomized || !root.resources.is_empty() || !root.problems.is_empty()
+}
+
 #[cfg(test)]
 mod tests {
-    use std::collections::{BTreeSet, HashMap};
+    use std::collections::HashMap;
     use std::path::Path;
 
     use super::*;
@@ -254,7 +328,7 @@ mod tests {
     use crate::cli::repository::kustomize::Builder;
     use crate::cli::repository::loader::Loader;
     use crate::cli::repository::paths::Paths;
-    use crate::cli::repository::{Location, Problem, WorkTree};
+    use crate::cli::repository::{Location, WorkTree};
 
     fn location() -> Location {
         Location::of(Path::new(".")).unwrap()
