@@ -103,46 +103,83 @@ impl Report {
     }
 }
 
+/// Returns a problem for each failing condition, followed by those about outdated Pods.
 fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condition) -> Vec<Problem> {
     let status: SecretContractStatus = crate::status::stored(object);
-    let problem = |(condition, counts_for_ready): (&Condition, bool)| {
-        // Look up a remedy for every condition of a contract. On a PostgreSQL object, only Ready needs one: the other
-        // conditions have the remedy in their message.
-        let has_step = kind == Kind::SecretContract || condition.type_ == READY;
-        let of_message = advice::step_of_message(&condition.message);
-        let step =
-            if has_step { of_message.unwrap_or_else(|| next_step(kind, &condition.reason)) } else { "" };
-        let listed = listed(condition, &status);
-        let has_findings = listed.is_some() && condition.reason == ContractReason::ReferenceMissing.as_str();
-        let is_in_messages = match kind {
-            Kind::SecretContract => has_findings || message_has_remedy(&condition.reason),
-            _ => of_message.is_some() || !step_adds_to_message(kind, &condition.reason),
-        };
-        let has_external_secret = EffectiveContract::of_object(object).external_secret.is_some();
-        let is_missing = condition.reason == ContractReason::SecretNotFound.as_str();
-        let step = if has_external_secret && is_missing {
-            "check the ExternalSecret that should create it"
-        } else if has_findings {
-            common_step(&status.workload_findings).unwrap_or(step)
-        } else {
-            step
-        };
-        let faults = listed
-            .or_else(|| of_spec(kind, object, &condition.message))
-            .unwrap_or_else(|| vec![condition.message.clone()]);
-        let command = if kind == Kind::SecretContract { command(&condition.reason, object) } else { None };
-        Problem {
+    let mut problems = Vec::new();
+    for (condition, counts_for_ready) in failing(kind, object, conditions, ready) {
+        problems.push(Problem {
             condition: condition.type_.clone(),
             status: condition.status,
             reason: condition.reason.clone(),
             counts_for_ready,
-            faults,
-            remedy: if step.is_empty() { None } else { Some(Remedy { step, command, is_in_messages }) },
-        }
-    };
+            faults: error_lines(kind, object, condition, &status),
+            remedy: remedy(kind, object, condition, &status),
+        });
+    }
     let namespace = object.pointer("/metadata/namespace").and_then(Value::as_str).unwrap_or("default");
-    let of_pods = advice::of_pods(namespace, &status.workloads);
-    failing(kind, object, conditions, ready).into_iter().map(problem).chain(of_pods).collect()
+    problems.extend(advice::of_pods(namespace, &status.workloads));
+    problems
+}
+
+/// Returns one line for each error behind `condition`, or its whole message if the errors cannot be told apart.
+fn error_lines(
+    kind: Kind,
+    object: &Value,
+    condition: &Condition,
+    status: &SecretContractStatus,
+) -> Vec<String> {
+    listed(condition, status)
+        .or_else(|| of_spec(kind, object, &condition.message))
+        .unwrap_or_else(|| vec![condition.message.clone()])
+}
+
+/// Returns what the user should do about `condition`, or `None` if there is no step to suggest.
+fn remedy(
+    kind: Kind,
+    object: &Value,
+    condition: &Condition,
+    status: &SecretContractStatus,
+) -> Option<Remedy> {
+    let step = best_step(kind, object, condition, status);
+    if step.is_empty() {
+        return None;
+    }
+    if kind == Kind::SecretContract {
+        let is_in_messages = lists_findings(condition, status) || message_has_remedy(&condition.reason);
+        return Some(Remedy { step, command: command(&condition.reason, object), is_in_messages });
+    }
+    let is_step_of_message = advice::step_of_message(&condition.message).is_some();
+    let is_in_messages = is_step_of_message || !step_adds_to_message(kind, &condition.reason);
+    Some(Remedy { step, command: None, is_in_messages })
+}
+
+/// Chooses the most specific step for `condition`. It is empty if there is none.
+fn best_step(
+    kind: Kind,
+    object: &Value,
+    condition: &Condition,
+    status: &SecretContractStatus,
+) -> &'static str {
+    let is_secret_missing = condition.reason == ContractReason::SecretNotFound.as_str();
+    if is_secret_missing && EffectiveContract::of_object(object).external_secret.is_some() {
+        return "check the ExternalSecret that should create it";
+    }
+    if lists_findings(condition, status)
+        && let Some(step) = common_step(&status.workload_findings)
+    {
+        return step;
+    }
+    // On a PostgreSQL object, only Ready needs a step: the other conditions have the remedy in their message.
+    if kind != Kind::SecretContract && condition.type_ != READY {
+        return "";
+    }
+    advice::step_of_message(&condition.message).unwrap_or_else(|| next_step(kind, &condition.reason))
+}
+
+/// Whether the report lists the workload findings in place of the message of `condition`. Each has its own remedy.
+fn lists_findings(condition: &Condition, status: &SecretContractStatus) -> bool {
+    condition.reason == ContractReason::ReferenceMissing.as_str() && listed(condition, status).is_some()
 }
 
 /// Looks up the remedy that is defined for `reason`.
