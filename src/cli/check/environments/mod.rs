@@ -159,61 +159,79 @@ impl Environments {
         Ok(())
     }
 
-    /// Runs `evaluate` on each environment and merges the reports. With `--server`, several environments are an error.
+    /// Runs `check` on each environment and merges the reports. With `--server`, several environments are an error.
     pub fn evaluate(
         mut self,
         server: Option<Server>,
-        evaluate: impl Fn(Inventory, Option<Server>) -> Result<Report, Failure>,
+        check: impl Fn(Inventory, Option<Server>) -> Result<Report, Failure>,
     ) -> Result<Report, Failure> {
         let objects: Vec<_> = self.roots.iter().map(|(_, root)| self.objects_of(root)).collect();
         if server.is_some() {
             let named: Vec<_> = self.roots.iter().map(|(_, root)| root.name.as_str()).zip(&objects).collect();
             require_one_environment("--server", &named)?;
         }
-        let is_one_of_several = self.roots.len() + usize::from(!self.plain.is_empty()) > 1;
-        let roots = std::mem::take(&mut self.roots)
-            .into_iter()
-            .zip(roots::Inventory::have_alternatives(objects.iter()));
-        let (alternatives, common_roots): (Vec<_>, Vec<_>) =
-            roots.partition(|(_, has_alternative)| *has_alternative);
+        let roots = SplitRoots::new(std::mem::take(&mut self.roots), &objects);
         let mut merged = Merged::new(&self.namespace);
-        let mut shared = Shared::default();
-        let mut common = std::mem::take(&mut self.common);
-        let built = common_roots
-            .iter()
-            .flat_map(|((_, root), _)| root.objects().map(move |it| (Item::Object(it), Some(root))));
-        for (item, root) in std::mem::take(&mut self.plain).into_iter().map(|item| (item, None)).chain(built)
-        {
-            let Item::Object(object) = item else {
-                common.add(item);
-                continue;
-            };
-            let is_sample = root.is_some_and(|root| root.variant_of.is_some());
-            if is_one_of_several && let Some(root) = root {
-                merged.set_root(&object, &root.name);
-            }
-            if !alternatives.is_empty() {
-                shared.insert(&object, is_sample, &self.namespace);
-            }
-            common.add_object(object, is_sample);
+
+        // First check the shared objects alone. Without alternatives, they are the whole input.
+        let (shared_inventory, copies) = self.take_shared_objects(&roots, &mut merged);
+        merged.add_common(check(shared_inventory, server)?);
+
+        // Then check each alternative, together with copies of the shared objects that it needs.
+        for (folder, root) in &roots.alternatives {
+            let inventory = self.inventory_of_alternative(folder, root, &copies);
+            merged.add_root(check(inventory, None)?, &root.name);
         }
-        self.add_previous(&mut common, "");
-        merged.add_common(evaluate(common, server)?);
-        for ((folder, root), _) in &alternatives {
-            let own: Vec<_> = root.objects().collect();
-            let mut inventory = Inventory::new(self.installation.clone(), &self.namespace);
-            for (object, is_sample) in shared.relevant_to(&own, &self.namespace) {
-                inventory.add_object(object.clone(), *is_sample);
-            }
-            inventory.skipped = 0;
-            for object in own {
-                inventory.add_object(object, root.variant_of.is_some());
-            }
-            self.add_previous(&mut inventory, folder);
-            merged.add_root(evaluate(inventory, None)?, &root.name);
-        }
+
         let notes = self.gaps.notes(false, false).into_iter().map(gaps::at_first_cause);
         Ok(merged.finish(self.gaps.errors().chain(notes).chain(self.notes)))
+    }
+
+    /// Collects the plain files and the shared roots into one inventory. If there are alternatives, also returns copies of
+    /// these objects for them. Tells `merged` which root has built each object.
+    fn take_shared_objects(&mut self, roots: &SplitRoots, merged: &mut Merged) -> (Inventory, Shared) {
+        // The report names a root only if the input has something else to tell it from.
+        let sources = roots.shared.len() + roots.alternatives.len() + usize::from(!self.plain.is_empty());
+        let names_roots = sources > 1;
+        let needs_copies = !roots.alternatives.is_empty();
+        let mut inventory = std::mem::take(&mut self.common);
+        let mut copies = Shared::default();
+        for item in std::mem::take(&mut self.plain) {
+            if needs_copies && let Item::Object(object) = &item {
+                copies.insert(object, false, &self.namespace);
+            }
+            inventory.add(item);
+        }
+        for root in &roots.shared {
+            let is_sample = root.variant_of.is_some();
+            for object in root.objects() {
+                if names_roots {
+                    merged.set_root(&object, &root.name);
+                }
+                if needs_copies {
+                    copies.insert(&object, is_sample, &self.namespace);
+                }
+                inventory.add_object(object, is_sample);
+            }
+        }
+        self.add_previous(&mut inventory, "");
+        (inventory, copies)
+    }
+
+    /// Collects the objects of one environment: those of `root`, which is built from `folder`, and the shared ones it needs.
+    fn inventory_of_alternative(&self, folder: &str, root: &Root, shared: &Shared) -> Inventory {
+        let own: Vec<_> = root.objects().collect();
+        let mut inventory = Inventory::new(self.installation.clone(), &self.namespace);
+        for (object, is_sample) in shared.relevant_to(&own, &self.namespace) {
+            inventory.add_object(object.clone(), *is_sample);
+        }
+        // The check of the shared objects has already counted those that are skipped.
+        inventory.skipped = 0;
+        for object in own {
+            inventory.add_object(object, root.variant_of.is_some());
+        }
+        self.add_previous(&mut inventory, folder);
+        inventory
     }
 
     fn objects_of(&self, root: &Root) -> roots::Inventory {
@@ -231,6 +249,31 @@ impl Environments {
             .chain(self.previous.get(folder))
             .flatten()
             .for_each(|object| inventory.add_previous(object.clone()));
+    }
+}
+
+/// The built kustomizations, split by whether another one defines any of the same objects.
+struct SplitRoots {
+    /// The roots that are part of every environment.
+    shared: Vec<Root>,
+    /// The roots that are an environment each, with their folders.
+    alternatives: Vec<(String, Root)>,
+}
+
+impl SplitRoots {
+    /// `objects` has the objects of each of `all`, in the same order.
+    fn new(all: Vec<(String, Root)>, objects: &[roots::Inventory]) -> Self {
+        let flags = roots::Inventory::have_alternatives(objects.iter());
+        let mut shared = Vec::new();
+        let mut alternatives = Vec::new();
+        for ((folder, root), has_alternative) in all.into_iter().zip(flags) {
+            if has_alternative {
+                alternatives.push((folder, root));
+            } else {
+                shared.push(root);
+            }
+        }
+        Self { shared, alternatives }
     }
 }
 
