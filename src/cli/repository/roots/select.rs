@@ -212,7 +212,7 @@ impl Finder<'_> {
                     selection.take_deployed_files(&mut output);
                     self.report_ignored_candidates(std::mem::take(&mut output.ignored));
                     let deployers = live_deployers(deployed_by, &live);
-                    let root = Root { lineage, deployers, ..self.root(&folder, output) };
+                    let root = Root { deployers, lineage, ..self.root(&folder, output) };
                     if is_worth_reporting(&root) {
                         let is_release = !charts.is_empty();
                         let is_in_variant = variant.is_some();
@@ -233,7 +233,7 @@ impl Finder<'_> {
     fn draft_of_variant(&self, name: String, chart: &str, output: Output, lineage: Lineage) -> Draft {
         let variant_of = Some(self.location.display(chart));
         let installer = Installer::AnyForChart;
-        let root = Root { variant_of, lineage, installer, ..self.root(chart, output) };
+        let root = Root { variant_of, installer, lineage, ..self.root(chart, output) };
         Draft { by: name, is_release: true, ..Draft::new(root) }
     }
 

@@ -94,11 +94,7 @@ impl Reopen {
 
 fn check_undisturbed(database: &Value) -> Result<(), String> {
     require_undeleted(database)?;
-    if has_hand_back_request(database) {
-        Err("it is being handed back".to_owned())
-    } else {
-        Ok(())
-    }
+    if has_hand_back_request(database) { Err("it is being handed back".to_owned()) } else { Ok(()) }
 }
 
 impl Plan for Reopen {

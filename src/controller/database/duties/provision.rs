@@ -231,12 +231,17 @@ fn check_names(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blo
     let Ownership { owner, database, .. } = ownership;
     match (&owner.attribution, &database.attribution) {
         (Attribution::Ours | Attribution::AfterTakeOver | Attribution::Absent, _) => {}
-        (Attribution::Undecided(UndecidedReason::MarkerLost | UndecidedReason::Recreated), Attribution::Absent) => {
+        (
+            Attribution::Undecided(UndecidedReason::MarkerLost | UndecidedReason::Recreated),
+            Attribution::Absent,
+        ) => {
             return Err(lost("database", claimant.database));
         }
         _ => return Err(Blocker::Foreign(ownership.conflict(owner, claimant).unwrap_or_default())),
     }
-    let (Attribution::Foreign(_), Some(found)) = (&database.attribution, &database.found) else { return Ok(()) };
+    let (Attribution::Foreign(_), Some(found)) = (&database.attribution, &database.found) else {
+        return Ok(());
+    };
     if !claimant.has_existed() {
         return Err(Blocker::Foreign(ownership.foreign_database(found)));
     }

@@ -243,7 +243,10 @@ impl<'a> Comparison<'a> {
     fn is_unwanted(self, role: &GuestRole) -> bool {
         database_of_guest(role).is_some()
             && role.name != self.database.login_role
-            && role.groups.iter().any(|group| self.ownership.group(*group).attribution != Attribution::Foreign(None))
+            && role
+                .groups
+                .iter()
+                .any(|group| self.ownership.group(*group).attribution != Attribution::Foreign(None))
             && !self.is_wanted(role)
             && !self.ended.iter().any(|ended| ended.role == role.name)
     }

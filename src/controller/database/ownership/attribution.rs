@@ -73,7 +73,10 @@ impl<T> Entry<T> {
 impl Role {
     /// Whether Covenant may have delivered a password of this role, but may not change the role.
     pub(crate) const fn is_disputed(&self) -> bool {
-        matches!(self.attribution, Attribution::AfterTakeOver | Attribution::Undecided(_) | Attribution::Foreign(Some(_)))
+        matches!(
+            self.attribution,
+            Attribution::AfterTakeOver | Attribution::Undecided(_) | Attribution::Foreign(Some(_))
+        )
     }
 
     pub(crate) fn can_login(&self) -> bool {

@@ -52,7 +52,8 @@ impl Ownership {
                 (uid, format!("which was named {name}"))
             }
             // A Tenant repeats this message, so only the Database's planner adds the other Tenant's name.
-            Attribution::Undecided(UndecidedReason::ChangedHands { uid, .. }) => match claimant.tenant_name() {
+            Attribution::Undecided(UndecidedReason::ChangedHands { uid, .. }) => match claimant.tenant_name()
+            {
                 Some(own) => (uid, format!("which last served another PostgreSQLTenant than {own}")),
                 None => (uid, "which has served a PostgreSQLTenant".to_owned()),
             },
@@ -93,9 +94,9 @@ impl Ownership {
     /// The statements that give the Database's marker to all roles that may be its own.
     pub(crate) fn marking(&self, claimant: &Claimant<'_>) -> String {
         let marker = literal(&marker(claimant.uid));
-        let roles = self
-            .roles()
-            .filter(|role| matches!(role.attribution, Attribution::Undecided(_) | Attribution::AfterTakeOver));
+        let roles = self.roles().filter(|role| {
+            matches!(role.attribution, Attribution::Undecided(_) | Attribution::AfterTakeOver)
+        });
         let statements = roles.map(|role| format!("COMMENT ON ROLE {} IS {marker};", identifier(&role.name)));
         statements.collect::<Vec<_>>().join(" ")
     }

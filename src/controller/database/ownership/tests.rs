@@ -217,7 +217,8 @@ fn the_record_of_another_tenant_yields_only_to_former_uid() {
             Claimant { tenant: Some(&tenant), is_handed_back: request != "none", former_uid, ..orders() };
         let ownership = settle(claimant, &catalog, &[predecessor(marked, life == "exists", "this")], true);
         let attribution = expected(&table, &case);
-        let attributions = [&ownership.owner.attribution, &ownership.twin.attribution, &ownership.database.attribution];
+        let attributions =
+            [&ownership.owner.attribution, &ownership.twin.attribution, &ownership.database.attribution];
         assert_eq!(attributions.map(word), [attribution; 3], "{case:?}");
         assert_eq!(ownership.inherits_from.is_some(), attribution == "take-over", "{case:?}");
     }

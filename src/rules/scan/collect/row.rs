@@ -167,10 +167,9 @@ impl Row<'_> {
             Presence::Made if self.unserved_user.is_some() => Evaluation::MakerPresumed,
             Presence::Made if self.is_made_in_part && self.is_required() => Evaluation::NoMaker,
             Presence::Made | Presence::Stored if !uses.all(is_decided) => Evaluation::KeysUnknown,
-            Presence::Made | Presence::Stored => Evaluation::Compared,
             Presence::Absent | Presence::NoMaker if self.presumed.is_some() => Evaluation::MakerPresumed,
             Presence::Absent | Presence::NoMaker if uses.all(|used| used.optional) => Evaluation::Optional,
-            Presence::Absent => Evaluation::Compared,
+            Presence::Made | Presence::Stored | Presence::Absent => Evaluation::Compared,
             Presence::NoMaker => Evaluation::NoMaker,
         }
     }

@@ -171,7 +171,8 @@ fn a_release_that_comes_with_a_change_holds_back_the_stateful_set() {
     app.set("password", "second");
     let is_decided = |contract: &Value| {
         let ledger = &contract["status"]["workloads"][1];
-        ledger["restart"].is_object() || ledger["message"].to_string().contains("for the rollout of Deployment")
+        ledger["restart"].is_object()
+            || ledger["message"].to_string().contains("for the rollout of Deployment")
     };
     app.cluster.wait_for("sctr", &app.namespace, "web", is_decided);
     assert_eq!(app.ledger_generation(), 1);

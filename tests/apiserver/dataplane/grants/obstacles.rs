@@ -99,7 +99,8 @@ fn the_inspection_finds_lost_access_and_needs_no_login_of_a_tenant() {
         logins("orders") + logins("reports") - before
     };
     // A repair ends with test logins. While one is due, it could find the next damage in place of the inspection.
-    let until_at_rest = || eventually("the test logins end", || (logins_during_inspections() == 0).then_some(()));
+    let until_at_rest =
+        || eventually("the test logins end", || (logins_during_inspections() == 0).then_some(()));
     for damage in [
         r#"SET ROLE ADMIN; REVOKE "orders-readers" FROM reports"#,
         "REVOKE CONNECT ON DATABASE orders FROM reports",

@@ -8,8 +8,8 @@ use super::model::Server;
 use super::world::{after_check, database_step, plan_instance};
 use crate::controller::ObjectName;
 use crate::controller::database::binding::{
-    self, Context, Crds, Graph, InstanceObservation, LiveReads, Object, Observation, Operation, Outcome, Read,
-    ReadyEvidence, Step, StepName, Tried, Verification, Withdrawal, Write,
+    self, Context, Crds, Graph, InstanceObservation, LiveReads, Object, Observation, Operation, Outcome,
+    Read, ReadyEvidence, Step, StepName, Tried, Verification, Withdrawal, Write,
 };
 use crate::controller::database::objects::{Database, ObjectKey, Resource};
 

@@ -221,7 +221,8 @@ fn only_our_own_roles_count_as_an_open_login() {
 #[test]
 fn a_creation_permits_dropping_only_the_database_that_it_created() {
     let renamed = Catalog { renamed_database: database("covenant:7"), ..Catalog::default() };
-    for (oid, expected) in [(22, Attribution::Ours), (23, Attribution::Undecided(UndecidedReason::Recreated))] {
+    for (oid, expected) in [(22, Attribution::Ours), (23, Attribution::Undecided(UndecidedReason::Recreated))]
+    {
         let claimant = Claimant { created_oid: Some(oid), ..shop() };
         assert_eq!(ownership(claimant, &whole()).database.attribution, expected);
         assert_eq!(ownership(claimant, &renamed).renamed_database.attribution, expected);
@@ -241,7 +242,8 @@ fn only_the_recorded_role_without_any_marker_blocks_a_drop() {
 
 #[test]
 fn an_import_is_recognized_by_its_oid() {
-    for (oid, expected) in [(22, Attribution::Ours), (23, Attribution::Undecided(UndecidedReason::Recreated))] {
+    for (oid, expected) in [(22, Attribution::Ours), (23, Attribution::Undecided(UndecidedReason::Recreated))]
+    {
         let recorded = ServerIdentity { database_oid: oid, ..evidence() };
         let claimant = Claimant { is_import: true, recorded: Some(&recorded), ..shop() };
         assert_eq!(ownership(claimant, &whole()).database.attribution, expected);
