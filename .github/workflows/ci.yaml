@@ -1,4 +1,4 @@
-# Runs .ci/run for every pull request, and for main, whose cache the pull requests start from.
+# Runs both parts of .ci/run for every pull request, and for main, whose cache the pull requests start from.
 name: ci
 on:
   pull_request:
@@ -16,6 +16,10 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ["", variations]
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
@@ -23,9 +27,9 @@ jobs:
         with: {go-version: "1.26", cache: false}
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - uses: Swatinem/rust-cache@v2
-        with: {cache-on-failure: true}
+        with: {cache-on-failure: true, key: "${{ matrix.part }}"}
       # Installing packages and the tests on a node need root.
-      - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run
+      - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run ${{ matrix.part }}
       - name: Give root's files back, so that they can be cached
         if: always()
         run: sudo chown -R "$USER" . ~/.cargo

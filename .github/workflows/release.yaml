@@ -17,6 +17,10 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ["", variations]
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
@@ -29,7 +33,7 @@ jobs:
         with: {go-version: "1.26", cache: false}
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       # Installing packages and the tests on a node need root.
-      - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run
+      - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run ${{ matrix.part }}
 
   # The longest tests, the real External Secrets Operator, the image on a node and the rehearsal do not run for every change.
   nightly:
