@@ -138,8 +138,10 @@ fn the_message_of_a_blocked_mount_names_its_path_and_the_volume_around_it() {
     ]);
     let pod = json!({"containers": [{"name": "app", "volumeMounts": mounts}], "volumes": volumes});
     let there = present(&["K"]);
+    let message = evaluated_with(&json!([]), json!({}), &pod, Some(&there)).verdict.message();
+    let (fault, _about_sub_path) = message.split_once(" Note: ").unwrap();
     assert_eq!(
-        evaluated_with(&json!([]), json!({}), &pod, Some(&there)).verdict.message(),
+        fault,
         "Deployment \"web\" has a container \"app\" that cannot start: the mount at \"/m/new\" is inside volume \"c\", \
          which is read-only; correct the volumes and volumeMounts of the pod template."
     );
