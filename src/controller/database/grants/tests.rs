@@ -199,6 +199,21 @@ fn each_situation_has_its_step_and_its_status() {
     }
 }
 
+/// A session of the former team outlives a rotation, and can set the old password again.
+#[test]
+fn a_reopened_guest_is_admitted_after_a_revocation_but_not_after_a_rotation() {
+    let decided = |login: Value| {
+        let mut case = Case::active();
+        OUT(&mut case);
+        REOPENED(&mut case);
+        case.guest.as_mut().unwrap().status.login = serde_json::from_value(login).unwrap();
+        let (steps, report) = case.decide();
+        [steps.join(", "), case.status(Some(&report))]
+    };
+    assert_eq!(decided(json!({"request": "1"})), ["", "Waiting RevocationRequired"]);
+    assert_eq!(decided(json!({"revoked": "1"})), ["admit orders-readers", "Waiting GrantPending"]);
+}
+
 #[test]
 fn nothing_ends_without_a_report_about_the_current_objects() {
     assert_eq!(Case::active().status(None), "Active Granted");

@@ -3,6 +3,7 @@
 use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::{Value, json};
 
+use super::readers::reader;
 use super::{admit, check_now, world};
 use crate::binding::lab::{INSTANCE, TENANT, message};
 use crate::dataplane::wire::Wire;
@@ -55,6 +56,27 @@ fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
     world.lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains(KEPT));
     world.lab.until_reason(TENANT, "shop", "Ready");
     assert_eq!(world.secret("shop")["port"], proxy.port.to_string());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_reader_gets_a_new_endpoint_only_after_its_login_to_the_delivered_database_has_worked_there() {
+    let world = world("reader-endpoint");
+    let first = reader(&world);
+    // The proxy has no TLS, so through it the reader gets into its own database, but not into `orders`.
+    let proxy = Wire::start(world.server.port);
+    admit(&world, &["host shop shop", "hostssl orders shop"]);
+
+    edit(&world, &json!({"port": proxy.port, "sslMode": "disable"}));
+
+    // The Tenant reports this reason only once its Secret has been delivered.
+    world.lab.until_reason(TENANT, "shop", "DatabaseNotAccessible");
+    assert!(world.secret("shop") == first, "the working Secret was replaced");
+
+    admit(&world, &["host all shop"]);
+    check_now(&world);
+    let port = proxy.port.to_string();
+    eventually("the new endpoint is delivered", || (world.secret("shop")["port"] == port).then_some(()));
 }
 
 /// Points the Instance at a stopped server, and returns that server.

@@ -9,7 +9,7 @@ use crate::dataplane::world::{World, on_each};
 
 const BY_NAME: [&str; 2] = ["hostssl shop all", "hostssl orders shop"];
 
-fn reader(world: &World) -> Value {
+pub(super) fn reader(world: &World) -> Value {
     world.sql("postgres", "CREATE DATABASE orders");
     let mut spec = rotating_database();
     spec["delivery"] = json!({"database": "orders"});

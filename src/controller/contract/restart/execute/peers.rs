@@ -189,6 +189,7 @@ mod tests {
     use futures::{FutureExt as _, StreamExt as _};
 
     use super::*;
+    use crate::api::secret_contract::Restart;
 
     #[test]
     fn a_restart_waits_for_a_fresh_evaluation_of_each_peer() {
@@ -218,5 +219,32 @@ mod tests {
         assert_eq!(enqueued(), ["db"]);
         assert!(peers.confirm(&db, web(), Instant::now()));
         assert!(!peers.confirm(&db, web(), Instant::now()), "the next restart asks again");
+    }
+
+    /// A stuck restart counts too, or the peer would go on to restart its later workloads.
+    #[test]
+    fn a_peer_knows_of_a_restart_while_it_is_running_or_stuck() {
+        let [db, mail] = ["db", "mail"].map(|name| ObjectName::new("shop", name));
+        let web = Referent::new("Deployment", "web");
+        let references = Arc::new(References::default());
+        references.set(&db, BTreeSet::from([web.clone()]));
+        references.set(&mail, BTreeSet::from([web.clone()]));
+        let (waker, _due) = futures::channel::mpsc::unbounded();
+        let peers = Peers::new(references, waker);
+        for (state, is_unfinished) in [
+            (RestartState::Running, true),
+            (RestartState::Reverted, false),
+            (RestartState::Stuck, true),
+            (RestartState::Done, false),
+        ] {
+            let workload = WorkloadStatus {
+                kind: web.kind.clone(),
+                name: web.name.clone(),
+                restart: Some(Restart { state, ..Restart::default() }),
+                ..WorkloadStatus::default()
+            };
+            peers.publish(&db, &[workload], Instant::now());
+            assert_eq!(peers.are_restarting(&mail, &web), is_unfinished, "{state:?}");
+        }
     }
 }
