@@ -311,9 +311,18 @@ fn silent_instance_blocks_only_its_own_databases() {
     lab.until_bound("new");
     lab.check();
     lab.at_rest();
-    let before = lab.rig.writes().len();
+    let before = lab.rig.requests().len();
     std::thread::sleep(Duration::from_secs(5));
-    assert_eq!(lab.rig.writes().len(), before, "who waits is quiet");
+    // A long wait is announced once, and on a slow machine that time may have come. Nothing else may be written.
+    let writes = lab.rig.requests();
+    for write in &writes[before..] {
+        assert_eq!(write.resource(), ["events"], "{write}");
+        let repeats = writes.iter().filter(|other| {
+            other.body["regarding"]["uid"] == write.body["regarding"]["uid"]
+                && other.body["reason"] == write.body["reason"]
+        });
+        assert_eq!(repeats.count(), 1, "{:#}", write.body);
+    }
     assert!(hole.accept().is_err(), "this version connects to no server");
     lab.check();
 }
