@@ -69,9 +69,12 @@ fn a_reader_gets_a_new_endpoint_only_after_its_login_to_the_delivered_database_h
 
     edit(&world, &json!({"port": proxy.port, "sslMode": "disable"}));
 
-    // The Tenant reports this reason only once its Secret has been delivered.
-    world.lab.until_reason(TENANT, "shop", "DatabaseNotAccessible");
-    assert!(world.secret("shop") == first, "the working Secret was replaced");
+    let refusal = r#"user "shop", database "orders", no encryption"#;
+    eventually("the login is refused", || world.server.log().contains(refusal).then_some(()));
+    // An edit makes the controller write the Secret, which shows the endpoint that it believes in.
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"URL": "${uri}"}}}})).unwrap();
+    eventually("the new key", || world.secret("shop")["URL"].is_string().then_some(()));
+    assert_eq!(world.secret("shop")["port"], first["port"]);
 
     admit(&world, &["host all shop"]);
     check_now(&world);
