@@ -8,7 +8,7 @@ use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::secret_contract::WorkloadStatus;
 use crate::api::texts::{DROP_PENDING, LAST_SEEN};
 use crate::api::{Kind, names, raw};
-use crate::cli::json::text_at;
+use crate::cli::json::{annotation, text_at};
 use crate::format::shell::quote;
 use crate::rules::restart_advice;
 
@@ -75,11 +75,10 @@ pub(super) fn unreported_drop(kind: Kind, object: &Value) -> Option<Problem> {
     let is_delete = |pointer| text_at(object, pointer) == ReclaimPolicy::Delete.as_str();
     let has = |pointer| object.pointer(pointer).is_some();
     let drops = if kind == Kind::PostgreSQLDatabase {
-        let annotations = raw::object(object.get("metadata"), "annotations");
         is_delete("/spec/reclaimPolicy")
             && (is_delete("/status/release/policy") || !has("/status/release/policy"))
             && (has("/status/attempt") || has("/status/identity"))
-            && raw::field(annotations, names::ABANDON_ANNOTATION).is_none()
+            && annotation(object, names::ABANDON_ANNOTATION).is_none()
     } else {
         is_delete("/status/reclaimPolicy")
     };

@@ -105,6 +105,23 @@ struct Finder<'a> {
     repository: Repository,
 }
 
+impl<'a> Finder<'a> {
+    fn new(loader: Loader<'a>, location: &'a Location, excludes: &'a [Exclude]) -> Self {
+        Self {
+            builder: Builder::new(loader),
+            location,
+            excludes,
+            units: Vec::new(),
+            followed: 0,
+            candidates: HashMap::new(),
+            variants: HashMap::new(),
+            deployed: HashMap::new(),
+            origins: Origins::default(),
+            repository: Repository::default(),
+        }
+    }
+}
+
 pub fn find(
     files: &dyn Files,
     location: &Location,
@@ -113,18 +130,7 @@ pub fn find(
 ) -> Repository {
     let mut loader = Loader::new(Paths::new(files, location));
     loader.charts.renderer = renderer;
-    let mut finder = Finder {
-        builder: Builder::new(loader),
-        location,
-        excludes,
-        units: Vec::new(),
-        followed: 0,
-        candidates: HashMap::new(),
-        variants: HashMap::new(),
-        deployed: HashMap::new(),
-        origins: Origins::default(),
-        repository: Repository::default(),
-    };
+    let mut finder = Finder::new(loader, location, excludes);
     let mut survey = survey(&mut finder.builder, excludes);
     finder.repository.unused_excludes = survey.unused_excludes;
     for top in survey.tops {

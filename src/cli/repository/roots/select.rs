@@ -318,14 +318,11 @@ fn is_worth_reporting(root: &Root) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::HashMap;
     use std::path::Path;
 
     use super::*;
     use crate::api::Message;
     use crate::cli::input::object::Place;
-    use crate::cli::repository::deployment::Origins;
-    use crate::cli::repository::kustomize::Builder;
     use crate::cli::repository::loader::Loader;
     use crate::cli::repository::paths::Paths;
     use crate::cli::repository::{Location, WorkTree};
@@ -339,18 +336,8 @@ mod tests {
         units[0].deploys = (1..units.len()).collect();
         let location = location();
         let files = WorkTree::unfiltered(&location);
-        let finder = Finder {
-            builder: Builder::new(Loader::new(Paths::new(&files, &location))),
-            location: &location,
-            excludes: &[],
-            units,
-            followed: 0,
-            candidates: HashMap::new(),
-            variants: HashMap::new(),
-            deployed: HashMap::new(),
-            origins: Origins::default(),
-            repository: Repository::default(),
-        };
+        let mut finder = Finder::new(Loader::new(Paths::new(&files, &location)), &location, &[]);
+        finder.units = units;
         let loose = loose.iter().map(|(file, is_left_out)| ((*file).to_owned(), *is_left_out));
         finder.into_repository(loose.collect())
     }
