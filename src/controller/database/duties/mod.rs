@@ -185,46 +185,41 @@ impl Duties {
 
 /// Lists the duties of a Database.
 pub(crate) fn list(cluster: &ClusterView<'_>, server: Server<'_>) -> Duties {
-    let is_seen = matches!(server, Server::Seen(_));
-    let state = |duty| {
-        if !is_seen && cluster.database.is_import() && cluster.asks_for(duty) {
-            return State::Blocked(password::IMPORTED);
+    let states = Duty::ALL.into_iter().map(|duty| (duty, state_of(duty, cluster, server)));
+    let open = states.filter(|(_, state)| *state != State::Done).collect();
+    let mut duties = Duties { open, ..Duties::default() };
+    match server {
+        Server::Seen(server) => {
+            duties.answered = password::answered(cluster, server);
+            duties.grants = grants::report(cluster, server, &duties);
+            duties.other_tenant = server.ownership.other_tenant().map(str::to_owned);
+            duties.is_data_gone = is_data_gone(server.ownership);
         }
-        match server {
-            Server::Seen(server) => server.results.applied_to(duty, decide(duty, cluster, server)),
-            Server::Checked(last) => last.state(duty).clone(),
-            Server::Due | Server::Unusable(_) if !cluster.asks_for(duty) => State::Done,
-            Server::Due => State::Runnable(Action::Inspect),
-            Server::Unusable(cause) => State::Blocked(Cause::Server(cause.to_owned())),
+        Server::Checked(last) => {
+            duties.answered.clone_from(&last.answered);
+            duties.grants.clone_from(&last.grants);
+            duties.other_tenant.clone_from(&last.other_tenant);
+            duties.is_data_gone = last.is_data_gone;
         }
-    };
-    let states = Duty::ALL.into_iter().map(|duty| (duty, state(duty)));
-    let answered = match server {
-        Server::Seen(server) => password::answered(cluster, server),
-        Server::Checked(last) => last.answered.clone(),
-        Server::Due | Server::Unusable(_) => None,
-    };
-    let duties = Duties {
-        open: states.filter(|(_, state)| *state != State::Done).collect(),
-        answered,
-        ..Duties::default()
-    };
-    let grants = match server {
-        Server::Seen(server) => grants::report(cluster, server, &duties),
-        Server::Checked(last) => last.grants.clone(),
-        Server::Due | Server::Unusable(_) => None,
-    };
-    let other_tenant = match server {
-        Server::Seen(server) => server.ownership.other_tenant().map(str::to_owned),
-        Server::Checked(last) => last.other_tenant.clone(),
-        Server::Due | Server::Unusable(_) => None,
-    };
-    let is_data_gone = match server {
-        Server::Seen(server) => is_data_gone(server.ownership),
-        Server::Checked(last) => last.is_data_gone,
-        Server::Due | Server::Unusable(_) => false,
-    };
-    Duties { grants, other_tenant, is_data_gone, ..duties }
+        Server::Due | Server::Unusable(_) => {}
+    }
+    duties
+}
+
+/// The state of one duty, as far as it follows from what is known about the server.
+fn state_of(duty: Duty, cluster: &ClusterView<'_>, server: Server<'_>) -> State {
+    match server {
+        Server::Seen(server) => server.results.applied_to(duty, decide(duty, cluster, server)),
+        Server::Checked(_) | Server::Due | Server::Unusable(_)
+            if cluster.database.is_import() && cluster.asks_for(duty) =>
+        {
+            State::Blocked(password::IMPORTED)
+        }
+        Server::Checked(last) => last.state(duty).clone(),
+        Server::Due | Server::Unusable(_) if !cluster.asks_for(duty) => State::Done,
+        Server::Due => State::Runnable(Action::Inspect),
+        Server::Unusable(cause) => State::Blocked(Cause::Server(cause.to_owned())),
+    }
 }
 
 fn decide(duty: Duty, cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {

@@ -192,7 +192,8 @@ fn begun(cluster: &ClusterView<'_>, server: &ServerView<'_>, reset: Reset) -> Ro
     Rotation { method, locked_out: locked_out.or(answered.locked_out), ..answered }
 }
 
-/// The Database's requests that the server has carried out, if no reset is owed.
+/// The Database's `rotate` and `revoke` requests that the server has carried out. Returns `None` if that is unknown, or while
+/// the password still has to be replaced.
 pub(super) fn answered(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<Requests> {
     let database = cluster.database;
     if database.is_import() {
@@ -201,12 +202,16 @@ pub(super) fn answered(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Op
     if database.has_started_drop() || has_nothing_to_protect(cluster, server) {
         // No new password follows, so closed logins complete a revocation.
         let is_revoked = cluster.asks_for(Duty::Revoke) && revoke(cluster, server) == State::Done;
-        return is_revoked.then(|| Requests { rotate: None, revoke: database.requests.revoke.clone() });
+        if !is_revoked {
+            return None;
+        }
+        return Some(Requests { rotate: None, revoke: database.requests.revoke.clone() });
     }
-    server.ownership.owner.ours()?;
+    let has_own_owner = server.ownership.owner.ours().is_some();
     let login = server.login()?;
-    if is_owed(cluster, server) {
+    if !has_own_owner || is_owed(cluster, server) {
         return None;
     }
+    // The stored login records which of the Database's requests its password answers.
     Some(login.rotation.database.clone())
 }
