@@ -36,7 +36,10 @@ pub async fn coverage(client: &Client, namespace: &str) -> Lookup<Coverage> {
         match objects::read(client, MUTATING_WEBHOOK_CONFIGURATIONS, names::WEBHOOK_CONFIGURATION).await {
             Lookup::Found(configuration) => configuration,
             Lookup::Absent => return Lookup::Found(Coverage::NotInstalled),
-            unread => return unread.map(|_| Coverage::Covered),
+            Lookup::Forbidden => return Lookup::Forbidden,
+            Lookup::Failed(failure) => return Lookup::Failed(failure),
+            Lookup::NotInInput => return Lookup::NotInInput,
+            Lookup::NotServed => return Lookup::NotServed,
         };
     let mut entries = raw::items(Some(&configuration), "webhooks").map(|item| Some(item.value));
     let Some(entry) = entries.find(|entry| raw::text(*entry, "name") == Some(names::INJECT_ENTRY)) else {
@@ -50,7 +53,10 @@ pub async fn coverage(client: &Client, namespace: &str) -> Lookup<Coverage> {
             .unwrap_or_default(),
         // The CLI may check manifests before their namespace exists. Assume that it will have just the default name label.
         Lookup::Absent => BTreeMap::from([("kubernetes.io/metadata.name".to_owned(), namespace.to_owned())]),
-        unread => return unread.map(|_| Coverage::Covered),
+        Lookup::Forbidden => return Lookup::Forbidden,
+        Lookup::Failed(failure) => return Lookup::Failed(failure),
+        Lookup::NotInInput => return Lookup::NotInInput,
+        Lookup::NotServed => return Lookup::NotServed,
     };
     Lookup::Found(if selector.matches(&labels) { Coverage::Covered } else { Coverage::Excluded })
 }

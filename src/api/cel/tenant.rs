@@ -47,18 +47,18 @@ pub fn default_login_role_fits() -> Rule {
     default_fits("loginRole", "role_", reserved_role)
 }
 
+/// The rule that `spec.provision.<field>` may be omitted only if the Tenant's name can stand in for it. A stored Tenant that
+/// already omits the field can still be updated.
 fn default_fits(field: &str, prefix: &str, reserved: fn(&str) -> String) -> Rule {
     const NAME: &str = "self.metadata.name";
     let omitted = |object: &str| {
         format!("{object}.?spec.?provision.hasValue() && !{object}.?spec.?provision.?{field}.hasValue()")
     };
+    let is_omitted = omitted("self");
+    let name_fits = format!("{NAME}.matches('{IDENTIFIER}') && !({})", reserved(NAME));
+    let was_omitted = format!("oldSelf.hasValue() && {}", omitted("oldSelf.value()"));
     rule_saying(
-        format!(
-            "!({}) || ({NAME}.matches('{IDENTIFIER}') && !({})) || (oldSelf.hasValue() && {})",
-            omitted("self"),
-            reserved(NAME),
-            omitted("oldSelf.value()")
-        ),
+        format!("!({is_omitted}) || ({name_fits}) || ({was_omitted})"),
         format!("'{}' + {}", texts::default_name(), proposal_from_object_name(NAME, prefix, reserved)),
     )
     .optional_old_self(true)

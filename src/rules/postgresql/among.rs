@@ -151,6 +151,7 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
             finding = finding.as_warning();
             finding.detail = texts::KEPT_FROM_FORMER_TENANT;
         } else if finding.severity == Severity::Warning {
+            // `duplicate` only warns if all holders are going away.
             finding.detail = terminating_detail;
         }
         findings.push(finding);

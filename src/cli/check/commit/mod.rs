@@ -190,6 +190,7 @@ impl Commit {
     /// Decides what `makers`, the Secret's makers in the input, do to `stored`, the Secret in the cluster.
     fn fate(&self, makers: &[&Maker], namespace: &str, stored: &Lookup<SecretFacts>) -> Fate {
         let has_effect = |effect| makers.iter().any(|maker| self.effect(maker) == effect);
+        // A maker that only merges its keys into a Secret cannot create that Secret.
         let has_creator = makers.iter().any(|maker| maker.role != Role::Merges);
         if let Lookup::Found(secret) = stored {
             if let Some(owner) = self.renamed_owner(namespace, secret) {

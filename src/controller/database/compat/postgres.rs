@@ -7,7 +7,7 @@ use crate::controller::database::server::{marker, twin_name};
 
 impl Session {
     /// Replaces the comment on a role.
-    #[deprecated(note = "this does not check that the role is still the one that was inspected")]
+    #[deprecated(note = "this does not check that the role is unchanged since it was inspected")]
     pub async fn set_marker(&self, role: &str, marker: &str) -> Result<(), PgError> {
         let action = format!("cannot set the comment on role \"{role}\"");
         self.run(SHORT, &action, &statements::set_marker(role, marker)).await

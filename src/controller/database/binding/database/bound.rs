@@ -24,7 +24,7 @@ pub(super) fn plan(planner: &Planner<'_>, tenant: &TenantRef) -> Decided {
     if is_contested(planner, tenant, &tenant_state) {
         return Break(planner.stay(contested_phase(planner.database), planner.contradiction()));
     }
-    planner.protected()?;
+    planner.ensure_finalizer()?;
     match (tenant_state, planner.database.release_of(&tenant.uid)) {
         // The Tenant is alive, so any `status.release` for it is wrong. `bound` clears that field.
         (TenantState::Live(live), _) => bound(planner, tenant, live),

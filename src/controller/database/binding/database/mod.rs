@@ -111,7 +111,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Adds the finalizer if it is missing.
-    fn protected(&self) -> ControlFlow<Step> {
+    fn ensure_finalizer(&self) -> ControlFlow<Step> {
         if self.database.metadata.has_finalizer(names::DATABASE_FINALIZER) {
             return Continue(());
         }

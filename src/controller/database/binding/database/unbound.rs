@@ -86,7 +86,7 @@ fn free(planner: &Planner<'_>, instance: &Instance) -> Decided {
 /// Adds the finalizer and acquires the Leases for the database and role names. When that is done, returns `Continue` with a
 /// copy of the status that has `instanceUID` set.
 fn reserve(planner: &Planner<'_>, instance: &Instance) -> ControlFlow<Step, PostgreSQLDatabaseStatus> {
-    planner.protected()?;
+    planner.ensure_finalizer()?;
     if let Some(ready) = planner.claimed()? {
         return Break(planner.stay(DatabasePhase::Pending, ready));
     }

@@ -41,7 +41,7 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
         return Break(Step::Idle);
     }
     refusals(planner)?;
-    planner.protected()?;
+    planner.ensure_finalizer()?;
     // If the Tenant already had this Database and only lost its `status.databaseRef`, skip the phase Binding. That phase
     // would suggest that the two were never fully linked.
     let was_bound = was_bound(planner, database);

@@ -50,7 +50,7 @@ fn plan_mutual_binding(planner: &Planner<'_>, database: &Database) -> Decided {
         let message = texts::database_deleting(database);
         return Break(planner.stay(TenantPhase::Bound, TenantReason::DatabaseDeleting, message));
     }
-    planner.protected()?;
+    planner.ensure_finalizer()?;
     trusted_instance(planner, database, TenantPhase::Bound)?;
     // Report a Conflict if another Database has reserved the database or role name. A missing Lease needs no action here,
     // because the Database's reconcile creates it again.

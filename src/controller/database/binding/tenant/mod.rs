@@ -244,16 +244,16 @@ impl<'a> Planner<'a> {
     }
 
     /// Adds the finalizer if it is missing.
-    fn protected(&self) -> ControlFlow<Step> {
+    fn ensure_finalizer(&self) -> ControlFlow<Step> {
         if self.tenant.metadata.has_finalizer(names::TENANT_FINALIZER) {
             return Continue(());
         }
-        self.open_namespace()?;
+        self.stop_if_namespace_is_terminating()?;
         Break(add_finalizer(StepName::AddTenantFinalizer, &self.tenant.metadata, names::TENANT_FINALIZER))
     }
 
     /// Stops planning, without a status update, if the namespace is terminating. The Tenant is about to be deleted anyway.
-    const fn open_namespace(&self) -> ControlFlow<Step> {
+    const fn stop_if_namespace_is_terminating(&self) -> ControlFlow<Step> {
         if self.context.is_terminating { Break(Step::Idle) } else { Continue(()) }
     }
 }

@@ -201,16 +201,18 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => return Break(Step::Wait),
         Some(Outcome::Admitted | Outcome::Changed) | None => {}
     }
-    planner.open_namespace()?;
+    planner.stop_if_namespace_is_terminating()?;
     if !has_begun {
         secret_name_is_free(planner)?;
     }
     let was_refused =
         matches!(tenant.reason(), Some(TenantReason::AdmissionDenied | TenantReason::AdmissionUnavailable));
-    if was_refused && !has_begun && planner.context.outcome() != Some(&Outcome::Admitted) {
+    // After a refusal, ask with a dry run first. Otherwise each retry would take the Tenant to Binding and back.
+    let has_passed_dry_run = planner.context.outcome() == Some(&Outcome::Admitted);
+    if was_refused && !has_begun && !has_passed_dry_run {
         return Break(bindable.write.into_dry_run());
     }
-    planner.protected()?;
+    planner.ensure_finalizer()?;
     if !has_frozen_names(planner, bindable.name, bindable.login_role) {
         return Break(begin(planner, &bindable.database, bindable.name, bindable.login_role));
     }
