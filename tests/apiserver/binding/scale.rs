@@ -14,7 +14,8 @@ use crate::support::eventually;
 /// How many clients create Tenants concurrently.
 const USERS: usize = 16;
 /// The maximum number of API reads per Tenant, not counting watches. Binding a Tenant to a Database normally takes about
-/// five reads. The limit is higher because the controller repeats reads when a watch lags.
+/// five reads. The limit is higher because the controller repeats reads when a watch lags, and after a slow write. On an
+/// overloaded machine most writes are slow, so `.ci/run` runs this test alone.
 const READS: usize = 10;
 
 fn count() -> usize {
@@ -62,7 +63,7 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
     let objects: usize =
         writes.iter().filter(|(step, _)| !step.starts_with("claim-")).map(|(_, count)| count).sum();
     assert!(objects <= 6 * count, "{objects} writes for {count} Tenants: {writes:?}");
-    assert!(reads <= READS * count, "{reads} reads for {count} Tenants");
+    assert!(reads <= READS * count, "{reads} reads for {count} Tenants; run this test alone");
     for step in ["AddTenantFinalizer", "BindDatabase", "RecordBinding", "CompleteBinding"] {
         assert_eq!(writes[step], count, "{step}");
     }
