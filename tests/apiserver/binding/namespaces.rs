@@ -95,7 +95,7 @@ fn a_namespace_is_gone_before_its_tenants() {
     lab.tenant("doomed-first/bound");
     lab.until_bound("doomed-first/bound");
     eventually("the binding is told", || (events_sent(&lab, "doomed-first") > 0).then_some(()));
-    lab.quiet();
+    lab.at_rest();
     let (events, steps) = (events_sent(&lab, "doomed-first"), lab.steps());
     lab.rig.hold("postgresqltenants");
     lab.tenant("doomed-first/new");

@@ -234,9 +234,10 @@ fn the_invariant_checker_knows_the_controllers_writes() {
     let name = format!("tenant-{}", uid(&shop));
     lab.until(DATABASE, &name, "Bound", |database| database["status"]["phase"] == "Bound");
     lab.patch(DATABASE, &name, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
-    lab.quiet();
     let is_ours = |step: &&String| !step.starts_with("claim-") && !step.starts_with("instance-");
     let ours = || lab.steps().iter().filter(is_ours).count();
+    eventually("both statuses are written", || (ours() >= 7).then_some(()));
+    lab.quiet();
     assert_eq!(
         ours(),
         7,

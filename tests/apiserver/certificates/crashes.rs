@@ -94,6 +94,7 @@ fn controller_recovers_from_a_crash_at_any_write() {
         setup.value(AUTHORITY, "ca-next.crt").is_empty() && setup.value(AUTHORITY, "ca-next.key").is_empty()
     );
     eventually("the webhook serves it", || setup.shown(&second).ok());
+    eventually("enough requests are answered", || (steady.asked() > 50).then_some(()));
     steady.check(&setup);
 }
 

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::store::Store;
 use super::world;
-use crate::binding::lab::{TENANT, message, ready};
+use crate::binding::lab::{INSTANCE, TENANT, message, ready};
 use crate::dataplane::world::{World, new_database};
 
 /// Waits until the Tenant names `cause`, and asserts that it keeps its `reason` and has dropped the `old` advice.
@@ -57,6 +57,8 @@ fn give_a_grant(world: &World) {
     world.lab.create(TENANT, "reports", &guest);
     world.until_says(TENANT, "reports", "spec.grants");
     world.set_admin_secret("wrong", &world.server.authority);
+    // Until its next inspection, the controller still has the working password.
+    world.lab.until_reason(INSTANCE, "main", "CredentialRefused");
     let grants = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
     world.lab.patch(TENANT, "shop", &json!({"spec": {"grants": grants}})).unwrap();
     until_replaced(

@@ -119,8 +119,7 @@ fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
     let lab = &world.lab;
     world.tenant("shop", &rotating_database());
     let mut round = 0;
-    let mut quick_rounds = 0;
-    eventually("five revocations are delivered quickly", || {
+    let mut revoke_quickly = || {
         round += 1;
         lab.quiet();
         let before = lab.until_reason(TENANT, "shop", "Ready");
@@ -134,11 +133,14 @@ fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
             Some(tenant) => {
                 let waited = wait_before_not_ready(&lab.rig, asked_at);
                 assert!(waited >= SLOW_DELIVERY, "not Ready after only {waited:#}: {:#}", tenant["status"]);
+                None
             }
-            None => quick_rounds += 1,
+            None => Some(()),
         }
-        (quick_rounds == 5).then_some(())
-    });
+    };
+    for _ in 0..5 {
+        eventually("a revocation is delivered quickly", &mut revoke_quickly);
+    }
 
     let before = lab.until_reason(TENANT, "shop", "Ready");
     let slow = lab.rig.on(1, Fault::Delay(Duration::from_secs(5)), is_delivery);
