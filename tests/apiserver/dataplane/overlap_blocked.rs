@@ -43,9 +43,9 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
             "ALTER ROLE shop SET search_path = app; ALTER ROLE shop IN DATABASE shop SET work_mem = '8MB'",
         );
         world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01'");
-        let message = until_blocked(world, "2", "differ in");
-        for part in ["chart", "url", "\"file\"", "search_path", "work_mem", "CONNECTION LIMIT", "VALID UNTIL"]
-        {
+        // The blocked rotation is retried meanwhile, so an earlier message may already name the settings. Wait for the last change.
+        let message = until_blocked(world, "2", "CONNECTION LIMIT");
+        for part in ["chart", "url", "\"file\"", "differ in", "search_path", "work_mem", "VALID UNTIL"] {
             assert!(message.contains(part), "{part}: {message}");
         }
         assert_eq!(world.open_logins(), "shop");
