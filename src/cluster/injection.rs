@@ -46,19 +46,21 @@ pub async fn coverage(client: &Client, namespace: &str) -> Lookup<Coverage> {
         return Lookup::Found(Coverage::NotInstalled);
     };
     let Some(selector) = namespace_selector(entry) else { return Lookup::Failed(ReadFailure::Malformed) };
-    let labels = match objects::read(client, "/api/v1/namespaces", namespace).await {
-        Lookup::Found(object) => object
-            .pointer("/metadata/labels")
-            .and_then(|labels| BTreeMap::deserialize(labels).ok())
-            .unwrap_or_default(),
+    let labels = namespace_labels(client, namespace).await;
+    labels.map(|labels| if selector.matches(&labels) { Coverage::Covered } else { Coverage::Excluded })
+}
+
+async fn namespace_labels(client: &Client, namespace: &str) -> Lookup<BTreeMap<String, String>> {
+    match objects::read(client, "/api/v1/namespaces", namespace).await {
         // The CLI may check manifests before their namespace exists. Assume that it will have just the default name label.
-        Lookup::Absent => BTreeMap::from([("kubernetes.io/metadata.name".to_owned(), namespace.to_owned())]),
-        Lookup::Forbidden => return Lookup::Forbidden,
-        Lookup::Failed(failure) => return Lookup::Failed(failure),
-        Lookup::NotInInput => return Lookup::NotInInput,
-        Lookup::NotServed => return Lookup::NotServed,
-    };
-    Lookup::Found(if selector.matches(&labels) { Coverage::Covered } else { Coverage::Excluded })
+        Lookup::Absent => {
+            Lookup::Found(BTreeMap::from([("kubernetes.io/metadata.name".to_owned(), namespace.to_owned())]))
+        }
+        read => read.map(|object| {
+            let labels = object.pointer("/metadata/labels");
+            labels.and_then(|labels| BTreeMap::deserialize(labels).ok()).unwrap_or_default()
+        }),
+    }
 }
 
 /// Parses a webhook's `namespaceSelector`. The field is never missing, because the API server defaults it to an empty

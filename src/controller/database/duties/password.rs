@@ -192,8 +192,9 @@ fn begun(cluster: &ClusterView<'_>, server: &ServerView<'_>, reset: Reset) -> Ro
     Rotation { method, locked_out: locked_out.or(answered.locked_out), ..answered }
 }
 
-/// The Database's `rotate` and `revoke` requests that the server has carried out. Returns `None` if that is unknown, or while
-/// the password still has to be replaced.
+/// The Database's `rotate` and `revoke` requests that the server has carried out. Returns `None` if that is unknown, while
+/// the password still has to be replaced, and for an import. If no new password will follow, as during a drop, only a finished
+/// revocation counts.
 pub(super) fn answered(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<Requests> {
     let database = cluster.database;
     if database.is_import() {
