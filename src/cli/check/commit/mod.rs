@@ -37,7 +37,7 @@ const PATCH_ANNOTATION: &str = "sealedsecrets.bitnami.com/patch";
 enum Effect {
     /// Nothing, because the maker is unchanged.
     Unchanged,
-    /// Nothing, because the cluster has no operator for it.
+    /// Nothing, because the cluster does not serve its kind in that version.
     Ignored,
     /// The maker is new or changed, so the values are unknown.
     Rewrites,
@@ -86,6 +86,7 @@ impl Commit {
         let mut commit = Self::default();
         let mut schemas = Schemas::new(server);
         let mut unread = BTreeSet::new();
+        let mut unserved = BTreeSet::new();
         for (reference, object) in inventory.facts.compared_makers() {
             if !is_affected && !namespaces.contains(reference.namespace.as_str()) {
                 continue;
@@ -113,11 +114,21 @@ impl Commit {
                 update_policy,
                 place: object.place.clone(),
             };
+            if compared.effect == Effect::Ignored {
+                unserved.insert((reference.kind.clone(), reference.api_version.clone()));
+            }
             commit.compared.insert(reference, compared);
         }
         for plural in unread {
             inventory.diagnostics.push(format!(
                 "the stored {plural} cannot be read, so a change to them may go unnoticed; check that you may get them"
+            ));
+        }
+        // This is no error, because the same commit may install or upgrade the operator.
+        for (kind, api_version) in unserved {
+            inventory.diagnostics.push(format!(
+                "the cluster does not serve {kind} in {api_version}, so contracts are evaluated without those manifests; \
+                 correct their apiVersion, or install the operator first"
             ));
         }
         commit

@@ -223,3 +223,26 @@ fn a_bad_value_in_the_cluster_is_not_located_in_its_maker() {
     let report = failure(&[&maker, &impossible(&team, "token")]);
     assert!(report.contains("; the value is in the cluster\n"), "{report}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_maker_in_a_version_that_the_cluster_does_not_serve_is_named() {
+    serve(EXTERNAL, &json!({}));
+    let team = Team::new();
+    let outdated = |keys: &[&str]| {
+        let mut maker = external(&team, keys, &json!({}));
+        maker["apiVersion"] = json!("external-secrets.io/v1beta1");
+        maker
+    };
+    let served = external(&team, &["token"], &json!({}));
+    cluster().create(&served);
+    team.secret(&["token"]);
+
+    let cause = "the cluster does not serve ExternalSecret in external-secrets.io/v1beta1";
+    for (ready, keys) in [("True", &["token"][..]), ("False", &["token", "mail"])] {
+        let report = expect(ready, &[&outdated(keys), &team.contract(keys.last().unwrap())]);
+        assert!(report.contains(cause), "{report}");
+    }
+    let report = expect("True", &[&served, &team.contract("token")]);
+    assert!(!report.contains("does not serve"), "{report}");
+}
