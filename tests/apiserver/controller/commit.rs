@@ -62,10 +62,15 @@ impl Team {
 
     /// The kubeconfig of a pipeline that may read only Secrets and contracts.
     fn reader(&self) -> PathBuf {
+        self.reader_of("secrets,secretcontracts")
+    }
+
+    fn reader_of(&self, resources: &str) -> PathBuf {
         let account = format!("--serviceaccount={}:reader", self.namespace);
+        let resources = format!("--resource={resources}");
         for arguments in [
             &["serviceaccount", "reader"][..],
-            &["role", "reader", "--verb=get,list", "--resource=secrets,secretcontracts"],
+            &["role", "reader", "--verb=get,list", &resources],
             &["rolebinding", "reader", "--role=reader", &account],
         ] {
             kubectl(&[&["create", "-n", &self.namespace], arguments].concat());

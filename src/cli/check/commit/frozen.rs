@@ -29,6 +29,11 @@ impl UpdatePolicy {
         Self { setting, is_sole_writer }
     }
 
+    /// Whether the manifest alone rules out updates, whatever the Secret is like.
+    pub(super) fn rules_out_updates(&self) -> bool {
+        self.setting.is_some()
+    }
+
     /// If `maker` cannot update `secret`, says why, and how a change gets there.
     pub(super) fn advice(&self, maker: &ObjectRef, secret: &SecretFacts) -> Option<String> {
         if secret.terminating {

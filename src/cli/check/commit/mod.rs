@@ -17,7 +17,7 @@ use serde_json::Value;
 
 use self::fields::Schemas;
 use self::frozen::UpdatePolicy;
-use super::facts::InputFacts;
+use super::facts::{InputFacts, lacks_required_key};
 use super::inventory::Inventory;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
@@ -53,6 +53,8 @@ enum Fate {
     Kept,
     /// The Secret stays as it is, because its ExternalSecret cannot update it.
     Frozen { advice: String },
+    /// The user may not read the Secret. Its ExternalSecret would create it, but would not update it.
+    FrozenOrMissing,
     /// The Secret will not exist. If it exists now, `deleted_by` names the maker whose operator deletes it.
     Missing { deleted_by: Option<String> },
     /// A maker may write the Secret, so its values are unknown.
@@ -158,6 +160,14 @@ impl Commit {
                 facts.produced_keys = None;
                 advice_for_rules = Some(advice);
             }
+            Fate::FrozenOrMissing => {
+                // The manifest cannot show that a key arrives. It still shows that a new Secret would lack one.
+                if lacks_required_key(contract, facts) {
+                    stored.secret = Lookup::NotInInput;
+                } else {
+                    facts.produced_keys = None;
+                }
+            }
             Fate::Missing { deleted_by } => {
                 stored.secret = Lookup::Absent;
                 facts.deleted_by = deleted_by;
@@ -213,7 +223,9 @@ impl Commit {
                 }
                 return Fate::Missing { deleted_by: Some(owner.to_string()) };
             }
-            if let Some(advice) = self.advice_if_frozen(makers, namespace, secret) {
+            if let Some((maker, policy)) = self.update_policy(makers, namespace)
+                && let Some(advice) = policy.advice(maker, secret)
+            {
                 return Fate::Frozen { advice };
             }
         }
@@ -225,7 +237,16 @@ impl Commit {
                 return Fate::Written;
             }
         }
-        if has_effect(Effect::Rewrites) { Fate::Written } else { Fate::Kept }
+        if !has_effect(Effect::Rewrites) {
+            return Fate::Kept;
+        }
+        if matches!(stored, Lookup::Forbidden)
+            && let Some((_, policy)) = self.update_policy(makers, namespace)
+            && policy.rules_out_updates()
+        {
+            return Fate::FrozenOrMissing;
+        }
+        Fate::Written
     }
 
     /// Whether the ExternalSecret that `contract` names is among `makers`, and is the same as in the cluster.
@@ -238,14 +259,19 @@ impl Commit {
         })
     }
 
-    /// Explains why `secret` stays as it is, if its only maker is an ExternalSecret that cannot update it.
-    fn advice_if_frozen(&self, makers: &[&Maker], namespace: &str, secret: &SecretFacts) -> Option<String> {
-        let [Maker { object, .. }] = makers else { return None };
+    /// The Secret's only maker and its policy, if that maker is an ExternalSecret that already makes the Secret.
+    fn update_policy<'a>(
+        &self,
+        makers: &[&'a Maker],
+        namespace: &str,
+    ) -> Option<(&'a ObjectRef, &UpdatePolicy)> {
+        let [Maker { object, secret, .. }] = makers else { return None };
         // The operator does write a Secret that the ExternalSecret did not name before.
-        if self.before.of_secret(namespace, &secret.name).iter().all(|old| old.object != *object) {
+        if self.before.of_secret(namespace, secret).iter().all(|old| old.object != *object) {
             return None;
         }
-        self.compared.get(object)?.update_policy.as_ref()?.advice(object, secret)
+        let policy = self.compared.get(object)?.update_policy.as_ref()?;
+        Some((object, policy))
     }
 
     /// Whether a maker that was not compared may add keys to the contract's Secret. This may read that maker.

@@ -149,6 +149,31 @@ fn a_key_does_not_reach_the_secret_of_an_external_secret_that_never_syncs_again(
 
 #[test]
 #[ignore = "slow"]
+fn no_key_is_promised_for_an_unreadable_secret_that_is_never_updated() {
+    serve(EXTERNAL, &json!({}));
+    let team = Team::new();
+    let once = json!({"refreshPolicy": "CreatedOnce"});
+    cluster().create(&external(&team, &["token"], &once));
+    record_sync(&team);
+    team.secret(&["token"]);
+    let reader = &team.reader_of("externalsecrets.external-secrets.io,secretcontracts");
+    let keys = ["token", "mail"];
+    let contract = team.contract("mail");
+    let promise = "every required one is among them";
+
+    let report = expect_as(reader, "Unknown", &[&external(&team, &keys, &once), &contract]);
+    assert!(report.contains("AccessDenied") && !report.contains(promise), "{report}");
+    let report = expect_as(reader, "Unknown", &[&external(&team, &keys, &json!({})), &contract]);
+    assert!(report.contains(promise), "{report}");
+
+    // Without `--affected`, too, a key that the manifest lacks is an error.
+    let list = json!({"apiVersion": "v1", "kind": "List", "items": [external(&team, &keys, &once), team.contract("mial")]});
+    let run = covenant(reader, &["check", "--server", "-"], &list.to_string());
+    assert_eq!(run.code, 1, "{}{}", run.out, run.err);
+}
+
+#[test]
+#[ignore = "slow"]
 fn an_external_secret_that_will_sync_once_more_brings_its_key() {
     serve(EXTERNAL, &json!({}));
     let team = Team::new();
