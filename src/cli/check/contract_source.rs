@@ -12,7 +12,7 @@ use crate::api::{Kind, Message};
 use crate::cli::input::object::{Object, Place};
 use crate::cli::secret;
 use crate::go::quote::quote_bounded;
-use crate::rules::facts::{Lookup, WorkloadFacts};
+use crate::rules::facts::{Lookup, OwnerReference, WorkloadFacts};
 use crate::rules::secret_contract::state::{
     Report, Verdict, WorkloadFinding, counts, is_deleted_job, workload_doubt,
 };
@@ -67,8 +67,8 @@ pub struct ContractSource<'a> {
     pub facts: &'a InputFacts,
     /// The lookup result for each item of the contract's `workloadRefs`, in the same order.
     pub workloads: &'a [Lookup<WorkloadFacts>],
-    /// Whether a PostgreSQLTenant owns the evaluated Secret.
-    pub has_tenant_owner: bool,
+    /// The owners of the evaluated Secret.
+    pub owners: &'a [OwnerReference],
     /// Where the evaluated Secret was read.
     pub origin: &'a Origin,
 }
@@ -263,7 +263,10 @@ impl<'a> ContractSource<'a> {
         let makers = self.facts.makers(self.namespace, name);
         let has_tenant_maker =
             makers.iter().any(|maker| maker.object.kind == Kind::PostgreSQLTenant.as_str());
-        let is_delivered = source.is_none() && (self.has_tenant_owner || has_tenant_maker);
+        let has_tenant_owner = self.owners.iter().any(|owner| owner.kind == Kind::PostgreSQLTenant.as_str());
+        let is_delivered = source.is_none() && (has_tenant_owner || has_tenant_maker);
+        let maker =
+            self.owners.iter().find(|owner| matches!(owner.kind.as_str(), "ExternalSecret" | "SealedSecret"));
         let frozen = self.origin.advice();
         let mut parts = Vec::new();
         let mut add = |key: &str, field: &str, message: &str, remedy: &str| {
@@ -290,6 +293,11 @@ impl<'a> ContractSource<'a> {
                 format!(
                     "add the key to spec.delivery.keys of the Tenant that delivers the {target}, or correct this rule"
                 )
+            } else if source.is_none()
+                && let Some(OwnerReference { kind, name, .. }) = maker
+            {
+                // The operator would remove a key that is added to the Secret itself.
+                format!("add what is missing to the {kind} {}, which makes the {target}", quote_bounded(name))
             } else {
                 format!("add what is missing to the {target}")
             };

@@ -147,7 +147,7 @@ impl Evaluator {
     fn contract(&self, entry: &mut Entry, object: &Object, stored: Option<&Value>, shape: &Findings) {
         let contract = &EffectiveContract::of_object(&object.value);
         let namespace = self.inventory.namespace_of(object);
-        let mut has_tenant_owner = false;
+        let mut owners = Vec::new();
         let mut origin = Origin::Input;
         let (report, workloads) = if let Some(report) = state::Report::of_invalid_spec(shape) {
             (report, Vec::new())
@@ -165,8 +165,7 @@ impl Evaluator {
                 facts.may_release_sync = true;
             }
             if let Lookup::Found(secret) = &facts.secret {
-                has_tenant_owner =
-                    secret.owner_references.iter().any(|owner| owner.kind == Kind::PostgreSQLTenant.as_str());
+                owners.clone_from(&secret.owner_references);
             }
             (self.report(contract, &facts), facts.workloads)
         };
@@ -176,7 +175,7 @@ impl Evaluator {
             namespace,
             facts: &self.inventory.facts,
             workloads: &workloads,
-            has_tenant_owner,
+            owners: &owners,
             origin: &origin,
         };
         super::state::describe(entry, &report, source, self.strict);

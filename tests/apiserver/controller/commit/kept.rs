@@ -271,3 +271,19 @@ fn a_maker_in_a_version_that_the_cluster_does_not_serve_is_named() {
     let report = expect("True", &[&served, &team.contract("token")]);
     assert!(!report.contains("does not serve"), "{report}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_missing_key_is_asked_of_the_maker_in_the_cluster() {
+    serve(EXTERNAL, &json!({}));
+    let team = Team::new();
+    let maker = cluster().apply(&external(&team, &["token"], &json!({})));
+    team.secret(&["token"]);
+    let report = failure(&[&team.contract("mail")]);
+    assert!(report.contains(r#"add what is missing to the Secret "web""#), "{report}");
+
+    let owner = json!({"apiVersion": EXTERNAL[0], "kind": EXTERNAL[1], "name": "web", "uid": maker["metadata"]["uid"]});
+    cluster().patch("secret", &team.namespace, "web", &json!({"metadata": {"ownerReferences": [owner]}}));
+    let report = failure(&[&team.contract("mail")]);
+    assert!(report.contains(r#"to the ExternalSecret "web", which makes the Secret "web""#), "{report}");
+}
