@@ -1,3 +1,5 @@
+//! Tests how the makers of a commit change the facts of a contract.
+
 use serde_json::json;
 
 use super::*;
