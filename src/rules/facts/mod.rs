@@ -108,6 +108,8 @@ pub struct ContractFacts {
     pub produced_keys: Option<BTreeSet<String>>,
     /// Whether `produced_keys` has `ca.crt` for a Certificate, although its issuer has returned no CA certificate so far.
     pub may_lack_ca: bool,
+    /// Whether the Secret may exist without some of `produced_keys`: it cannot be read, and its maker never updates it.
+    pub may_keep_old_keys: bool,
     /// The `type` of a Secret that another object will create, such as `kubernetes.io/tls` for a cert-manager Certificate.
     /// `None` if the type is not known.
     pub future_type: Option<String>,
@@ -135,6 +137,7 @@ impl ContractFacts {
             made_by: None,
             produced_keys: None,
             may_lack_ca: false,
+            may_keep_old_keys: false,
             future_type: None,
             generated_name: None,
             deleted_by: None,

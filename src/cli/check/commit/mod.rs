@@ -17,7 +17,7 @@ use serde_json::Value;
 
 use self::fields::Schemas;
 use self::frozen::UpdatePolicy;
-use super::facts::{InputFacts, lacks_required_key};
+use super::facts::InputFacts;
 use super::inventory::Inventory;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
@@ -53,8 +53,6 @@ enum Fate {
     Kept,
     /// The Secret stays as it is, because its ExternalSecret cannot update it.
     Frozen { advice: String },
-    /// The user may not read the Secret. Its ExternalSecret would create it, but would not update it.
-    FrozenOrMissing,
     /// The Secret will not exist. If it exists now, `deleted_by` names the maker whose operator deletes it.
     Missing { deleted_by: Option<String> },
     /// A maker may write the Secret, so its values are unknown.
@@ -153,20 +151,17 @@ impl Commit {
         if let Lookup::Found(secret) = &stored.secret {
             self.correct_predicted_keys(facts, &makers, namespace, secret);
         }
+        if matches!(stored.secret, Lookup::Forbidden | Lookup::Failed(_))
+            && let Some((_, policy)) = self.update_policy(&makers, namespace)
+        {
+            facts.may_keep_old_keys = policy.rules_out_updates();
+        }
         let mut advice_for_rules = None;
         match self.fate(&makers, namespace, &stored.secret) {
             Fate::Kept => {}
             Fate::Frozen { advice } => {
                 facts.produced_keys = None;
                 advice_for_rules = Some(advice);
-            }
-            Fate::FrozenOrMissing => {
-                // The manifest cannot show that a key arrives. It still shows that a new Secret would lack one.
-                if lacks_required_key(contract, facts) {
-                    stored.secret = Lookup::NotInInput;
-                } else {
-                    facts.produced_keys = None;
-                }
             }
             Fate::Missing { deleted_by } => {
                 stored.secret = Lookup::Absent;
@@ -237,16 +232,7 @@ impl Commit {
                 return Fate::Written;
             }
         }
-        if !has_effect(Effect::Rewrites) {
-            return Fate::Kept;
-        }
-        if matches!(stored, Lookup::Forbidden)
-            && let Some((_, policy)) = self.update_policy(makers, namespace)
-            && policy.rules_out_updates()
-        {
-            return Fate::FrozenOrMissing;
-        }
-        Fate::Written
+        if has_effect(Effect::Rewrites) { Fate::Written } else { Fate::Kept }
     }
 
     /// Whether the ExternalSecret that `contract` names is among `makers`, and is the same as in the cluster.

@@ -125,6 +125,14 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         return Verdict::unknown(ContractReason::NotInInput, summary)
             .advising("use an issuer that does, or do not require the key");
     }
+    if has_all && facts.may_keep_old_keys {
+        let summary = format!(
+            "Secret \"{name}\" is {made}, which does not update it. The Secret cannot be read, and may lack a key \
+             that was added after its creation"
+        );
+        return Verdict::unknown(ContractReason::NotInInput, summary)
+            .advising("check with an account that may get the Secret");
+    }
     let keys = if has_all { "every required one is among them" } else { "nothing more" };
     let form = if facts.sealed_keys.is_some() { "part of the input only in encrypted form" } else { &made };
     Verdict::unknown(

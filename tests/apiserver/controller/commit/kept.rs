@@ -162,7 +162,7 @@ fn no_key_is_promised_for_an_unreadable_secret_that_is_never_updated() {
     let promise = "every required one is among them";
 
     let report = expect_as(reader, "Unknown", &[&external(&team, &keys, &once), &contract]);
-    assert!(report.contains("AccessDenied") && !report.contains(promise), "{report}");
+    assert!(report.contains("The Secret cannot be read") && !report.contains(promise), "{report}");
     let report = expect_as(reader, "Unknown", &[&external(&team, &keys, &json!({})), &contract]);
     assert!(report.contains(promise), "{report}");
 
@@ -170,6 +170,15 @@ fn no_key_is_promised_for_an_unreadable_secret_that_is_never_updated() {
     let list = json!({"apiVersion": "v1", "kind": "List", "items": [external(&team, &keys, &once), team.contract("mial")]});
     let run = covenant(reader, &["check", "--server", "-"], &list.to_string());
     assert_eq!(run.code, 1, "{}{}", run.out, run.err);
+
+    // So is a key that only a workload needs.
+    let variable = json!({"name": "MAIL", "valueFrom": {"secretKeyRef": {"name": "web", "key": "mial"}}});
+    let pod = json!({"spec": {"containers": [{"name": "web", "image": "web", "env": [variable]}]}});
+    let workload = team.object(["apps/v1", "Deployment"], "web", json!({"template": pod}));
+    let references = json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]);
+    let contract = with(&contract, "workloadRefs", references);
+    let report = expect_as(reader, "False", &[&external(&team, &keys, &once), &contract, &workload]);
+    assert!(report.contains("mial"), "{report}");
 }
 
 #[test]
