@@ -297,7 +297,9 @@ impl<'a> ContractSource<'a> {
                 && let Some(OwnerReference { kind, name, .. }) = maker
             {
                 // The operator would remove a key that is added to the Secret itself.
-                format!("add what is missing to the {kind} {}, which makes the {target}", quote_bounded(name))
+                let name = quote_bounded(name);
+                let or_source = if kind == "ExternalSecret" { ", or to its source" } else { "" };
+                format!("add what is missing to the {kind} {name}, which makes the {target}{or_source}")
             } else {
                 format!("add what is missing to the {target}")
             };

@@ -127,7 +127,7 @@ impl Commit {
         // This is no error, because the same commit may install or upgrade the operator.
         for (kind, api_version) in unserved {
             inventory.diagnostics.push(format!(
-                "the cluster does not serve {kind} in {api_version}, so contracts are evaluated without those manifests; \
+                "the cluster does not serve {kind} in {api_version}, so those manifests cannot be applied; \
                  correct their apiVersion, or install the operator first"
             ));
         }

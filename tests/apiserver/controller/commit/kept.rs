@@ -294,5 +294,13 @@ fn a_missing_key_is_asked_of_the_maker_in_the_cluster() {
     let owner = json!({"apiVersion": EXTERNAL[0], "kind": EXTERNAL[1], "name": "web", "uid": maker["metadata"]["uid"]});
     cluster().patch("secret", &team.namespace, "web", &json!({"metadata": {"ownerReferences": [owner]}}));
     let report = failure(&[&team.contract("mail")]);
-    assert!(report.contains(r#"to the ExternalSecret "web", which makes the Secret "web""#), "{report}");
+    let advice = r#"to the ExternalSecret "web", which makes the Secret "web", or to its source"#;
+    assert!(report.contains(advice), "{report}");
+
+    let owner =
+        json!({"apiVersion": SEALED[0], "kind": SEALED[1], "name": "web", "uid": maker["metadata"]["uid"]});
+    cluster().patch("secret", &team.namespace, "web", &json!({"metadata": {"ownerReferences": [owner]}}));
+    let report = failure(&[&team.contract("mail")]);
+    assert!(report.contains(r#"to the SealedSecret "web", which makes the Secret "web""#), "{report}");
+    assert!(!report.contains("its source"), "{report}");
 }
