@@ -171,12 +171,13 @@ fn no_key_is_promised_for_an_unreadable_secret_that_is_never_updated() {
     let run = covenant(reader, &["check", "--server", "-"], &list.to_string());
     assert_eq!(run.code, 1, "{}{}", run.out, run.err);
 
-    // So is a key that only a workload needs.
+    // A key that only a workload needs is reported as well.
     let variable = json!({"name": "MAIL", "valueFrom": {"secretKeyRef": {"name": "web", "key": "mial"}}});
     let pod = json!({"spec": {"containers": [{"name": "web", "image": "web", "env": [variable]}]}});
     let workload = team.object(["apps/v1", "Deployment"], "web", json!({"template": pod}));
     let references = json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]);
     let contract = with(&contract, "workloadRefs", references);
+    let contract = with(&contract, "policy", json!({"requireWorkloadReference": true}));
     let report = expect_as(reader, "False", &[&external(&team, &keys, &once), &contract, &workload]);
     assert!(report.contains("mial"), "{report}");
 }
