@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::commit::{self, Commit};
 use super::contract_source::{ContractSource, Origin};
-use super::facts::{key, referred};
+use super::facts::{key, lacks_required_key, referred};
 use super::injection::InputContracts;
 use super::inventory::Inventory;
 use super::report::{CheckReason, Entry, Finding, Report, Verdict};
@@ -252,13 +252,6 @@ impl Evaluator {
         let title = if namespace.is_empty() { name.clone() } else { format!("{namespace}/{name}") };
         Some(format!("{kind} {title} has it, {}", place.relative_to(file)))
     }
-}
-
-/// Whether a key that the contract requires will be missing from the Secret. False if the future keys are not known.
-fn lacks_required_key(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> bool {
-    let mut required = contract.keys.iter().filter(|key| key.required).filter_map(|key| key.name);
-    let future = facts.sealed_keys.as_ref().or(facts.produced_keys.as_ref());
-    future.is_some_and(|keys| required.any(|name| !keys.contains(name)))
 }
 
 /// Whether the Secret lacks a key that the contract or one of its workloads needs.

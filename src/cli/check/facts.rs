@@ -227,6 +227,13 @@ impl InputFacts {
     }
 }
 
+/// Whether a key that the contract requires will be missing from the Secret. False if the future keys are not known.
+pub fn lacks_required_key(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> bool {
+    let mut required = contract.keys.iter().filter(|key| key.required).filter_map(|key| key.name);
+    let future = facts.sealed_keys.as_ref().or(facts.produced_keys.as_ref());
+    future.is_some_and(|keys| required.any(|name| !keys.contains(name)))
+}
+
 /// Whether `--server` compares this maker with its version in the cluster.
 fn is_compared(maker: &ObjectRef) -> bool {
     let groups =

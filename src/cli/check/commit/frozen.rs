@@ -34,8 +34,8 @@ impl UpdatePolicy {
         self.setting.is_some()
     }
 
-    /// If `maker` cannot update `secret`, says why, and how a change gets there.
-    pub(super) fn advice(&self, maker: &ObjectRef, secret: &SecretFacts) -> Option<String> {
+    /// If `maker` cannot update `secret`, says why.
+    pub(super) fn freezes(&self, maker: &ObjectRef, secret: &SecretFacts) -> Option<Frozen> {
         if secret.terminating {
             return None;
         }
@@ -44,14 +44,31 @@ impl UpdatePolicy {
             None if secret.immutable => "it is immutable".to_owned(),
             None => return None,
         };
-        let steps = if self.is_sole_writer {
+        Some(Frozen { cause, is_sole_writer: self.is_sole_writer })
+    }
+}
+
+/// Why a Secret in the cluster is not updated.
+pub(super) struct Frozen {
+    cause: String,
+    /// Whether the operator would create the whole Secret again after a deletion.
+    is_sole_writer: bool,
+}
+
+impl Frozen {
+    /// Says how a change gets into the Secret.
+    pub(super) fn advice(&self, manifest_lacks_required_key: bool) -> String {
+        let steps = if manifest_lacks_required_key {
+            "Do not delete it, because the ExternalSecret would create it without a required key. First give the \
+             ExternalSecret and the contract the same keys"
+        } else if self.is_sole_writer {
             "First apply the changed ExternalSecret without this rule. Then save the Secret's values and delete it, so \
              that all of them are fetched or generated again. Add the rule last"
         } else {
             "It may have keys of others, so do not delete it. Set refreshPolicy: OnChange, with a Secret that is not \
              immutable"
         };
-        Some(format!("the Secret in the cluster is not updated, because {cause}. {steps}"))
+        format!("the Secret in the cluster is not updated, because {}. {steps}", self.cause)
     }
 }
 

@@ -16,8 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use self::fields::Schemas;
-use self::frozen::UpdatePolicy;
-use super::facts::InputFacts;
+use self::frozen::{Frozen, UpdatePolicy};
+use super::facts::{InputFacts, lacks_required_key};
 use super::inventory::Inventory;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
@@ -52,7 +52,7 @@ enum Fate {
     /// What the cluster shows now still holds.
     Kept,
     /// The Secret stays as it is, because its ExternalSecret cannot update it.
-    Frozen { advice: String },
+    Frozen(Frozen),
     /// The Secret will not exist. If it exists now, `deleted_by` names the maker whose operator deletes it.
     Missing { deleted_by: Option<String> },
     /// A maker may write the Secret, so its values are unknown.
@@ -159,9 +159,9 @@ impl Commit {
         let mut advice_for_rules = None;
         match self.fate(&makers, namespace, &stored.secret) {
             Fate::Kept => {}
-            Fate::Frozen { advice } => {
+            Fate::Frozen(frozen) => {
+                advice_for_rules = Some(frozen.advice(lacks_required_key(contract, facts)));
                 facts.produced_keys = None;
-                advice_for_rules = Some(advice);
             }
             Fate::Missing { deleted_by } => {
                 stored.secret = Lookup::Absent;
@@ -219,9 +219,9 @@ impl Commit {
                 return Fate::Missing { deleted_by: Some(owner.to_string()) };
             }
             if let Some((maker, policy)) = self.update_policy(makers, namespace)
-                && let Some(advice) = policy.advice(maker, secret)
+                && let Some(frozen) = policy.freezes(maker, secret)
             {
-                return Fate::Frozen { advice };
+                return Fate::Frozen(frozen);
             }
         }
         if matches!(stored, Lookup::Absent) {

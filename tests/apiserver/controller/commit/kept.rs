@@ -136,6 +136,11 @@ fn a_key_does_not_reach_the_secret_of_an_external_secret_that_never_syncs_again(
         for report in [expect("False", &[&grown, &contract]), failure(&[&grown, &contract])] {
             assert!(report.contains(&cause), "{report}");
         }
+        // A new Secret would lack a misspelt key as well, so deleting this one would only lose its values.
+        let misspelt = team.contract("mial");
+        for report in [expect("False", &[&grown, &misspelt]), failure(&[&grown, &misspelt])] {
+            assert!(report.contains("Do not delete it") && !report.contains("and delete it"), "{report}");
+        }
         expect("Unknown", &[&external(&team, &["token", "mail"], &json!({})), &contract]);
         expect_as(&team.reader(), "Unknown", &[&grown, &contract]);
 
