@@ -56,6 +56,9 @@ const LANES: usize = 8;
 /// The latency limit for one review. Debug builds do not enforce it.
 const SLOW: Duration = Duration::from_millis(100);
 
+/// How long the webhook waits on purpose for its cache, before it refuses a reference to an object that it has not seen.
+const CACHE_WAIT: Duration = Duration::from_secs(1);
+
 /// The maximum number of failures to print. Further failures are usually similar.
 const REPORTED: usize = 5;
 
@@ -66,14 +69,15 @@ pub(super) fn rows() -> Vec<Row> {
             id: "C2",
             class: Class::Quick,
             pass_line: "reviews changed at random for 60 s (30 s in a debug build): no crash, no panic, a complete answer under the right uid, none above 100 ms \
-                        where optimised",
+                        where optimised, not counting the wait for a missing object",
             check: |rig| check(rig, &format!("{}s", SHORT.as_secs())),
         },
         Row {
             name: "fuzz",
             id: "C2",
             class: Class::Nightly,
-            pass_line: "10 M reviews changed at random: no crash, no panic, a complete answer under the right uid, none above 100 ms",
+            pass_line: "10 M reviews changed at random: no crash, no panic, a complete answer under the right uid, none above 100 ms, \
+                        not counting the wait for a missing object",
             check: |rig| check(rig, &NIGHTLY.to_string()),
         },
     ]
@@ -206,15 +210,25 @@ impl Work {
     }
 }
 
+/// Sends a review. Returns the answer and its latency, without the intended wait for a missing object.
 async fn ask(app: &Router, path: &str, body: &[u8]) -> (Answer, Duration) {
     let request =
         Request::post(format!("{path}?timeout=30s")).body(Body::from(Bytes::copy_from_slice(body))).unwrap();
     let begun = Instant::now();
     let (parts, body) =
         app.clone().oneshot(request).await.unwrap_or_else(|never| match never {}).into_parts();
-    let took = begun.elapsed();
+    let mut took = begun.elapsed();
     let body = body.collect().await.unwrap().to_bytes();
+    if took >= CACHE_WAIT && names_a_missing_object(&body) {
+        took -= CACHE_WAIT;
+    }
     (Answer { status: parts.status, headers: parts.headers, body }, took)
+}
+
+fn names_a_missing_object(body: &[u8]) -> bool {
+    let review: Value = serde_json::from_slice(body).unwrap_or_default();
+    let causes = review.pointer("/response/status/details/causes").and_then(Value::as_array);
+    causes.into_iter().flatten().any(|cause| cause["reason"] == "FieldValueNotFound")
 }
 
 /// The results of a fuzzing run.
