@@ -261,9 +261,13 @@ fn forbidden_secret_makes_the_status_unknown() {
     apply(&contract(namespace, "web", &simple("web")));
     let found = until(&["secretcontract", namespace, "web"], "Ready", "Unknown", "AccessDenied");
     assert_eq!(condition(&found, "SecretExists"), Some(("Unknown".into(), "AccessDenied".into())));
-    let (code, text) = controller.http("/readyz");
+    // The status comes from a direct read, which can be refused before the watch of Secrets has tried to list them.
+    let refused = format!("[-]secrets-{namespace} failed: cannot list secrets: ");
+    let (code, text) = eventually(&refused, || {
+        let (code, text) = controller.http("/readyz");
+        text.contains(&refused).then_some((code, text))
+    });
     assert_eq!(code, 503);
-    assert!(text.contains(&format!("[-]secrets-{namespace} failed: cannot list secrets: ")), "{text}");
     assert!(text.contains(&format!("[+]secretcontracts-{namespace} ok")), "{text}");
     assert_eq!(controller.stop(), Some(0));
 }
