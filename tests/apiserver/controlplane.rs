@@ -92,7 +92,10 @@ fn service_account_has_only_its_own_permissions() {
     let reader = |arguments: &[&str]| plane.kubectl_as(&kubeconfig, arguments, None).unwrap();
     let user = format!("system:serviceaccount:{namespace}:reader");
     assert_eq!(reader(&["auth", "whoami", "-o", "jsonpath={.status.userInfo.username}"]).success(), user);
-    reader(&["get", "configmaps", "-n", &namespace]).success();
+    // The authorizer learns of a new binding from a watch.
+    eventually("the binding is in force", || {
+        reader(&["get", "configmaps", "-n", &namespace]).is_success().then_some(())
+    });
     for forbidden in [["get", "secrets", "-n", &namespace], ["get", "configmaps", "-n", "default"]] {
         assert!(reader(&forbidden).failure().contains("(Forbidden)"));
     }

@@ -22,6 +22,16 @@ fn drift_events(setup: &CertificateSetup) -> BTreeSet<String> {
     notes.map(|event| event["message"].as_str().unwrap().to_owned()).collect()
 }
 
+/// The controller's writes until the configuration is strict: the bundle, then `failurePolicy`.
+const SETUP_WRITES: usize = 2;
+
+/// Waits until the audit log has at least `least` writes of the configuration, and returns their number. A write can be
+/// read back before it is logged.
+#[track_caller]
+fn until_writes(setup: &CertificateSetup, least: usize) -> usize {
+    eventually(&format!("{least} writes are logged"), || Some(writes(setup)).filter(|count| *count >= least))
+}
+
 /// Edits the webhook configuration a hundred times, and checks that the controller reverts each edit with one write.
 #[test]
 #[ignore = "slow"]
@@ -33,8 +43,9 @@ fn drift_is_corrected_with_one_write_and_an_event() {
     setup.until_ready();
     setup.until_strict();
     let right = entries(&setup);
-    let before = writes(&setup);
+    let before = until_writes(&setup, SETUP_WRITES);
     hundred(&setup);
+    until_writes(&setup, before + EDITS);
     std::thread::sleep(Duration::from_secs(2));
     assert_eq!(writes(&setup), before + EDITS, "one write for each edit");
     for (patch, name) in &edits() {
@@ -53,6 +64,7 @@ fn drift_is_corrected_with_one_write_and_an_event() {
     let before = writes(&setup);
     setup.apply_configuration();
     put_right(&setup, &right, "applied again");
+    until_writes(&setup, before + 1);
     std::thread::sleep(Duration::from_secs(3));
     assert_eq!(writes(&setup), before + 1, "and none afterwards");
     // After a reinstall, `failurePolicy` starts as Ignore, and the controller must set it to Fail again.
@@ -69,7 +81,7 @@ fn user_owned_fields_are_left_alone() {
     setup.start_webhook(&[]);
     setup.start_controller(&CONTROLLER);
     setup.until_strict();
-    let before = writes(&setup);
+    let before = until_writes(&setup, SETUP_WRITES);
     let own = json!({"metadata": {
         "labels": {"team": "platform"},
         "annotations": {"cert-manager.io/inject-ca-from": "covenant-system/covenant-webhook"},

@@ -55,6 +55,10 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
     setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     setup.until_strict();
     setup.kill("webhook");
+    // The API server enforces the new `failurePolicy` a moment after it has stored it.
+    eventually("writes are blocked", || {
+        setup.create_faulty().stderr.contains("failed calling webhook").then_some(())
+    });
     let apply = |name: &str| setup.kubectl_with_input(&["apply", "-f", "-"], &contract(name));
     let stderr = apply("emergency").failure();
     assert!(stderr.contains("failed calling webhook"), "{stderr}");

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Installation, cluster, database, dynamic, existing, instance, invalid, refused, tenant};
-use crate::support::{Finished as _, eventually};
+use crate::support::{Finished as _, eventually, eventually_or};
 
 const DATABASE: &str = "is taken on this Instance by another Tenant or Database; choose another name, or to move a Tenant, \
     see docs/postgresql-change.md";
@@ -28,8 +28,16 @@ fn import(name: &str, path: &str) -> Value {
 /// Asserts that creating each object is rejected with exactly the given error lines.
 fn all_are_refused(cluster: &Installation, cases: &[(Value, &[&str])]) {
     for (object, lines) in cases {
-        let printed = refused(&object.to_string(), || cluster.rehearse(object));
-        assert_eq!(printed, invalid(object, lines));
+        // Each kind has its own watch, so an early refusal may have only some of the lines.
+        let expected = invalid(object, lines);
+        eventually_or(
+            &expected,
+            || {
+                let output = cluster.rehearse(object);
+                (!output.is_success() && output.stderr == expected).then_some(())
+            },
+            || format!(": {:?}", cluster.rehearse(object)),
+        );
     }
 }
 

@@ -13,6 +13,7 @@ use tokio_util::task::TaskTracker;
 use super::{Installation, cluster, database, dynamic, existing, instance, invalid, refused, tenant_ref};
 use crate::binding::lab::fake::{FakeBackend, FakeServers};
 use crate::fault::Rig;
+use crate::support::health::metric;
 use crate::support::{Finished as _, eventually};
 
 /// A fake PostgreSQL server that reports every Database as verified on the Instance with this UID.
@@ -172,16 +173,15 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     cluster.ready();
     rig.hold("postgresqltenants");
     cluster.create(&existing(&shop, "asks", "lagging-legacy")).success();
-    let refusals = || {
-        let reviews = cluster.reviews("PostgreSQLDatabase", "lagging-legacy");
-        reviews.iter().filter(|review| *review == "update refused").count()
-    };
+    // The webhook counts a review before it answers, but may log it later.
+    let labels = r#"kind="PostgreSQLDatabase",operation="update",verdict="refused",dry_run="false""#;
+    let refusals = || metric(cluster.health_port, &format!("covenant_webhook_reviews_total{{{labels}}}"));
     let of_tenant = ["postgresqltenant", "asks", "-n", shop.as_str()];
     let reasons = std::cell::RefCell::new(Vec::new());
     let reported = cluster.until(&of_tenant, "is told", |tenant| {
         let reason = ready(tenant).0.to_owned();
         if !reason.is_empty() && reason != "Binding" {
-            assert!(refusals() >= 3, "{reason} after {} times", refusals());
+            assert!(refusals() >= 3.0, "{reason} after {} times", refusals());
         }
         reasons.borrow_mut().push(reason.clone());
         reason == "AdmissionUnavailable"
