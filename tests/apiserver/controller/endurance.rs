@@ -50,7 +50,10 @@ fn idle_contracts_are_written_only_when_their_check_is_scheduled() {
     apply(&many(namespace, 100));
     let controller = Controller::alone(namespace);
     all_ready(namespace, 100);
-    let before = status_writes(namespace).len();
+    // A status can be read before its write is in the audit log.
+    let before = eventually("every first write is audited", || {
+        Some(status_writes(namespace).len()).filter(|writes| *writes >= 100)
+    });
     std::thread::sleep(idle());
     let written = status_writes(namespace).len() - before;
     // The controller rechecks each of the 100 contracts periodically, at least 270 seconds apart (5 minutes minus jitter).

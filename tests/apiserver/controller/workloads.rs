@@ -154,12 +154,14 @@ fn workload_status_change_triggers_no_reconcile() {
         (get(&["deployment", namespace, "web"])["status"]["observedGeneration"] == 2).then_some(())
     });
     settle(&shadowed(), "False", "ReferenceMissing");
-    // Wait until three seconds pass without a reconcile. The queue is then empty, because the controller delays a queued
-    // reconcile by at most a second.
+    // Wait until no reconcile of `web` is queued. The controller delays one by at most a second. A stalled controller is
+    // quiet too, so it must also react to `mark` after that time.
     eventually("no pass is left over", || {
-        let passes = controller.passes();
+        let earlier = reads(namespace, "web");
         std::thread::sleep(std::time::Duration::from_secs(3));
-        (controller.passes() <= passes).then_some(())
+        settle(&good(), "True", "WorkloadsReferenceSecret");
+        settle(&shadowed(), "False", "ReferenceMissing");
+        (reads(namespace, "web") == earlier).then_some(())
     });
     let before = (reads(namespace, "web"), get(&of("web"))["metadata"]["resourceVersion"].clone());
     assert!(before.0 > 0);
@@ -203,6 +205,10 @@ fn forbidden_workload_makes_the_status_unknown() {
     apply(&role.to_string());
     apply(&bind("RoleBinding", account, "Role"));
     apply(&bind("ClusterRoleBinding", "covenant-controller", "ClusterRole"));
+    // Until the Role applies, the status would say AccessDenied about the Secret too.
+    let user = format!("system:serviceaccount:covenant-system:{account}");
+    let read = json!({"namespace": namespace, "verb": "get", "resource": "secrets"});
+    eventually("the role applies", || cluster().allows(&user, &read).then_some(()));
     let arguments = ["--leader-elect=false", "--watch-namespace", namespace.as_str()];
     let controller = Controller::start_as(cluster(), account, namespace, &arguments);
 
