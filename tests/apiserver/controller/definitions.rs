@@ -84,7 +84,8 @@ fn crds_of_another_version_stop_reconciliation() {
     eventually("contracts are none of this", || {
         (controller.http("/readyz/secretcontracts").0 == 200).then_some(())
     });
-    assert!(controller.log().contains("it lacks status.release"), "it is in the log");
+    // Another thread writes the log, so it can lag behind the checks.
+    eventually("it is in the log", || controller.log().contains("it lacks status.release").then_some(()));
     let instance = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLInstance", "metadata": {"name": "main"},
         "spec": {"endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.10"}, "adminCredentialRef": {"name": "admin"}}});
     let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",

@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::json;
 
 use super::{Controller, apply, kubectl, namespace, until};
+use crate::support::eventually;
 
 const CANARY: &str = "kanarienvogel/+7f3Q==~";
 
@@ -75,8 +76,12 @@ fn secret_values_appear_in_no_output() {
     kubectl(&["delete", "secret", "web", "-n", namespace]);
     until(&object, "Ready", "False", "SecretNotFound");
 
+    // Another thread writes the log, so it can lag behind the status.
+    let log = eventually("the log has lines of these passes", || {
+        Some(controller.log()).filter(|log| log.contains("KeysInvalid"))
+    });
     let outputs = [
-        ("log", controller.log()),
+        ("log", log),
         ("status", found["status"].to_string()),
         ("events", kubectl(&["get", "events", "-n", namespace, "-o", "json"])),
         ("metrics", controller.http("/metrics").1),
@@ -87,6 +92,5 @@ fn secret_values_appear_in_no_output() {
             assert!(!text.contains(&trace), "{trace} is in the {name}");
         }
     }
-    assert!(outputs[0].1.contains("KeysInvalid"), "the log has lines of these passes");
     assert_eq!(controller.stop(), Some(0));
 }
