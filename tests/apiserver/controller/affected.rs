@@ -100,6 +100,8 @@ fn a_changed_external_secret_counts_instead_of_the_stored_secret() {
     cluster().apply(&definition([true, true]));
     let path = format!("/apis/external-secrets.io/v1/namespaces/{namespace}/externalsecrets");
     eventually("the kind is served", || (cluster().get_path(&path).code == 200).then_some(()));
+    // `kubectl apply` finds the kind through discovery, which lists it later.
+    cluster().wait_for_definitions();
     let external = |keys: &[&str], source: &str| {
         let data: Vec<_> =
             keys.iter().map(|key| json!({"secretKey": key, "remoteRef": {"key": source}})).collect();

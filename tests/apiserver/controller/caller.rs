@@ -193,6 +193,10 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
         "--serviceaccount",
         &format!("{namespace}:reader"),
     ]);
+    let user = format!("system:serviceaccount:{namespace}:reader");
+    let request = json!({"namespace": namespace, "verb": "get", "group": "secrets.codepop.tech",
+        "resource": "secretcontracts"});
+    eventually("the role applies", || cluster().allows(&user, &request).then_some(()));
     apply(&secret(namespace, json!({"token": "CANARY-7c1"})).to_string());
     apply(&contract(namespace).to_string());
     let nobody = &cluster().kubeconfig_for_service_account(namespace, "nobody").unwrap();

@@ -75,6 +75,10 @@ impl Team {
         ] {
             kubectl(&[&["create", "-n", &self.namespace], arguments].concat());
         }
+        let user = format!("system:serviceaccount:{}:reader", self.namespace);
+        let read = json!({"namespace": self.namespace, "verb": "list", "group": "secrets.codepop.tech",
+            "resource": "secretcontracts"});
+        eventually("the role applies", || cluster().allows(&user, &read).then_some(()));
         cluster().kubeconfig_for_service_account(&self.namespace, "reader").unwrap()
     }
 

@@ -39,7 +39,9 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
         "uid": owner["metadata"]["uid"], "controller": true});
     let pod = json!({"apiVersion": "v1", "kind": "Pod", "spec": owner["spec"]["template"]["spec"],
         "metadata": {"name": "store-1", "namespace": namespace, "ownerReferences": [reference]}});
-    apply(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default", "namespace": namespace}}).to_string());
+    // Kubernetes creates this account too, possibly between the read and the create of a client-side apply.
+    cluster().apply(&json!({"apiVersion": "v1", "kind": "ServiceAccount",
+        "metadata": {"name": "default", "namespace": namespace}}));
     apply(&pod.to_string());
     // There is no kubelet, so the test writes the container's start time to the Pod's status itself.
     let start = |time: &Value| {

@@ -85,22 +85,13 @@ fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
     items.extend(cases().iter().map(|(name, spec, _)| object(contract("default", name, spec))));
     items.push(object(contract("default", "good", &simple("web"))));
     let all = json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
-    let mut refused = String::new();
-    for _ in 0..40 {
-        // Retry, because the API server enforces the old schema until it has loaded the permissive one.
-        let output =
-            plane.kubectl(&["create", "--validate=false", "-f", "-"], Some(&all)).expect("kubectl runs");
-        refused = output
-            .stderr
-            .lines()
-            .filter(|line| !line.contains("AlreadyExists"))
-            .fold(String::new(), |all, line| all + line);
-        if refused.is_empty() {
-            break;
-        }
-        std::thread::sleep(std::time::Duration::from_millis(250));
-    }
-    assert_eq!(refused, "", "the loose definition stores everything");
+    // The API server uses the old schema until it has loaded the permissive one. It would store `deep` without its unknown
+    // field.
+    let probe = object(contract("default", "probe", &json!({"secretRef": {"name": "web"}, "unknown": 1})));
+    eventually("the loose definition is in force", || {
+        (plane.dry_run(&probe).body["spec"]["unknown"] == 1).then_some(())
+    });
+    run(&["create", "--validate=false", "-f", "-"], Some(&all));
     let controller = Controller::start_with(plane, plane.kubeconfig(), "stored", &["--leader-elect=false"]);
     controller.ready();
     let expect = |name: &str, [status, reason, text]: [&str; 3]| {
