@@ -27,9 +27,10 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         world.sql("postgres", "CREATE ROLE _shop LOGIN PASSWORD 'theirs'");
         let taken = until_blocked(world, "1", "which another role has");
         assert!(world.logs_in(&json!({"username": "_shop", "password": "theirs", "database": "postgres"})));
+        // Add the next blocker before removing this one, or a retry in between would rotate.
+        world.pod("chart", &["password"]);
         world.follow_sql("postgres", &taken, "RENAME");
 
-        world.pod("chart", &["password"]);
         world.pod("url", &["URL"]);
         let mount =
             json!({"volumeMounts": [{"name": "db", "mountPath": "/password", "subPath": "password"}]});

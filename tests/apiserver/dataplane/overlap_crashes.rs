@@ -36,24 +36,24 @@ const STORE_WRITES: usize = 4;
 fn rotate(world: &World, case: &str) {
     let before = world.secret("shop");
     world.ask(TENANT, "shop", "rotate", case);
+    let owner_login = || world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'");
     let is_done = || {
         // The login may fail only if the controller has replaced the Secret since it was read.
         let secret = world.secret("shop");
         assert!(world.logs_in(&secret) || world.secret("shop") != secret, "{case}");
         world.start_if_killed();
         let tenant = world.lab.get(TENANT, "shop");
-        (tenant["status"]["login"]["request"] == case && rotation(&tenant)["status"] == "True").then_some(())
+        let is_reported =
+            tenant["status"]["login"]["request"] == case && rotation(&tenant)["status"] == "True";
+        // The last step, which gives a retired owner LOGIN again, may follow the Tenant's report.
+        (is_reported && owner_login() == "t").then_some(())
     };
     eventually_or(case, is_done, || format!("{:#}", world.lab.get(TENANT, "shop")["status"]));
     let after = world.secret("shop");
     assert!(after["username"] != before["username"], "{case}: not exactly one rotation");
     assert!(world.logs_in(&after) && !world.logs_in(&before), "{case}");
     assert_eq!(Value::from(world.open_logins()), after["username"], "{case}");
-    assert_eq!(
-        world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'"),
-        "t",
-        "{case}"
-    );
+    assert_eq!(owner_login(), "t", "{case}");
 }
 
 fn faults(world: &Arc<World>) -> [(&'static str, Fault); 3] {

@@ -22,9 +22,13 @@ fn owner(world: &World) -> String {
     world.sql("postgres", "SELECT rolcanlogin, rolpassword IS NOT NULL FROM pg_authid WHERE rolname = 'shop'")
 }
 
+/// Rotates `shop`, and returns its Secret. The last step, which gives a retired owner LOGIN again, may follow the Tenant's
+/// report.
 fn rotate(world: &World, request: &str) -> Value {
     world.ask(TENANT, "shop", "rotate", request);
-    world.until_rotated("shop", request)
+    let secret = world.until_rotated("shop", request);
+    eventually("the owner has LOGIN", || owner(world).starts_with('t').then_some(()));
+    secret
 }
 
 #[test]

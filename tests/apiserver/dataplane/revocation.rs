@@ -75,7 +75,8 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
                 && event.to_string().contains("pooler")
                 && event.to_string().contains("KILL shop")
         };
-        assert!(world.lab.events_in("default").iter().any(is_advice));
+        // Events are written in the background, so they may follow the status.
+        eventually("an Event about poolers", || world.lab.events_in("default").into_iter().find(is_advice));
     });
 }
 

@@ -19,13 +19,15 @@ fn a_rotation_at_the_connection_limit_is_delivered() {
     let world = World::new("full", *majors().last().unwrap());
     let before = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 1");
+    let sessions = || world.sql("postgres", "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop'");
+    // The server may still count the controller's login test, and would then refuse psql.
+    eventually("the role has no session", || (sessions() == "0").then_some(()));
     // Use up the role's only connection. psql stays connected until its stdin is closed.
     let mut application = Command::new(world.server.programs().join("psql"))
         .arg(before["uri"].as_str().unwrap().replace("verify-full", "require"))
         .stdin(Stdio::piped())
         .spawn()
         .unwrap();
-    let sessions = || world.sql("postgres", "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop'");
     eventually("the role is at its limit", || (sessions() == "1").then_some(()));
     world.rotate("shop", "1");
     world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
