@@ -136,8 +136,10 @@ fn status_fails_without_a_controller_and_waiting_fails_with_a_failed_grant() {
     lab.create(TENANT, "guest", &guest);
     let grant = json!({"tenantRef": {"namespace": lab.namespace, "name": "guest"}, "access": "ReadOnly"});
     lab.patch(TENANT, "shop", &json!({"spec": {"grants": [grant]}})).unwrap();
+    // The grants are written before `observedGeneration`, which the command would otherwise name as what it waits for.
     lab.until(TENANT, "shop", "a failed grant", |shop| {
         shop["status"]["grants"][0]["reason"] == "PublicCanCreate"
+            && shop["status"]["observedGeneration"] == shop["metadata"]["generation"]
     });
     team.run(&format!("{status} --wait 0s"), 1, "timed out: the grant of");
 }

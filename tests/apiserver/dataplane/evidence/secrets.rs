@@ -104,7 +104,11 @@ fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
         let before = world.secret("shop");
         let closed = gate.lock().unwrap();
         world.ask(kind, name, request, "1");
-        let reported = lab.until_reason(TENANT, "shop", "DeliveryPending");
+        // A slow look at the Secret gives the same reason while the revocation is only requested.
+        let reported = lab.until(TENANT, "shop", "the password is replaced", |tenant| {
+            ready(tenant).is_some_and(|(_, reason)| reason == "DeliveryPending")
+                && message(tenant).contains("The password was replaced on the server")
+        });
         assert!(world.secret("shop") == before && !world.logs_in(&before), "{request}");
         world.assert_never_ready(&reported);
         drop(closed);

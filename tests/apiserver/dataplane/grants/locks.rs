@@ -5,7 +5,7 @@ use super::{
     READER, grant, guest, owner, owner_and_reader, recheck, until_admitted, until_ended, until_entry,
 };
 use crate::dataplane::world::{World, majors};
-use crate::support::postgresql;
+use crate::support::{eventually, postgresql};
 
 const LOCK: &str = "GRANT CONNECT ON DATABASE orders TO reports";
 
@@ -58,6 +58,9 @@ fn any_other_transaction_in_the_way_is_named_and_left_alone() {
     assert_eq!(world.sessions(), "2");
 
     world.kill();
+    // A REVOKE that waits for the lock outlives its client. It would succeed without the lock, and keep the reader out.
+    let own = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
+    eventually("the controller's sessions have ended", || (world.sql("postgres", own) == "0").then_some(()));
     drop(lock);
     world.sql_as(&reader, &format!("BEGIN; {LOCK}; PREPARE TRANSACTION 'held'"));
     world.start();

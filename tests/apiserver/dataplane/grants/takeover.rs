@@ -308,6 +308,8 @@ fn a_wrong_instance_is_refused_and_a_marked_role_can_start_again() {
         // The administrator goes on after each failure.
         page.create_tenant("name: main", "name: other");
         world.lab.until_reason(TENANT, "orders", "Ready");
+        // The script reads the Database's status, which may be written after the Tenant's.
+        world.lab.until_reason(DATABASE, &world.database_of("orders"), "Bound");
         let empty = world.secret("orders");
         assert_ne!(people.paste_without_waiting(&page.await_conflict).code, 0);
         let refusal = page.refusal();

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::readers::reader;
 use super::{admit, check_now, world};
-use crate::binding::lab::{INSTANCE, TENANT, message};
+use crate::binding::lab::{INSTANCE, TENANT, message, ready};
 use crate::dataplane::wire::Wire;
 use crate::dataplane::world::{World, majors, new_database, server};
 use crate::support::eventually;
@@ -49,12 +49,17 @@ fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
     let proxy = Wire::start(world.server.port);
     admit(&world, &["hostssl all shop"]);
     edit(&world, &json!({"port": proxy.port, "sslMode": "disable"}));
-    assert!(message(&world.lab.until_reason(TENANT, "shop", "CredentialRefused")).contains(KEPT));
+    // A status that is written during a slow delivery lacks the note, so wait for both at once.
+    let has_reason = |tenant: &Value, reason: &str| ready(tenant).is_some_and(|(_, found)| found == reason);
+    world.lab.until(TENANT, "shop", "refused, with the note", |tenant| {
+        has_reason(tenant, "CredentialRefused") && message(tenant).contains(KEPT)
+    });
     assert!(world.secret("shop") == edited);
 
     admit(&world, &["host all shop"]);
-    world.lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains(KEPT));
-    world.lab.until_reason(TENANT, "shop", "Ready");
+    world.lab.until(TENANT, "shop", "Ready without the note", |tenant| {
+        has_reason(tenant, "Ready") && !message(tenant).contains(KEPT)
+    });
     assert_eq!(world.secret("shop")["port"], proxy.port.to_string());
 }
 
