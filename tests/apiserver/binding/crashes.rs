@@ -152,8 +152,8 @@ fn force_delete_before_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
         }
     });
     lab.rig.on(1, vanish, |write| point(write) == "CompleteBinding");
-    ask(&lab, Asks::Existing);
-    let first = uid(&lab.until(TENANT, "shop", "exists", |_| true));
+    // A later read could already find the Tenant gone or replaced.
+    let first = uid(&lab.claimant("shop", "orders"));
     lab.until(DATABASE, "orders", "Released", |database| database["status"]["phase"] == "Released");
     lab.check();
     (lab, first)
@@ -257,7 +257,7 @@ fn a_restart_over_many_bound_pairs_writes_nothing() {
         lab.tenant(&format!("shop{number}"));
     }
     for number in 0..50 {
-        lab.until_bound(&format!("shop{number}"));
+        lab.until_both_bound(&format!("shop{number}"));
     }
     lab.check();
     let before = lab.steps();
@@ -323,6 +323,8 @@ fn two_tenants_race_for_one_name() {
         (reasons == ["BindingComplete", "Conflict"]).then_some(reasons)
     });
     assert_eq!(reasons.len(), 2);
+    // The loser reports its Conflict while its Database still has a finalizer.
+    eventually("the loser's Database goes", || (lab.all(DATABASE).len() == 1).then_some(()));
     lab.check();
     assert_eq!(lab.all(DATABASE).len(), 1, "the loser's Database is gone");
     let loser = if outcome("shop").as_deref() == Some("Conflict") { "shop" } else { "store" };

@@ -97,6 +97,7 @@ fn cached_state_is_confirmed_by_a_live_read() {
     lab.rig.hold("postgresqltenants");
     lab.delete(DATABASE, "orders");
     lab.until_reason(DATABASE, "orders", "DeletionBlocked");
+    lab.until_reason(TENANT, "shop", "DatabaseDeleting");
     // Let running reconciles finish before deleting the Tenant. A running reconcile could read the Tenant directly from the
     // API server and see the deletion. It would then remove the Database's finalizer too early for this test.
     lab.quiet();
@@ -238,6 +239,7 @@ fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
     lab.delete(DATABASE, kept);
     lab.until_gone(DATABASE, kept);
     lab.until_reason(TENANT, "waits", "InstanceDeleting");
+    lab.until(INSTANCE, "main", "without the Database", |instance| !message(instance).contains(kept));
     lab.check();
     let one = message(&lab.get(INSTANCE, "main"));
     assert!(

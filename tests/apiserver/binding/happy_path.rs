@@ -13,7 +13,7 @@ use crate::support::eventually;
 fn a_new_database_is_bound_in_the_order_of_the_protocol() {
     let lab = Arc::new(Lab::running("undisturbed-new"));
     let tenant = lab.tenant("shop");
-    let bound = lab.until_bound("shop");
+    let bound = lab.until_both_bound("shop");
     lab.check();
     let steps = lab.steps();
     let mut order: Vec<_> =

@@ -6,7 +6,7 @@ use std::time::Duration;
 use covenant::api::names;
 use serde_json::json;
 
-use super::lab::{DATABASE, Lab, Narrowing, TENANT, ready};
+use super::lab::{DATABASE, GROUP, Lab, Narrowing, TENANT, ready};
 use crate::fault::Fault;
 use crate::support::eventually;
 
@@ -87,6 +87,20 @@ fn a_namespace_is_deleted_while_the_webhook_is_down() {
     lab.check();
 }
 
+/// Denies the deletion of Tenants until the policy binding `keep-tenants` is deleted.
+fn keep_tenants(lab: &Lab) {
+    let (version, metadata) = ("admissionregistration.k8s.io/v1", json!({"name": "keep-tenants"}));
+    let rule = json!({"apiGroups": [GROUP], "apiVersions": ["*"], "operations": ["DELETE"],
+        "resources": ["postgresqltenants"]});
+    let policy = json!({"apiVersion": version, "kind": "ValidatingAdmissionPolicy", "metadata": metadata,
+        "spec": {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "false"}]}});
+    let binding = json!({"apiVersion": version, "kind": "ValidatingAdmissionPolicyBinding", "metadata": metadata,
+        "spec": {"policyName": "keep-tenants", "validationActions": ["Deny"]}});
+    lab.plane().apply(&policy);
+    lab.plane().apply(&binding);
+    lab.plane().wait_for_policies();
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_namespace_is_gone_before_its_tenants() {
@@ -97,6 +111,7 @@ fn a_namespace_is_gone_before_its_tenants() {
     eventually("the binding is told", || (events_sent(&lab, "doomed-first") > 0).then_some(()));
     lab.at_rest();
     let (events, steps) = (events_sent(&lab, "doomed-first"), lab.steps());
+    keep_tenants(&lab);
     lab.rig.hold("postgresqltenants");
     lab.tenant("doomed-first/new");
     lab.delete_namespace("doomed-first");
@@ -105,7 +120,7 @@ fn a_namespace_is_gone_before_its_tenants() {
     });
     lab.rig.release("postgresqltenants");
     // The namespace controller waits a few seconds before it empties a terminating namespace. During that time, Covenant
-    // must notice that the namespace is terminating and not bind the new Tenant.
+    // must notice that the namespace is terminating and not bind the new Tenant. The policy makes that time long enough.
     eventually("it is asked whether the namespace goes", || (lab.rig.hits(asked) > 0).then_some(()));
     let new = lab.get(TENANT, "doomed-first/new");
     assert!(new["metadata"]["deletionTimestamp"].is_null(), "it does not go yet");
@@ -114,6 +129,7 @@ fn a_namespace_is_gone_before_its_tenants() {
         "nothing is begun: {new:#}"
     );
     assert_eq!(ready(&lab.get(TENANT, "doomed-first/bound")).unwrap().1, "BindingComplete");
+    lab.kubectl(&["delete", "validatingadmissionpolicybinding", "keep-tenants"], None);
     lab.until_namespace_gone("doomed-first");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
     lab.check();

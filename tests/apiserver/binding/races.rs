@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::crashes::just_before;
 use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
-use crate::fault::{Gate, point};
+use crate::fault::{Fault, Gate, point};
 use crate::support::eventually;
 
 /// Waits until the reasons of the Tenants' Ready conditions, when sorted, equal `expected`. Returns the reasons in the order
@@ -166,7 +166,7 @@ fn the_database_changes_after_it_was_validated() {
     });
     lab.rig.on(1, status, |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
-    lab.until_bound("shop");
+    lab.until_both_bound("shop");
     lab.check();
     let database = lab.get(DATABASE, "orders");
     assert_eq!(database["metadata"]["labels"]["a"], "b");
@@ -209,11 +209,14 @@ fn the_instance_is_recreated_with_the_same_name() {
 fn binding_decision_uses_live_reads() {
     let lab = with_orders("stale-cache");
     lab.rig.hold("postgresqldatabases");
+    // The stranger does not exist, so the Database would be released at once, which ends the Conflict.
+    lab.rig.on(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordRelease");
     let stranger = json!({"spec": {"tenantRef": {"namespace": "other", "name": "store", "uid": "0000"}}});
     lab.patch(DATABASE, "orders", &stranger).unwrap();
     lab.claimant("shop", "orders");
     lab.until_reason(TENANT, "shop", "Conflict");
     assert!(!lab.steps().contains(&"BindDatabase".to_owned()), "{:?}", lab.steps());
+    lab.rig.clear();
     lab.rig.release("postgresqldatabases");
     lab.check();
 }

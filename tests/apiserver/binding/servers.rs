@@ -155,7 +155,7 @@ fn with_verified_server(id: &str) -> FakeServer {
     lab.claimant("clerk", "orders");
     lab.until_bound("clerk");
     lab.tenant("shop");
-    lab.until_bound("shop");
+    lab.until_both_bound("shop");
     lab.until_reason(DATABASE, "orders", "Bound");
     lab.check();
     world
@@ -375,13 +375,14 @@ fn server_messages_are_sanitized_and_truncated() {
     lab.until_reason(TENANT, "shop", "AdmissionDenied");
     until_sanitized(TENANT, "shop", "refused: no  kind: Secret");
     lab.rig.clear();
-    lab.until_bound("shop");
+    lab.until_both_bound("shop");
     lab.check();
     for event in lab.events().into_iter().chain(lab.events_in("default")) {
         assert_sanitized(event["note"].as_str().unwrap_or_default());
     }
     // The sanitized text is stable, so a restarted controller has nothing to rewrite.
     lab.rig.clear();
+    lab.at_rest();
     let before = lab.rig.writes().len();
     world.restart();
     lab.check();

@@ -177,7 +177,6 @@ fn deleted_by_force() {
     let lab = with_orders("force-deleted");
     lab.claimant("shop", "orders");
     let shop = lab.until_bound("shop");
-    lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.kill();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(TENANT, "shop");

@@ -2,6 +2,7 @@
 //! give a Tenant a Database that it should not have, or block it permanently.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use covenant::api::names;
@@ -28,20 +29,26 @@ fn while_reads_fail(
     let steps = lab.steps();
     let faults = read_errors();
     let last = faults.len();
+    // Each fault lasts until the next one is in place, so that no retry gets through in between.
+    let current = Arc::new(AtomicUsize::new(0));
     for (number, fault) in faults.into_iter().enumerate() {
-        let rule = lab.rig.on_reads(usize::MAX, fault, matches);
+        let turn = current.clone();
+        let fails = move |read: &Write| turn.load(Ordering::SeqCst) == number && matches(read);
+        let rule = lab.rig.on_reads(usize::MAX, fault, fails);
+        current.store(number, Ordering::SeqCst);
         act(number);
         eventually("it is read in vain", || (lab.rig.hits(rule) > 0).then_some(()));
         // Give the controllers time to act wrongly on the failed read.
         std::thread::sleep(Duration::from_millis(700));
         assert_eq!(lab.steps(), steps, "nothing follows from a read that failed");
-        lab.rig.clear();
     }
+    lab.rig.clear();
     act(last);
 }
 
+/// Once the reads work again, a retry may finish the object's deletion before this patch.
 fn trigger_reconcile(lab: &Lab, kind: &str, name: &str, number: usize) {
-    lab.patch(kind, name, &json!({"metadata": {"annotations": {"look": number.to_string()}}})).unwrap();
+    lab.patch_if_there(kind, name, &json!({"metadata": {"annotations": {"look": number.to_string()}}}));
 }
 
 #[test]
@@ -85,7 +92,7 @@ fn a_database_that_cannot_be_read_is_not_lost() {
 fn a_list_that_fails_is_not_empty() {
     let lab = with_orders("failed-list");
     lab.claimant("shop", "orders");
-    lab.until_bound("shop");
+    lab.until_both_bound("shop");
     lab.quiet();
     let carried = |read: &Write| read.target.contains("fieldSelector=spec.tenantRef.uid");
     while_reads_fail(&lab, carried, |number| {
@@ -113,7 +120,7 @@ fn a_list_that_fails_is_not_empty() {
 fn a_claim_that_cannot_be_read_is_not_free() {
     let lab = Arc::new(Lab::running("unreadable-lease"));
     lab.tenant("shop");
-    lab.until_bound("shop");
+    lab.until_both_bound("shop");
     lab.quiet();
     let holders: Vec<Value> = lab.claims();
     let claims =

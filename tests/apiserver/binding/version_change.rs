@@ -41,7 +41,7 @@ fn clock_skew_changes_nothing() {
         lab.delete(TENANT, "shop");
         lab.until_reason(DATABASE, "orders", "Released");
         lab.tenant("bound");
-        let bound = lab.until_bound("bound");
+        let bound = lab.until_both_bound("bound");
         lab.claimant("waits", "orders");
         lab.until_reason(TENANT, "waits", "NotAvailable");
         lab.check();
@@ -80,7 +80,7 @@ fn claim_name(what: &str, instance: &str, name: &str) -> String {
 fn stored_names_are_stable_across_versions() {
     let lab = Arc::new(Lab::running("stable-names"));
     lab.tenant("shop");
-    let tenant = lab.until_bound("shop");
+    let tenant = lab.until_both_bound("shop");
     lab.check();
     let instance = lab.get(INSTANCE, "main");
     let database = lab.get(DATABASE, &format!("tenant-{}", uid(&tenant)));
@@ -120,7 +120,7 @@ fn rollback_preserves_state_of_a_newer_version() {
     for number in 0..5 {
         lab.tenant(&format!("shop{number}"));
     }
-    let tenants: Vec<Value> = (0..5).map(|number| lab.until_bound(&format!("shop{number}"))).collect();
+    let tenants: Vec<Value> = (0..5).map(|number| lab.until_both_bound(&format!("shop{number}"))).collect();
     lab.check();
     let later = json!({"type": "Delivered", "status": "True", "reason": "Delivered", "message": "It was tried.",
         "lastTransitionTime": "2026-01-01T00:00:00Z"});

@@ -38,6 +38,15 @@ impl Lab {
         tenant
     }
 
+    /// Like [`Self::until_bound`], but also waits for the status of the Database, which another reconcile writes.
+    #[track_caller]
+    pub fn until_both_bound(&self, tenant: &str) -> Value {
+        let tenant = self.until_bound(tenant);
+        let name = tenant["status"]["databaseRef"]["name"].as_str().unwrap();
+        self.until(DATABASE, name, "Bound", |database| database["status"]["phase"] == "Bound");
+        tenant
+    }
+
     /// Waits until the object no longer exists.
     #[track_caller]
     pub fn until_gone(&self, kind: &str, name: &str) {

@@ -70,7 +70,9 @@ fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
     let lists = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let reads = rig
         .on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource().last() == Some(&"web"));
-    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    let controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    // The first list of each watch enqueues the contract, which must not be counted below.
+    controller.ready();
     let contract = app.until("True", "AllPodsCurrent");
     assert!(
         contract["status"]["conditions"].to_string().contains(r#"Deployment \"web\" has no Pods"#),

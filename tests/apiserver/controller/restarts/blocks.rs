@@ -99,6 +99,9 @@ fn a_block_outlasts_its_repair_and_the_controller_but_not_a_revocation() {
     app.kubectl("delete secret mail");
     app.set("password", "second");
     app.until_message("blocks the restart");
+    // A contract tells its peers of a block before it stores it, and only a stored block outlasts the controller.
+    let is_stored = |contract: &Value| contract["status"]["workloads"][0]["block"].is_object();
+    app.cluster.wait_for("sctr", &app.namespace, "mail", is_stored);
     first.kill();
     // The block must end in a later second than the wait for further changes, so that the message names it.
     std::thread::sleep(Duration::from_secs(1));

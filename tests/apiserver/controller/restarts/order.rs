@@ -116,6 +116,8 @@ fn a_new_leader_knows_that_the_restart_of_another_contract_is_unfinished() {
 fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_interval() {
     let app = Application::new(true);
     app.allow_restarts();
+    // A late update of the Deployment's status would make a patch conflict, and so be sent again.
+    app.kubectl("rollout status deployment/web");
     let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
     let flags = app.flags_with_long_interval();
     let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &flags);
