@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The standard keys of a Tenant's Secret. `hostaddr` is written only if the Instance sets it. `ca.crt`, `root.crt` and
-/// `sslrootcert` are written only if the Instance has a CA certificate.
+/// The standard keys of a Tenant's Secret. `hostaddr` is written only if the Instance sets it, and `ca.crt` only if the
+/// Instance has a CA certificate. `root.crt` and `sslrootcert` come with `ca.crt`, unless `sslmode` is `disable`.
 pub const STANDARD_KEYS: [&str; 14] = [
     "type",
     "provider",
