@@ -11,18 +11,15 @@
     reason = "a program for people who measure"
 )]
 
-#[path = "support/repository.rs"]
-mod repository;
-#[path = "support/usage.rs"]
-mod usage;
+mod support;
 
 use std::fmt::Write as _;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
-use repository::{commit, new_folder, report, run, write};
-use usage::{Cost, cost_of, measure};
+use support::repository::{commit, new_folder, report, run, write};
+use support::usage::{Cost, cost_of, measure};
 
 /// Each chart is deployed once in every environment.
 const CHARTS: usize = 100;

@@ -11,18 +11,15 @@
     reason = "a program for people who measure"
 )]
 
-#[path = "support/repository.rs"]
-mod repository;
 #[expect(dead_code, reason = "this benchmark needs no elapsed time")]
-#[path = "support/usage.rs"]
-mod usage;
+mod support;
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 
-use repository::{commit, new_folder, report, run, write};
-use usage::{cost_of, measure};
+use support::repository::{commit, new_folder, report, run, write};
+use support::usage::{cost_of, measure};
 
 /// The default number of applications. With six overlays each, the total matches the largest public repositories.
 const APPLICATIONS: usize = 106;

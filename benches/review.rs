@@ -12,21 +12,12 @@
     reason = "a program for people who measure"
 )]
 
-#[allow(
-    dead_code,
-    unreachable_pub,
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    reason = "it is the bar's"
-)]
-#[path = "../tests/bar/reviews.rs"]
-mod reviews;
-
 use std::time::Instant;
 
 use covenant::cluster::view::View;
 use covenant::rules::Installation;
 use covenant::webhook::{Review, answer, validate};
+use harness::reviews;
 use serde_json::Value;
 
 /// The number of AdmissionReviews to process, unless the command line gives another number.

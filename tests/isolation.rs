@@ -1,13 +1,10 @@
 //! Checks that the tests do not depend on the environment of whoever runs them.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs)]
 
-#[path = "support/environment.rs"]
-mod environment;
-
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use environment::Command;
+use harness::environment::Command;
 
 const FOREIGN: [&str; 7] =
     ["CI", "GITHUB_ACTIONS", "GITHUB_WORKSPACE", "KUBECONFIG", "KUBERNETES_SERVICE_HOST", "PGHOST", "PSQLRC"];
@@ -46,17 +43,17 @@ fn every_test_builds_its_commands_in_the_one_place() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
     let mut files = rust_files(&root);
     assert!(files.len() > 100, "the tests were not found");
-    files.retain(|file| !file.ends_with("support/environment.rs") && *file != root.join("isolation.rs"));
+    files.retain(|file| !file.ends_with("harness/src/environment.rs") && *file != root.join("isolation.rs"));
     files.retain(|file| bypasses(&fs::read_to_string(file).unwrap()));
     assert!(
         files.is_empty(),
-        "write `use crate::environment::Command;` and `Command::new` or `Command::cleaned` in {files:#?}"
+        "write `use harness::environment::Command;` and `Command::new` or `Command::cleaned` in {files:#?}"
     );
 }
 
 #[test]
 fn a_command_of_the_standard_library_is_noticed() {
-    let import = "use crate::environment::Command;\n";
+    let import = "use harness::environment::Command;\n";
     assert!(!bypasses(&format!("{import}fn sh() -> std::process::Command {{ Command::new(\"sh\") }}")));
     for code in [
         "server.program(\"pg_upgrade\")",
@@ -71,7 +68,8 @@ fn a_command_of_the_standard_library_is_noticed() {
 
 /// Whether `code` can start a program with the whole environment.
 fn bypasses(code: &str) -> bool {
-    let imports_own = code.contains("use crate::environment::Command;");
+    let imports_own =
+        ["harness", "crate"].iter().any(|root| code.contains(&format!("use {root}::environment::Command;")));
     let imports_other = |line: &str| {
         let mut words = line.split(|letter: char| !letter.is_alphanumeric());
         line.trim_start().starts_with("use ")

@@ -2,14 +2,6 @@
 //! fires when it should, and only then.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
-#[path = "../support/environment.rs"]
-mod environment;
-#[path = "../support/registered_metrics.rs"]
-#[expect(dead_code, reason = "the help texts are for the reference")]
-mod registered_metrics;
-#[path = "../support/alerts/mod.rs"]
-mod rules;
-
 mod outages;
 mod reasons;
 
@@ -19,22 +11,21 @@ use std::path::Path;
 use covenant::api::conditions::{
     DatabaseCondition, DatabaseReason, InstanceReason, PasswordChangeReason, PodsCondition, TenantReason,
 };
+use harness::alerts::{alerts, folder, read, rules_file, text};
+use harness::registered_metrics::{self, Metric};
 use serde_json::Value;
-
-use registered_metrics::Metric;
-use rules::{alerts, folder, read, rules_file, text};
 
 #[test]
 #[ignore = "slow"]
 fn alerts_fire_only_when_they_should() {
-    let result = rules::judge(Path::new(env!("CARGO_TARGET_TMPDIR")), &[]);
+    let result = harness::alerts::judge(Path::new(env!("CARGO_TARGET_TMPDIR")), &[]);
     assert!(result.unwrap_or_else(|wrong| panic!("{wrong}")) > 0);
 }
 
 #[test]
 fn cases_cover_exactly_the_shipped_alerts() {
     let shipped: BTreeSet<String> = alerts().iter().map(|alert| text(alert, "alert").to_owned()).collect();
-    let cases: BTreeSet<String> = rules::cases::all().map(|case| case.alert.to_owned()).collect();
+    let cases: BTreeSet<String> = harness::alerts::cases::all().map(|case| case.alert.to_owned()).collect();
     assert_eq!(cases, shipped);
 }
 

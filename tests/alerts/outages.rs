@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
+use harness::alerts as rules;
+use harness::alerts::{alerts, text};
 use serde_json::{Value, json};
-
-use crate::rules::{self, alerts, text};
 
 /// The labels that say whose database an alert is about.
 const WHOSE: &str = "database='team_shop',instance_name='main',tenant_namespace='team',tenant='shop'";

@@ -2,9 +2,8 @@
 
 use covenant::api::Kind::{self, PostgreSQLDatabase, PostgreSQLInstance, PostgreSQLTenant};
 use covenant::api::conditions::{DatabaseReason, Health, InstanceReason, PasswordChangeReason, TenantReason};
+use harness::alerts::{alerts, text};
 use regex::Regex;
-
-use crate::rules::{alerts, text};
 
 /// The reasons of Ready that no alert selects, and why.
 const SILENT: &[(Kind, &str, &str)] = &[

@@ -7,17 +7,23 @@ use std::collections::BTreeSet;
 
 use covenant::api::{Kind, crd};
 use covenant::controlplane::Output;
+use harness::claims::{Case, cases};
+use harness::rest::{Answer, Cause, Rest};
+use harness::{Finished as _, claims as table, eventually, kubectl, namespace};
 use serde_json::{Value, json};
 
-use self::copies::Copies;
-use crate::support::claims::{self as table, Case, cases};
-use crate::support::rest::{Answer, Cause, Rest};
-use crate::support::{Finished as _, eventually, kubectl, namespace};
+use copies::Copies;
 
 #[test]
 fn definitions_are_accepted_and_served() {
-    kubectl(&["apply", "--server-side", "--warnings-as-errors", "-k", &crate::installation::shipped("crds")])
-        .success();
+    kubectl(&[
+        "apply",
+        "--server-side",
+        "--warnings-as-errors",
+        "-k",
+        &harness::installation::shipped("crds"),
+    ])
+    .success();
     for kind in Kind::ALL {
         let name = format!("{}.{}", kind.plural(), kind.group());
         let stored = kubectl(&["get", "crd", &name, "-o", "json"]).success();

@@ -3,11 +3,10 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use harness::environment::Command;
+use harness::installation::Installation;
+use harness::{Finished as _, binary, eventually, eventually_or, program};
 use serde_json::{Value, json};
-
-use crate::environment::Command;
-use crate::installation::Installation;
-use crate::support::{COVENANT, Finished as _, eventually, eventually_or, program};
 
 const LABEL: &str = "secrets.codepop.tech/inject";
 const ANNOTATION: &str = "secrets.codepop.tech/contracts";
@@ -111,7 +110,7 @@ fn until_configured(covenant: &Installation, namespace: &str, contract: &str, ex
 }
 
 fn cli(covenant: &Installation, arguments: &[&str], input: &str) -> String {
-    let mut command = Command::new(COVENANT);
+    let mut command = Command::new(binary("covenant"));
     command.args(arguments).arg("--server").arg("--kubeconfig").arg(covenant.plane.kubeconfig());
     let run = program::run(&mut command, input);
     (run.out + &run.err).split_whitespace().collect::<Vec<_>>().join(" ")

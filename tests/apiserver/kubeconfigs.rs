@@ -8,11 +8,10 @@ use std::path::PathBuf;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use covenant::controlplane::Processes;
+use harness::environment::Command;
+use harness::program::{Run, run};
+use harness::{cluster, eventually};
 use serde_json::{Value, json};
-
-use crate::environment::Command;
-use crate::support::program::{Run, run};
-use crate::support::{COVENANT, cluster, eventually};
 
 const SECRET: &str = "made-up-secret";
 const SERVERS: [(&str, &str); 2] = [
@@ -98,7 +97,7 @@ impl Laptop {
     }
 }
 
-const STATUS: (&str, &str) = (COVENANT, "status pgt");
+const STATUS: (&str, &str) = (env!("CARGO_BIN_EXE_covenant"), "status pgt");
 const PRINT: &str = r#"printf %s "$OUTPUT""#;
 
 /// The user of the administrator's kubeconfig, who has a client certificate.
@@ -128,7 +127,7 @@ fn what_works_with_kubectl_works_here() {
     }
 
     let manifest = include_str!("../../manifests/samples/accepted/contract-of-existence.yaml");
-    let check = laptop.run((COVENANT, "check --server -"), "greedy", manifest);
+    let check = laptop.run((env!("CARGO_BIN_EXE_covenant"), "check --server -"), "greedy", manifest);
     assert!(check.out.contains("1 admitted"), "{}{}", check.out, check.err);
     assert_eq!(check.err.matches("welcome").count(), 1, "{}", check.err);
 }

@@ -1,6 +1,7 @@
 //! A minimal webhook that parses each review and admits it. Covenant's latency is compared with this one's in the same run, so
 //! that the limits hold on fast and slow machines alike.
 
+use harness::probe::acceptor;
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::{Bytes, Incoming};
 use hyper::server::conn::http1;
@@ -14,7 +15,6 @@ use tokio_rustls::TlsAcceptor;
 
 use crate::caller::Endpoint;
 use crate::rig::{NAME, Rig};
-use crate::support::probe::acceptor;
 
 /// The running server. Like a process, it has threads of its own. It stops on drop.
 pub(crate) struct Baseline {

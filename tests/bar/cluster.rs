@@ -8,14 +8,14 @@ use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
 use covenant::controlplane::Signal;
+use harness::installation::Installation;
+use harness::rest::{Answer, Rest};
+use harness::{ClusterGuard, Finished as _, audit, eventually};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
 use crate::figures::pids;
 use crate::row::Outcome;
-use crate::support::installation::Installation;
-use crate::support::rest::{Answer, Rest};
-use crate::support::{ClusterGuard, Finished as _, audit, eventually};
 
 /// A test control plane with Covenant installed.
 pub(crate) struct Cluster {
@@ -76,7 +76,7 @@ impl Cluster {
         if !answers("/livez") {
             if covenant.plane.processes().exited("webhook").is_none() {
                 covenant.plane.processes().signal("webhook", Signal::KILL);
-                let _ = covenant.plane.processes().wait("webhook", crate::support::PATIENCE);
+                let _ = covenant.plane.processes().wait("webhook", harness::PATIENCE);
             }
             covenant.start_webhook();
         }

@@ -7,11 +7,11 @@ use covenant::api::Kind;
 use covenant::rules::finding::Findings;
 use covenant::rules::id::RuleId;
 use covenant::rules::{self, Installation};
+use harness::claims;
+use harness::corpus::Case;
 use serde_json::{Value, json};
 
 use crate::cluster::object;
-use crate::corpus::Case;
-use crate::support::claims;
 
 /// Objects whose JSON is longer than this many bytes are skipped, because their error output could be truncated.
 const LONGEST: usize = 16 * 1024;

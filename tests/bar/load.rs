@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use harness::reviews::Template;
 use hyper::StatusCode;
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 
 use crate::caller::Endpoint;
 use crate::figures::{millis, percentile};
-use crate::reviews::Template;
 
 /// The result of a load run.
 #[derive(Default)]

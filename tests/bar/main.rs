@@ -13,25 +13,12 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a table for whoever runs it")]
 
-#[allow(dead_code, reason = "the tests of the alerts use the rest of it")]
-#[path = "../support/alerts/mod.rs"]
-mod alerts;
-#[allow(dead_code, unused_imports, reason = "the tests of the API server use the rest of it")]
-#[path = "../corpus/case/mod.rs"]
-mod corpus;
-#[path = "../support/environment.rs"]
-mod environment;
-#[allow(dead_code, unused_imports, reason = "the tests of the API server use the rest of it")]
-#[path = "../support/mod.rs"]
-mod support;
-
 mod baseline;
 mod caller;
 mod cluster;
 mod faulty;
 mod figures;
 mod load;
-mod reviews;
 mod rig;
 mod row;
 mod rows;

@@ -4,10 +4,11 @@ use std::net::SocketAddr;
 use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
+use harness::environment::Command;
+use harness::reviews::Template;
+
 use crate::caller::Endpoint;
-use crate::environment::Command;
 use crate::figures;
-use crate::reviews::Template;
 use crate::rig::Rig;
 
 /// A generous timeout that only guards against hangs. It is not a performance limit.
@@ -28,7 +29,7 @@ pub(crate) struct Webhook {
 
 /// Returns a localhost address whose port is currently free.
 pub(crate) fn free_address() -> SocketAddr {
-    ([127, 0, 0, 1], crate::support::health::free_port()).into()
+    ([127, 0, 0, 1], harness::health::free_port()).into()
 }
 
 impl Webhook {
@@ -69,10 +70,10 @@ impl Webhook {
 
     pub(crate) fn until_answers(&self, rig: &Rig, begun: Instant) {
         let endpoint = Endpoint::new(rig, self.admission);
-        let template = Template::of(&crate::reviews::review(
+        let template = Template::of(&harness::reviews::review(
             "CREATE",
             "SecretContract",
-            &crate::reviews::four_kib(),
+            &harness::reviews::four_kib(),
             &serde_json::Value::Null,
         ));
         while rig.runtime.block_on(endpoint.once(&template)).is_err() {

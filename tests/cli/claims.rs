@@ -7,9 +7,8 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::Stdio;
 
+use harness::environment::Command;
 use serde_json::{Value, json};
-
-use crate::environment::Command;
 
 /// Runs `covenant check` on `input`, passing `old` as `--old`. Returns the exit code, and each object's name, verdict and
 /// findings.

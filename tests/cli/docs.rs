@@ -6,9 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use clap::CommandFactory as _;
+use harness::environment::Command;
 use regex::Regex;
-
-use crate::environment::Command;
 
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 

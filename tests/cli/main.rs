@@ -2,15 +2,6 @@
 #![cfg(feature = "cli")]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
-#[path = "../support/environment.rs"]
-mod environment;
-#[path = "../support/json_schema.rs"]
-mod json_schema;
-#[path = "../support/program.rs"]
-mod program;
-#[path = "../support/registered_metrics.rs"]
-mod registered_metrics;
-
 mod builds;
 #[cfg(feature = "demo")]
 mod charts;

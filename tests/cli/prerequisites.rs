@@ -8,9 +8,8 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use covenant::controlplane::Processes;
-
-use crate::environment::Command;
-use crate::program::{self, Run};
+use harness::environment::Command;
+use harness::program::{self, Run};
 
 /// An empty cache, and a `PATH` with only a few basic programs.
 struct Machine(Processes);

@@ -6,10 +6,10 @@ use std::process::Output;
 
 use covenant::api::Kind;
 use covenant::cli::input::yaml;
+use harness::environment::Command;
 use serde_json::Value;
 
 use crate::charts::{HELMS, path_with};
-use crate::environment::Command;
 
 fn recipes() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/recipes")

@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use covenant::cli::input::yaml;
+use harness::json_schema;
+use harness::program::Run;
 use serde_json::{Value, json};
 
 use crate::check::harness::{Folder, check_input, run};
-use crate::json_schema;
-use crate::program::Run;
 
 pub fn text(objects: &[Value]) -> String {
     objects.iter().map(|object| format!("---\n{object:#}\n")).collect::<Vec<_>>().concat()

@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 
 use covenant::pki::{Authority, LeafRequest};
-
-use crate::environment::Command;
+use harness::environment::Command;
 
 const WEBHOOK: &str = env!("CARGO_BIN_EXE_covenant-webhook");
 const CONTROLLER: &str = env!("CARGO_BIN_EXE_covenant-controller");

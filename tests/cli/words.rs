@@ -3,9 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::process::Output;
 
+use harness::environment::Command;
 use serde_json::Value;
-
-use crate::environment::Command;
 
 fn covenant(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_covenant")).args(arguments).output().unwrap()

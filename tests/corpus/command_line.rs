@@ -4,11 +4,10 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
+use harness::corpus::{Case, Fault, Given, NAMESPACE, Outcome, Place, differ};
+use harness::environment::Command;
+use harness::json_schema;
 use serde_json::Value;
-
-use crate::case::{Case, Fault, Given, NAMESPACE, Outcome, Place, differ};
-use crate::environment::Command;
-use crate::json_schema;
 
 #[test]
 fn the_command_line_passes_every_case() {

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use covenant::api::Kind;
 use covenant::api::conditions::{ContractCondition, ContractReason, ViolationRule, WorkloadFindingReason};
 use covenant::rules::id::RuleId;
-
-use crate::case::{Case, Place};
+use harness::corpus::{Case, Place};
 
 /// Rules that no test case can violate, each with an explanation.
 const UNBREAKABLE: [(RuleId, &str); 1] =

@@ -5,13 +5,8 @@
 #![cfg(all(feature = "webhook", feature = "demo"))]
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
-mod case;
 mod command_line;
 mod coverage;
-#[path = "../support/environment.rs"]
-mod environment;
 mod false_alarms;
-#[path = "../support/json_schema.rs"]
-mod json_schema;
 mod rules;
 mod webhook;

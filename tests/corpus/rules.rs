@@ -14,9 +14,8 @@ use covenant::rules::facts::{
 use covenant::rules::finding::Findings;
 use covenant::rules::secret_contract::state::{Report, Settings};
 use covenant::rules::{self, Installation};
+use harness::corpus::{Case, Fault, Given, Outcome, Unreadable, differ};
 use serde_json::Value;
-
-use crate::case::{Case, Fault, Given, Outcome, Unreadable, differ};
 
 #[test]
 fn the_rules_pass_every_case() {

@@ -8,12 +8,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use covenant::pki::{Authority, LeafRequest};
+use harness::corpus::{Case, Fault, NAMESPACE, Place, differ};
+use harness::environment::Command;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName};
 use serde_json::{Value, json};
-
-use crate::case::{Case, Fault, NAMESPACE, Place, differ};
-use crate::environment::Command;
 
 /// The maximum length of an admission warning, in characters. The webhook truncates longer ones.
 const MAX_WARNING_CHARS: usize = 250;

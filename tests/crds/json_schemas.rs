@@ -4,9 +4,8 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use covenant::api::Kind;
+use harness::environment::Command;
 use serde_json::{Value, json};
-
-use crate::environment::Command;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 /// The argument that the manual gives.

@@ -10,8 +10,6 @@
 )]
 #![cfg(feature = "cli")]
 
-#[path = "../support/environment.rs"]
-mod environment;
 mod json_schemas;
 
 use std::path::Path;

@@ -1,14 +1,14 @@
 //! Builds and queries the Go program in `tests/assets/go-oracle`.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use serde::Deserialize;
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::OnceLock;
 
-use crate::environment::Command;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use harness::environment::Command;
+use serde::Deserialize;
 
 /// One input for the Go program to evaluate, such as a pattern or a duration.
 pub struct Question(serde_json::Value);

@@ -20,7 +20,7 @@ const MAY_CALL: &[&str] = &[
     // The tests of released paths.
     "src/controller/database/binding/tests/compat.rs",
     "src/controller/database/duties/tests/compat.rs",
-    "tests/manifests/library",
+    "tests/library",
     "tests/postgresql/deprecated.rs",
     // Outside the crate, only `Remains::of_provisioned` leads to the report of a blocked drop.
     "tests/postgresql/blocked_drops.rs",

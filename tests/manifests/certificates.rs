@@ -4,9 +4,9 @@
 use std::fs;
 
 use covenant::api::names;
+use harness::environment::Command;
 use serde_json::json;
 
-use crate::environment::Command;
 use crate::support::{documents, files_below, repository, strings, text};
 
 const SERVICE_NAME: &str = "covenant-webhook.covenant-system.svc";

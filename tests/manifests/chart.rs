@@ -6,9 +6,9 @@ use std::fmt::Write as _;
 
 use covenant::controlplane::prerequisites::{self, Need};
 use covenant::controlplane::{Processes, binaries};
+use harness::environment::Command;
 use serde_json::{Value, json};
 
-use crate::environment::Command;
 use crate::support::{list, repository, strings, text};
 
 /// Kubernetes objects, keyed by `KIND/NAME`.

@@ -3,7 +3,8 @@
 
 use std::fs;
 
-use crate::environment::Command;
+use harness::environment::Command;
+
 use crate::support::{installed, repository, strings};
 
 #[test]

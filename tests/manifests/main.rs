@@ -10,12 +10,9 @@ mod certificates;
 #[cfg(feature = "demo")]
 mod chart;
 mod chart_flags;
-#[path = "../support/environment.rs"]
-mod environment;
 mod flux;
 mod image;
 mod kustomize;
-mod library;
 mod names;
 mod pods;
 mod policies;

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::Output;
 
 use covenant::api::{Kind, crd};
+use harness::environment::Command;
 use serde_json::Value;
 
 use crate::chart::kustomize;
-use crate::environment::Command;
 use crate::support::{manifests, text};
 
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");

@@ -10,8 +10,8 @@ use std::path::PathBuf;
 use covenant::api::Kind;
 use covenant::rules::finding::Severity;
 use covenant::rules::{Installation, shape};
+use harness::environment::Command;
 
-use crate::environment::Command;
 use crate::support::{Document, documents_of, files_below, manifests, text};
 
 const OURS: [&str; 4] = ["SecretContract", "PostgreSQLInstance", "PostgreSQLDatabase", "PostgreSQLTenant"];

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use crate::calls::none_fails_during;
-use crate::harness::{eventually, on_node, sh, start_postgresql, wait_for_rollout, wait_until_enforced};
+use crate::steps::{eventually, on_node, sh, start_postgresql, wait_for_rollout, wait_until_enforced};
 use crate::{team, uninstall};
 
 /// Installs the chart and waits until it is ready. Uses the namespace `platform`, to check that nothing depends on

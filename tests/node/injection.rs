@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use crate::calls::no_call_fails_during;
-use crate::harness::{apply, eventually, on_node, sh, wait_for_rollout};
 use crate::helm;
+use crate::steps::{apply, eventually, on_node, sh, wait_for_rollout};
 
 const PASSWORD: &str = "canary-1";
 const PRINT: &str = "echo \"[$PASSWORD] [$URL]\"";

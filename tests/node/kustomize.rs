@@ -1,7 +1,7 @@
 //! Tests installing, upgrading and uninstalling the shipped kustomize overlay on a real cluster.
 
 use crate::calls::none_fails_during;
-use crate::harness::{
+use crate::steps::{
     eventually, install, on_node, sh, start_postgresql, wait_for_rollout, wait_until_enforced,
 };
 use crate::{team, uninstall};

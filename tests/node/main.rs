@@ -10,9 +10,6 @@
 )]
 
 mod calls;
-#[path = "../support/environment.rs"]
-mod environment;
-mod harness;
 mod helm;
 mod injection;
 mod kustomize;
@@ -21,5 +18,6 @@ mod platforms;
 mod release;
 mod restarts;
 mod rotation;
+mod steps;
 mod team;
 mod uninstall;

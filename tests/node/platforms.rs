@@ -1,9 +1,9 @@
 //! Installs Covenant on the kinds of cluster in the table of `docs/install.md`.
 
-use crate::harness::{
+use crate::kustomize::OVERLAY;
+use crate::steps::{
     address, install, on_node, on_node_with, sh, start_postgresql, wait_for_rollout, wait_until_enforced,
 };
-use crate::kustomize::OVERLAY;
 use crate::{helm, team};
 
 #[test]

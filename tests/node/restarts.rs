@@ -5,7 +5,7 @@ use std::collections::HashSet;
 
 use serde_json::{Value, json};
 
-use crate::harness::{eventually, on_node, register, sh, start_postgresql, try_sh};
+use crate::steps::{eventually, on_node, register, sh, start_postgresql, try_sh};
 
 /// The containers' shell script. It prints the password, and takes three seconds to shut down. The delay lets a test notice
 /// if `covenant status --wait` returns while old Pods are still terminating.

@@ -6,9 +6,9 @@ use std::{env, fs, thread};
 use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::{Value, json};
 
-use crate::harness::{address, apply, eventually, on_node, register, sh, start_postgresql};
 use crate::helm;
 use crate::picture::{self, Attempt, Panel};
+use crate::steps::{address, apply, eventually, on_node, register, sh, start_postgresql};
 
 const SECRET: &str = "main-orders-postgresql";
 const ROTATE: &str = "database.ayatori.ddupan.top/rotate";

@@ -2,7 +2,7 @@
 
 use covenant::controlplane::postgresql::PostgreSql;
 
-use crate::harness::{register, sh};
+use crate::steps::{register, sh};
 
 /// Registers `server`, creates the contract `web` and the Tenant `orders`, and checks that the Tenant can log in.
 /// `namespace` is the controller's namespace.

@@ -2,8 +2,8 @@
 
 use covenant::controlplane::postgresql::PostgreSql;
 
-use crate::harness::{apply, eventually, install, on_node, sh, start_postgresql};
 use crate::kustomize::OVERLAY;
+use crate::steps::{apply, eventually, install, on_node, sh, start_postgresql};
 use crate::{helm, team};
 
 /// Deletes all Tenants, Databases and Instances, which is the first uninstall step in docs/install.md.

@@ -5,10 +5,10 @@ use covenant::api::conditions::DatabaseReason;
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::controller::database::postgres::{PgError, Session};
 use covenant::controller::database::provision::Remains;
+use harness::statements::statements;
 use postgres_protocol::escape::escape_identifier as quoted;
 
 use crate::server::{Names, Server, servers};
-use crate::statements::statements;
 
 /// A provisioned database with its own administrator role, so that grants to that role do not affect other tests.
 struct Fixture<'a> {

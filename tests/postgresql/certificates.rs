@@ -9,10 +9,9 @@ use covenant::controller::database::provision::Endpoint;
 use covenant::controlplane::postgresql::PostgreSql;
 use covenant::pki::{Authority, LeafRequest};
 use covenant::process::clock;
+use harness::environment::Command;
+use harness::postgresql::start;
 use jiff::SignedDuration;
-
-use crate::environment::Command;
-use crate::start;
 
 /// A shell script that creates certificates as the PostgreSQL manual describes. Some of them are X.509 version 1
 /// certificates if OpenSSL is older than 3.2.
@@ -73,8 +72,10 @@ fn read(folder: &Path, name: &str) -> String {
 #[tokio::test]
 async fn the_certificates_of_the_manual_are_verified_as_libpq_does() {
     for version in ["TLSv1.2", "TLSv1.3"] {
-        let server =
-            start(*crate::majors().last().unwrap(), &format!("ssl_max_protocol_version = '{version}'"));
+        let server = start(
+            *harness::postgresql::majors().last().unwrap(),
+            &format!("ssl_max_protocol_version = '{version}'"),
+        );
         let folder = server.data().with_file_name("openssl");
         std::fs::create_dir(&folder).unwrap();
         let made = Command::new("sh").args(["-ec", RECIPES]).current_dir(&folder).output().unwrap();
@@ -104,7 +105,7 @@ async fn the_certificates_of_the_manual_are_verified_as_libpq_does() {
 
 #[tokio::test]
 async fn an_expired_ca_is_not_trusted_and_the_expiry_of_a_current_one_is_known() {
-    let server = start(*crate::majors().last().unwrap(), "");
+    let server = start(*harness::postgresql::majors().last().unwrap(), "");
     let in_days = |days: i64| clock::now() + SignedDuration::from_hours(24 * days);
     for days in [-1, 10] {
         let ca = Authority::new("ca", in_days(-9), in_days(days)).unwrap();

@@ -1,9 +1,8 @@
 use covenant::controller::database::postgres::PgErrorKind;
-use covenant::controller::database::provision::Locale;
-use covenant::controller::database::provision::marker;
+use covenant::controller::database::provision::{Locale, marker};
+use harness::postgresql::{majors, start};
 
 use crate::server::{Names, Server, kind, servers};
-use crate::{majors, start};
 
 #[tokio::test]
 async fn a_database_is_created_closed_and_then_opened_only_to_its_owner() {

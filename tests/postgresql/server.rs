@@ -7,11 +7,9 @@ use std::sync::LazyLock;
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
-use covenant::controller::database::provision::Locale;
-use covenant::controller::database::provision::{Endpoint, marker};
+use covenant::controller::database::provision::{Endpoint, Locale, marker};
 use covenant::controlplane::postgresql::PostgreSql;
-
-use crate::{majors, start};
+use harness::postgresql::{majors, start};
 
 /// The shared servers. They log every statement, and require SCRAM over TLS except for a few roles that test other
 /// authentication methods.

@@ -4,12 +4,11 @@ use covenant::api::conditions::InstanceReason;
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::controller::database::postgres::{Login, PgErrorKind, Session};
 use covenant::controller::database::provision::{Endpoint, marker, server_faults};
+use harness::PATIENCE;
+use harness::environment::Command;
+use harness::postgresql::{Frozen, majors, start, start_without_tls};
 
-use crate::environment::Command;
 use crate::server::{Server, kind, servers};
-use crate::support::Frozen;
-use crate::waiting::PATIENCE;
-use crate::{majors, start, start_without_tls};
 
 /// Calls `poll` until it returns `Some`. Unlike `eventually`, this lets the test's other futures run meanwhile.
 async fn until<T>(what: &str, poll: impl AsyncFn() -> Option<T>) -> T {

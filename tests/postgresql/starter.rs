@@ -6,11 +6,9 @@ use std::time::Duration;
 
 use covenant::controlplane::Output;
 use covenant::controlplane::postgresql::{Options, PostgreSql};
-
-use crate::environment::Command;
-use crate::support::Frozen;
-use crate::waiting::eventually;
-use crate::{majors, start, start_without_tls};
+use harness::environment::Command;
+use harness::eventually;
+use harness::postgresql::{Frozen, majors, start, start_without_tls};
 
 /// The environment variable that a test sets when it runs this test binary as a child process. Its value is a file path. The
 /// child starts a PostgreSQL server, writes the server's port to that file, and waits to be killed.

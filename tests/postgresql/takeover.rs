@@ -1,12 +1,12 @@
 //! Runs `manifests/takeover.sql` without a cluster. Each test has its own servers, because it compares whole catalogs.
 
 use covenant::controlplane::postgresql::PostgreSql;
+use harness::environment::Command;
+use harness::postgresql::{majors, start};
 use postgres_protocol::escape::escape_identifier as quoted;
 use serde_json::{Value, json};
 
-use crate::environment::Command;
 use crate::server::Server;
-use crate::{majors, start};
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/manifests/takeover.sql");
 

@@ -7,7 +7,7 @@
 //! The backend works on PostgreSQL servers and Secrets: `duties` decides the next step, with help from `ownership` and
 //! [`rotation`]. [`postgres`] runs the SQL, [`credentials`] stores passwords, and [`delivery`] writes the Tenant's Secret.
 //! [`objects`] and [`server`] hold the plain data that all of them share. The modules form layers, which
-//! `tests/layering.rs` lists.
+//! `tests/layering` lists.
 
 #[cfg(feature = "controller")]
 mod api;

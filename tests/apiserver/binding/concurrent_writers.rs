@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use covenant::api::names;
+use harness::eventually;
+use harness::fault::{Fault, point};
+use harness::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
 use serde_json::{Value, json};
 
 use super::crashes::just_before;
-use super::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
-use crate::fault::{Fault, point};
-use crate::support::eventually;
 
 /// The name and spec of the Database that the controller would create for the Tenant `shop`.
 fn database_for_shop(lab: &Lab) -> (String, Value) {

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use covenant::api::names;
+use harness::eventually;
+use harness::fault::{Fault, point};
+use harness::lab::{DATABASE, GROUP, INSTANCE, Lab, TENANT, message, ready, uid};
 use kube::api::{DeleteParams, Patch, PatchParams};
 use serde_json::json;
 
-use super::lab::{DATABASE, GROUP, INSTANCE, Lab, TENANT, message, ready, uid};
 use super::races::race_for_a_name;
-use crate::fault::{Fault, point};
-use crate::support::eventually;
 
 /// Whether the Tenant requests a new Database or an existing one.
 #[derive(Clone, Copy)]

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use harness::eventually;
+use harness::fault::point;
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
 use serde_json::json;
 
 use super::crashes::just_before;
-use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
-use crate::fault::point;
-use crate::support::eventually;
 
 fn bound(id: &str) -> Arc<Lab> {
     let lab = with_orders(id);

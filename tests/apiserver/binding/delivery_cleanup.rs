@@ -5,44 +5,41 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use covenant::api::names;
+use harness::eventually;
+use harness::fault::{Fault, Write, point};
+use harness::lab::{DATABASE, Lab, TENANT, message, uid};
+use harness::operator::definition;
 use serde_json::{Value, json};
-
-use super::lab::{DATABASE, Lab, TENANT, message, uid};
-use crate::controller::external_secrets::definition;
-use crate::fault::{Fault, Write, point};
-use crate::support::eventually;
 
 const VERSION: &str = "v1";
 
-impl Lab {
-    fn install_external_secret_crd(&self) {
-        self.plane().apply(&definition([true, true]));
-        self.plane().wait_for_definitions();
-    }
+fn install_external_secret_crd(lab: &Lab) {
+    lab.plane().apply(&definition([true, true]));
+    lab.plane().wait_for_definitions();
+}
 
-    /// Creates an ExternalSecret without an owner reference, as if it had been orphaned.
-    fn external_secret(&self, name: &str, labels: &Value) {
-        let object = json!({
-            "apiVersion": format!("external-secrets.io/{VERSION}"), "kind": "ExternalSecret",
-            "metadata": {"name": name, "labels": labels}, "spec": {},
-        });
-        self.post("external-secrets.io", VERSION, "ExternalSecret", Some(&self.namespace), &object);
-    }
+/// Creates an ExternalSecret without an owner reference, as if it had been orphaned.
+fn external_secret(lab: &Lab, name: &str, labels: &Value) {
+    let object = json!({
+        "apiVersion": format!("external-secrets.io/{VERSION}"), "kind": "ExternalSecret",
+        "metadata": {"name": name, "labels": labels}, "spec": {},
+    });
+    lab.post("external-secrets.io", VERSION, "ExternalSecret", Some(&lab.namespace), &object);
+}
 
-    fn external_secrets(&self) -> String {
-        let arguments =
-            ["get", "externalsecrets", "-n", &self.namespace, "-o", "jsonpath={.items[*].metadata.name}"];
-        self.kubectl(&arguments, None)
-    }
+fn external_secrets(lab: &Lab) -> String {
+    let arguments =
+        ["get", "externalsecrets", "-n", &lab.namespace, "-o", "jsonpath={.items[*].metadata.name}"];
+    lab.kubectl(&arguments, None)
 }
 
 /// Sets up a bound Tenant `shop` and an ExternalSecret labelled for it. Also returns the Tenant's UID.
 fn delivered(id: &str) -> (Arc<Lab>, String) {
     let lab = Arc::new(Lab::running(id));
-    lab.install_external_secret_crd();
+    install_external_secret_crd(&lab);
     let tenant = uid(&lab.tenant("shop"));
     lab.until_bound("shop");
-    lab.external_secret("main-shop-postgresql", &of(&tenant));
+    external_secret(&lab, "main-shop-postgresql", &of(&tenant));
     (lab, tenant)
 }
 
@@ -54,8 +51,8 @@ fn of(uid: &str) -> Value {
 #[test]
 fn delivered_objects_are_deleted_before_the_tenant() {
     let (lab, tenant) = delivered("cleanup");
-    lab.external_secret("of-another", &of("0000"));
-    lab.external_secret("of-a-person", &json!({names::TENANT_UID_LABEL: tenant}));
+    external_secret(&lab, "of-another", &of("0000"));
+    external_secret(&lab, "of-a-person", &json!({names::TENANT_UID_LABEL: tenant}));
     // Make reads of ExternalSecrets fail, as they do when the External Secrets Operator's conversion webhook is down.
     let reads = |read: &Write| read.resource().first() == Some(&"externalsecrets");
     let rule = lab.rig.on_reads(usize::MAX, Fault::Answer(500), reads);
@@ -71,7 +68,7 @@ fn delivered_objects_are_deleted_before_the_tenant() {
     assert!(text.contains("whether the ExternalSecrets of its namespace can be listed"), "{text}");
     lab.rig.clear();
     lab.until_gone(TENANT, "shop");
-    assert_eq!(lab.external_secrets(), "of-a-person of-another");
+    assert_eq!(external_secrets(&lab), "of-a-person of-another");
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");
     lab.check();
 }
@@ -83,7 +80,7 @@ fn a_forbidden_removal_does_not_block_deletion() {
     lab.rig.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
-    assert_eq!(lab.external_secrets(), "main-shop-postgresql", "it is left to the garbage collection");
+    assert_eq!(external_secrets(&lab), "main-shop-postgresql", "it is left to the garbage collection");
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");
     lab.check();
 }
@@ -95,7 +92,7 @@ fn killed_after_the_removal() {
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
     eventually("it is killed", || (!lab.is_running()).then_some(()));
-    assert_eq!(lab.external_secrets(), "");
+    assert_eq!(external_secrets(&lab), "");
     lab.start();
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");

@@ -3,10 +3,9 @@
 
 use std::sync::Arc;
 
+use harness::eventually;
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_bound_shop, with_orders};
 use serde_json::{Value, json};
-
-use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_bound_shop, with_orders};
-use crate::support::eventually;
 
 /// Binds the Tenant `shop` to a new Database, then kills the controllers. Also returns the Database's name.
 fn bound_and_stopped(id: &str) -> (Arc<Lab>, String) {
@@ -129,12 +128,12 @@ fn steal_claim(lab: &Lab) -> String {
     lab.database("other");
     let other = uid(&lab.get(DATABASE, "other"));
     let is_of_database =
-        |lease: &Value| lease["metadata"]["labels"][format!("{}/claim", super::lab::GROUP)] == "database";
+        |lease: &Value| lease["metadata"]["labels"][format!("{}/claim", harness::lab::GROUP)] == "database";
     let lease = lab.claims().into_iter().find(is_of_database).expect("a claim on the database");
     let lease = lease["metadata"]["name"].as_str().unwrap().to_owned();
     let edit = json!({
         "metadata": {
-            "annotations": {format!("{}/database-name", super::lab::GROUP): "other"},
+            "annotations": {format!("{}/database-name", harness::lab::GROUP): "other"},
             "ownerReferences": null,
         },
         "spec": {"holderIdentity": other},

@@ -1,7 +1,7 @@
 //! A controller that has not listed every kind would take the objects that it lacks for absent, so it waits.
 
-use super::lab::Lab;
-use crate::fault::Gate;
+use harness::fault::Gate;
+use harness::lab::Lab;
 
 #[test]
 #[ignore = "slow"]

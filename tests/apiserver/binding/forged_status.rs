@@ -1,9 +1,8 @@
 //! Tests that a Tenant and its Database both report Conflict immediately when their references disagree, and recover once
 //! that is fixed. The tests either forge the Tenant's `status.databaseRef`, or point a second Database at the Tenant.
 
+use harness::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_bound_shop};
 use serde_json::{Value, json};
-
-use super::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_bound_shop};
 
 #[track_caller]
 fn until_recovered(lab: &Lab, name: &str) {

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use super::lab::Lab;
-use crate::fault::{Fault, point};
+use harness::fault::{Fault, point};
+use harness::lab::Lab;
 
 /// The API server ends a write after this time, however many webhooks are left to call.
 const LONGEST_ADMISSION: Duration = Duration::from_secs(34);

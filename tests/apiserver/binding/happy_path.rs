@@ -6,8 +6,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::lab::{DATABASE, INSTANCE, Lab, TENANT, ready, uid};
-use crate::support::eventually;
+use harness::eventually;
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, ready, uid};
 
 #[test]
 fn a_new_database_is_bound_in_the_order_of_the_protocol() {

@@ -6,11 +6,10 @@
 
 use std::sync::Arc;
 
+use harness::eventually;
+use harness::fault::{Gate, point};
+use harness::lab::{DATABASE, Lab, TENANT, ready, uid, with_orders, with_shop};
 use serde_json::json;
-
-use super::lab::{DATABASE, Lab, TENANT, ready, uid, with_orders, with_shop};
-use crate::fault::{Gate, point};
-use crate::support::eventually;
 
 fn delete_claims(lab: &Lab) {
     for claim in lab.claims() {

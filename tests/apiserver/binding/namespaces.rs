@@ -4,11 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use covenant::api::names;
+use harness::eventually;
+use harness::fault::Fault;
+use harness::lab::{DATABASE, GROUP, Lab, Narrowing, TENANT, ready};
 use serde_json::json;
-
-use super::lab::{DATABASE, GROUP, Lab, Narrowing, TENANT, ready};
-use crate::fault::Fault;
-use crate::support::eventually;
 
 #[test]
 #[ignore = "slow"]

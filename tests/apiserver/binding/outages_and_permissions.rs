@@ -3,11 +3,10 @@
 
 use std::sync::Arc;
 
+use harness::eventually;
+use harness::fault::{Fault, point};
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid};
 use serde_json::json;
-
-use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid};
-use crate::fault::{Fault, point};
-use crate::support::eventually;
 
 #[test]
 #[ignore = "slow"]

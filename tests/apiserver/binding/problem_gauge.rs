@@ -1,11 +1,10 @@
 //! A series of `covenant_problem` ends with its object. Otherwise its alert would fire for good.
 
+use harness::eventually_or;
+use harness::lab::fake::FakeBackend;
+use harness::lab::{Lab, TENANT, controllers};
 use prometheus_client::registry::Registry;
 use serde_json::json;
-
-use super::lab::fake::FakeBackend;
-use super::lab::{Lab, TENANT, controllers};
-use crate::support::eventually_or;
 
 /// Waits until exactly these Tenants have a problem in the gauge.
 #[track_caller]

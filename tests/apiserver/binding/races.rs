@@ -3,12 +3,12 @@
 
 use std::sync::Arc;
 
+use harness::eventually;
+use harness::fault::{Fault, Gate, point};
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
 use serde_json::{Value, json};
 
 use super::crashes::just_before;
-use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
-use crate::fault::{Fault, Gate, point};
-use crate::support::eventually;
 
 /// Waits until the reasons of the Tenants' Ready conditions, when sorted, equal `expected`. Returns the reasons in the order
 /// of `tenants`.

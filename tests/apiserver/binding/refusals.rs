@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
+use harness::eventually;
+use harness::fault::{Fault, point};
+use harness::lab::{DATABASE, Lab, TENANT, message, with_orders, with_shop};
 use serde_json::{Value, json};
-
-use super::lab::{DATABASE, Lab, TENANT, message, with_orders, with_shop};
-use crate::fault::{Fault, point};
-use crate::support::eventually;
 
 /// Waits 10 seconds for the first quick retries to end, then returns the controllers' writes of the next 20 seconds.
 fn late_steps(lab: &Lab) -> Vec<String> {

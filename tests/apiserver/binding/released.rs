@@ -3,10 +3,9 @@
 
 use std::sync::Arc;
 
+use harness::eventually;
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
 use serde_json::{Value, json};
-
-use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
-use crate::support::eventually;
 
 /// Binds the Database `orders` to a Tenant and deletes that Tenant, so that the Database is Released. Also returns the
 /// Tenant's UID.

@@ -3,10 +3,9 @@
 
 use std::sync::Arc;
 
+use harness::eventually;
+use harness::lab::{DATABASE, Lab, TENANT, message, uid, with_orders};
 use serde_json::{Value, json};
-
-use super::lab::{DATABASE, Lab, TENANT, message, uid, with_orders};
-use crate::support::eventually;
 
 const HOLD: &str = "example.com/hold";
 

@@ -8,13 +8,12 @@ use async_trait::async_trait;
 use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation};
 use covenant::controller::database::provision::ServerInfo;
+use harness::eventually;
+use harness::lab::controllers::{self, Observer};
+use harness::lab::fake::{FakeBackend, FakeServers};
+use harness::lab::{DATABASE, Lab};
 use parking_lot::Mutex;
 use tokio::sync::watch;
-
-use super::lab::controllers::{self, Observer};
-use super::lab::fake::{FakeBackend, FakeServers};
-use super::lab::{DATABASE, Lab};
-use crate::support::eventually;
 
 const DATABASES: [&str; 3] = ["orders", "goods", "stock"];
 /// The controller gives a database its turn this often.

@@ -8,8 +8,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Instant;
 
-use super::lab::{Lab, TENANT, ready};
-use crate::support::eventually;
+use harness::eventually;
+use harness::lab::{Lab, TENANT, ready};
 
 /// How many clients create Tenants concurrently.
 const USERS: usize = 16;

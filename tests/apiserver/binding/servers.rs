@@ -9,12 +9,11 @@ use covenant::api::conditions::InstanceReason;
 use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation, Verification};
 use covenant::controller::database::provision::ServerInfo;
+use harness::fault::{Fault, point};
+use harness::lab::fake::FakeServers;
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers, message, ready, uid};
+use harness::running::Running;
 use serde_json::{Value, json};
-
-use super::lab::fake::FakeServers;
-use super::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers, message, ready, uid};
-use crate::fault::{Fault, point};
-use crate::support::running::Running;
 
 /// How the fake PostgreSQL server of an Instance behaves.
 #[derive(Clone, Debug)]

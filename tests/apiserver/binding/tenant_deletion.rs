@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use covenant::api::names;
+use harness::eventually;
+use harness::fault::{Fault, point};
+use harness::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
 use kube::api::{DeleteParams, PropagationPolicy};
 use serde_json::{Value, json};
 
 use super::crashes::just_before;
-use super::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
-use crate::fault::{Fault, point};
-use crate::support::eventually;
 
 /// Kills the controllers at the write named `at` while they bind the Tenant `shop` to a new Database. Then deletes the
 /// Tenant and restarts the controllers.

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use harness::eventually;
+use harness::fault::{Fault, point};
+use harness::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
 use serde_json::{Value, json};
 
 use super::crashes::just_before;
-use super::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
-use crate::fault::{Fault, point};
-use crate::support::eventually;
 
 /// Binds the Tenant `shop` to the Database `orders`, and waits until both have the phase Bound.
 fn bound(id: &str) -> Arc<Lab> {

@@ -6,11 +6,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use covenant::api::names;
+use harness::eventually;
+use harness::fault::{Fault, Write};
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
 use serde_json::{Value, json};
-
-use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
-use crate::fault::{Fault, Write};
-use crate::support::eventually;
 
 /// Ways for a read to fail that do not tell the controller whether the object exists.
 fn read_errors() -> [Fault; 5] {

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use harness::eventually;
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid, with_orders};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
-
-use super::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid, with_orders};
-use crate::support::eventually;
 
 /// The resourceVersion of every Tenant, Database and Instance, and of every Lease that reserves a database or role name. The
 /// map is keyed by namespace, name and UID.

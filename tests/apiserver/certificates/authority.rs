@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use super::harness::{AUTHORITY, CertificateSetup, LEAF, SYSTEM};
-use super::tls::{authority, good};
-use crate::installation::shipped;
-use crate::support::health::metric;
-use crate::support::{Finished as _, eventually};
+use harness::certificates::tls::{authority, good};
+use harness::certificates::{AUTHORITY, CertificateSetup, LEAF, SYSTEM};
+use harness::health::metric;
+use harness::installation::shipped;
+use harness::{Finished as _, eventually};
 
 #[test]
 fn fresh_install_gets_a_certificate_and_fails_closed() {

@@ -1,11 +1,10 @@
 //! Tests the webhook's client certificate authentication (`--client-ca-file`).
 
 use covenant::pki::{Authority, LeafRequest, Pair};
+use harness::certificates::CertificateSetup;
+use harness::certificates::tls::{authority, connect, good};
+use harness::eventually;
 use jiff::SignedDuration;
-
-use super::harness::CertificateSetup;
-use super::harness::tls::{authority, connect, good};
-use crate::support::eventually;
 
 fn client(authority: &Authority, minutes: i64) -> Pair {
     let now = covenant::process::clock::now();

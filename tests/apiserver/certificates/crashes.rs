@@ -6,13 +6,12 @@ use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use covenant::authority::Lifetimes;
+use harness::certificates::steady::Steady;
+use harness::certificates::{AUTHORITY, CertificateSetup, LEAF, Place, authority};
+use harness::eventually;
+use harness::fault::{Fault, Gate, Rig, Write};
+use harness::running::Running;
 use jiff::SignedDuration;
-
-use super::harness::{AUTHORITY, CertificateSetup, LEAF, Place, authority};
-use super::steady::Steady;
-use crate::fault::{Fault, Gate, Rig, Write};
-use crate::support::eventually;
-use crate::support::running::Running;
 
 /// Whether a write changes a Secret or the webhook configuration. This excludes the request that only probes the webhook.
 fn is_persisted(write: &Write) -> bool {

@@ -4,12 +4,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use harness::certificates::CertificateSetup;
+use harness::certificates::drift::{EDITS, edit, edits, entries, hundred, put_right, writes};
+use harness::health::metric;
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
-
-use super::harness::CertificateSetup;
-use super::harness::drift::{EDITS, edit, edits, entries, hundred, put_right, writes};
-use crate::support::health::metric;
-use crate::support::{Finished as _, eventually};
 
 const CONTROLLER: [&str; 2] = ["--certificates=self-managed", "--leader-elect=false"];
 

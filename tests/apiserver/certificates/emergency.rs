@@ -4,11 +4,10 @@
 use std::path::Path;
 use std::time::Duration;
 
+use harness::certificates::CertificateSetup;
+use harness::installation::shipped;
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
-
-use super::harness::CertificateSetup;
-use crate::support::installation::shipped;
-use crate::support::{Finished as _, eventually};
 
 /// Extracts the commands of the emergency procedure from docs/operations.md.
 fn commands() -> Vec<String> {

@@ -1,10 +1,9 @@
 //! When another tool manages the certificate and `caBundle`, the controller still manages `failurePolicy`.
 
+use harness::Finished as _;
+use harness::certificates::tls::{authority, good};
+use harness::certificates::{CertificateSetup, entries};
 use serde_json::{Value, json};
-
-use super::harness::{CertificateSetup, entries};
-use super::tls::{authority, good};
-use crate::support::Finished as _;
 
 #[test]
 #[ignore = "slow"]

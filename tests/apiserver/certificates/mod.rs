@@ -10,10 +10,6 @@ mod crashes;
 mod drift;
 mod emergency;
 mod external;
-mod material;
-mod rotation;
+mod nightly;
 mod secret_source;
 mod trust;
-
-use crate::support::certificates as harness;
-use harness::{steady, tls};

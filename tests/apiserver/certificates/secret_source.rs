@@ -1,11 +1,10 @@
 //! Tests of the webhook loading its certificate from a Secret, with only its production RBAC permissions.
 
+use harness::certificates::tls::{authority, der, good};
+use harness::certificates::{CertificateSetup, LEAF, SYSTEM};
+use harness::installation::shipped;
+use harness::{Finished as _, eventually};
 use serde_json::json;
-
-use super::harness::{CertificateSetup, LEAF, SYSTEM};
-use super::tls::{authority, der, good};
-use crate::installation::shipped;
-use crate::support::{Finished as _, eventually};
 
 #[test]
 #[ignore = "slow"]

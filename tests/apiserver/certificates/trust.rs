@@ -3,12 +3,11 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use harness::certificates::CertificateSetup;
+use harness::certificates::tls::{authority, good};
+use harness::installation::shipped;
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
-
-use super::harness::CertificateSetup;
-use super::tls::{authority, good};
-use crate::installation::shipped;
-use crate::support::{Finished as _, eventually};
 
 /// Sets the `caBundle` of each of the three webhooks in the configuration.
 fn bundles(setup: &CertificateSetup, bundles: [&str; 3]) {

@@ -1,12 +1,12 @@
 //! Tests that admission validates a Database's `spec.tenantRef` even for a cluster administrator. Also tests that a Tenant
 //! cannot change its database or Secret name once the controller has begun to bind it to a Database.
 
+use harness::fault::Rig;
+use harness::health::metric;
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 
 use super::{cluster, database, dynamic, existing, instance, invalid, refused, tenant_ref};
-use crate::fault::Rig;
-use crate::support::health::metric;
-use crate::support::{Finished as _, eventually};
 
 fn bind(tenant: &Value, uid: &str) -> Value {
     json!({"spec": {"tenantRef": tenant_ref(tenant, uid)}})

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use covenant::controlplane::{KUBE_APISERVER, Signal};
+use harness::{Finished as _, eventually};
 use serde_json::json;
 
 use super::{GROUP, cluster, database, dynamic, instance, refused};
-use crate::support::{Finished as _, eventually};
 
 /// The webhook's service account may not list Tenants at first, so only the readiness check for Tenants fails.
 #[test]

@@ -2,12 +2,11 @@
 //! terminating. All other deletions are allowed. While the webhook is down, every deletion is allowed.
 
 use covenant::controlplane::Signal;
+use harness::environment::Command;
+use harness::{Cluster, Finished as _, eventually};
 use serde_json::{Value, json};
 
-use super::{cluster, database, dynamic, existing, instance, refused};
-use crate::environment::Command;
-use crate::installation::Installation;
-use crate::support::{Cluster, Finished as _, eventually};
+use super::{WebhookCluster, cluster, database, dynamic, existing, instance, refused};
 
 /// A running controller, killed on drop.
 pub(super) struct Controller(&'static Cluster);
@@ -19,7 +18,7 @@ impl Drop for Controller {
     }
 }
 
-impl Installation {
+impl WebhookCluster {
     /// Starts the controller as it runs in production, with its own service account.
     pub(super) fn start_controller(&self) -> Controller {
         let kubeconfig =

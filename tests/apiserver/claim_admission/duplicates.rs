@@ -1,9 +1,9 @@
 //! Tests that the webhook rejects Tenants and Databases that reuse a database, role or Secret name, with the exact messages.
 
+use harness::{Finished as _, eventually, eventually_or};
 use serde_json::{Value, json};
 
-use super::{Installation, cluster, database, dynamic, existing, instance, invalid, refused, tenant};
-use crate::support::{Finished as _, eventually, eventually_or};
+use super::{WebhookCluster, cluster, database, dynamic, existing, instance, invalid, refused, tenant};
 
 const DATABASE: &str = "is taken on this Instance by another Tenant or Database; choose another name, or to move a Tenant, \
     see docs/postgresql-change.md";
@@ -26,7 +26,7 @@ fn import(name: &str, path: &str) -> Value {
 }
 
 /// Asserts that creating each object is rejected with exactly the given error lines.
-fn all_are_refused(cluster: &Installation, cases: &[(Value, &[&str])]) {
+fn all_are_refused(cluster: &WebhookCluster, cases: &[(Value, &[&str])]) {
     for (object, lines) in cases {
         // Each kind has its own watch, so an early refusal may have only some of the lines.
         let expected = invalid(object, lines);

@@ -8,12 +8,12 @@ use covenant::api::names::HAND_BACK_ANNOTATION;
 use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation};
 use covenant::controller::database::provision::ServerInfo;
+use harness::lab::fake::FakeServers;
+use harness::{Finished as _, eventually};
 use serde_json::Value;
 
 use super::protocol::{Verified, Verifying, ready};
-use super::{Installation, cluster, database, dynamic, instance, tenant_ref};
-use crate::binding::lab::fake::FakeServers;
-use crate::support::{Finished as _, eventually};
+use super::{WebhookCluster, cluster, database, dynamic, instance, tenant_ref};
 
 const FORMER_UID: &str = "00000000-0000-4000-8000-000000000000";
 const KEPT: &str = "tenant-00000000-0000-4000-8000-000000000000";
@@ -40,7 +40,7 @@ impl FakeServers for FakeRestoredServer {
 }
 
 /// Starts the controllers. Also returns a Tenant and its Database as a backup would contain them, without creating them.
-fn backup(cluster: &Installation, namespace: &str) -> (Verifying, Value, Value) {
+fn backup(cluster: &WebhookCluster, namespace: &str) -> (Verifying, Value, Value) {
     let server = FakeRestoredServer(Verified(cluster.created(&instance("main"))));
     let tenant = dynamic(namespace, "shop", "main");
     let mut kept = database(KEPT, "main", "shop", "shop");
@@ -49,7 +49,7 @@ fn backup(cluster: &Installation, namespace: &str) -> (Verifying, Value, Value) 
 }
 
 /// Sets the `hand-back` annotation on the restored Database, as a user who has the ClusterRole `role`.
-fn annotate_as(cluster: &Installation, role: &str, namespace: &str) -> covenant::controlplane::Output {
+fn annotate_as(cluster: &WebhookCluster, role: &str, namespace: &str) -> covenant::controlplane::Output {
     let user = format!("{namespace}-{role}");
     let binding = ["create", "clusterrolebinding", &user, "--clusterrole", role, "--user", &user];
     cluster.kubectl(&binding).success();
@@ -59,7 +59,7 @@ fn annotate_as(cluster: &Installation, role: &str, namespace: &str) -> covenant:
     cluster.kubectl(&["annotate", "pgdb", KEPT, &format!("{HAND_BACK_ANNOTATION}=now"), "--as", &user])
 }
 
-fn hand_back(cluster: &Installation, namespace: &str) {
+fn hand_back(cluster: &WebhookCluster, namespace: &str) {
     let of_tenant = ["postgresqltenant", "shop", "-n", namespace];
     for object in [&of_tenant[..], &["pgdb", KEPT]] {
         cluster.until(object, "names the command", |found| ready(found).1.contains("covenant hand-back"));

@@ -8,24 +8,35 @@ mod duplicates;
 mod hand_back;
 mod protocol;
 
+use std::ops::Deref;
 use std::path::Path;
 
 use covenant::controlplane::Output;
+use harness::installation::Installation;
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
-
-use crate::installation::Installation;
-use crate::support::{Finished as _, eventually};
 
 const GROUP: &str = "database.ayatori.ddupan.top";
 
 /// Takes a cluster with a running webhook, and waits until the webhook's caches are filled.
-fn cluster() -> Installation {
-    let cluster = Installation::new();
+fn cluster() -> WebhookCluster {
+    let cluster = WebhookCluster(Installation::new());
     cluster.ready();
     cluster
 }
 
-impl Installation {
+/// An [`Installation`] with the steps that these tests share.
+struct WebhookCluster(Installation);
+
+impl Deref for WebhookCluster {
+    type Target = Installation;
+
+    fn deref(&self) -> &Installation {
+        &self.0
+    }
+}
+
+impl WebhookCluster {
     fn restart_webhook_with(&self, kubeconfig: &Path) {
         self.kill_webhook();
         self.start_webhook_with(kubeconfig);

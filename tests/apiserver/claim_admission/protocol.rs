@@ -5,16 +5,16 @@ use std::sync::Arc;
 use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation, Verification};
 use covenant::controller::database::provision::ServerInfo;
+use harness::fault::Rig;
+use harness::health::metric;
+use harness::lab::fake::{FakeBackend, FakeServers};
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::{Installation, cluster, database, dynamic, existing, instance, invalid, refused, tenant_ref};
-use crate::binding::lab::fake::{FakeBackend, FakeServers};
-use crate::fault::Rig;
-use crate::support::health::metric;
-use crate::support::{Finished as _, eventually};
+use super::{WebhookCluster, cluster, database, dynamic, existing, instance, invalid, refused, tenant_ref};
 
 /// A fake PostgreSQL server that reports every Database as verified on the Instance with this UID.
 pub(super) struct Verified(pub(super) String);
@@ -38,12 +38,12 @@ impl FakeServers for Verified {
 pub(super) struct Verifying(Option<Runtime>);
 
 impl Verifying {
-    fn start(cluster: &Installation, instance_uid: &str) -> Self {
+    fn start(cluster: &WebhookCluster, instance_uid: &str) -> Self {
         Self::on(cluster, Arc::new(Verified(instance_uid.to_owned())))
     }
 
     /// Starts the controllers with `observer` in place of real PostgreSQL servers.
-    pub(super) fn on(cluster: &Installation, observer: Arc<dyn FakeServers>) -> Self {
+    pub(super) fn on(cluster: &WebhookCluster, observer: Arc<dyn FakeServers>) -> Self {
         let account = cluster.plane.kubeconfig_for_service_account("covenant-system", "covenant-controller");
         let kubeconfig = account.unwrap();
         let runtime =
@@ -65,7 +65,7 @@ impl Drop for Verifying {
     }
 }
 
-impl Installation {
+impl WebhookCluster {
     /// Polls `kubectl get` with the arguments in `object` until the result satisfies `holds`. Returns that result.
     #[track_caller]
     pub(super) fn until(&self, object: &[&str], what: &str, holds: impl Fn(&Value) -> bool) -> Value {
@@ -82,7 +82,7 @@ pub(super) fn ready(object: &Value) -> (&str, &str) {
 
 const REOPEN: &str = r#"{"spec": {"tenantRef": null}}"#;
 
-fn reopen(cluster: &Installation, name: &str) -> covenant::controlplane::Output {
+fn reopen(cluster: &WebhookCluster, name: &str) -> covenant::controlplane::Output {
     cluster.kubectl(&["patch", "postgresqldatabase", name, "--type=merge", "-p", REOPEN])
 }
 
@@ -92,7 +92,7 @@ fn not_reopened(name: &str, text: &str) -> String {
 }
 
 /// Creates the Tenant `shop` and waits until the running controller has bound it. Returns the name of its new Database.
-fn bound(cluster: &Installation, namespace: &str) -> String {
+fn bound(cluster: &WebhookCluster, namespace: &str) -> String {
     cluster.create(&instance("main")).success();
     let uid = cluster.created(&dynamic(namespace, "shop", "main"));
     let of_tenant = ["postgresqltenant", "shop", "-n", namespace];

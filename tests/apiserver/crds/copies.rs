@@ -2,9 +2,8 @@
 //! do not match that group. A test can also remove the CEL rules from its copies to store invalid objects.
 
 use covenant::api::{Kind, crd};
+use harness::rest::Rest;
 use serde_json::{Value, json};
-
-use crate::support::rest::Rest;
 
 /// Copies of all of Covenant's CRDs, installed under one API group.
 pub struct Copies {
@@ -41,13 +40,13 @@ impl Copies {
             answer.success("tighten");
         }
         for (kind, spec) in [
-            (Kind::PostgreSQLInstance, crate::support::claims::instance(json!({"endpoint": {"host": "A"}}))),
-            (Kind::PostgreSQLDatabase, crate::support::claims::database(json!({"database": "A"}))),
+            (Kind::PostgreSQLInstance, harness::claims::instance(json!({"endpoint": {"host": "A"}}))),
+            (Kind::PostgreSQLDatabase, harness::claims::database(json!({"database": "A"}))),
             (Kind::PostgreSQLTenant, json!({})),
         ] {
             let object = self.object(kind, "probe", &spec);
             let path = format!("{}?dryRun=All", self.collection(kind, "default"));
-            let end = tokio::time::Instant::now() + crate::support::PATIENCE;
+            let end = tokio::time::Instant::now() + harness::PATIENCE;
             while rest.post(&path, &object).await.code != 422 {
                 assert!(tokio::time::Instant::now() < end, "the rules of {kind} are not in force");
                 tokio::time::sleep(std::time::Duration::from_millis(50)).await;

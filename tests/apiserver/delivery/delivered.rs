@@ -4,10 +4,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::controller::database::credentials::{Credential, Password};
 use covenant::controller::database::delivery::DeliveryError;
+use harness::world::fixtures::credential;
+use harness::{Finished as _, kubectl, kubectl_with_input};
 use serde_json::{Value, json};
 
-use super::{Delivered, SECRET, Team, credential, tenant};
-use crate::support::{Finished as _, kubectl, kubectl_with_input};
+use super::{Delivered, SECRET, Team, tenant};
 
 fn text(secret: &Value, key: &str) -> String {
     String::from_utf8(STANDARD.decode(secret["data"][key].as_str().unwrap()).unwrap()).unwrap()

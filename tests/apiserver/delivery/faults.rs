@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use covenant::controller::database::credentials::{CredentialStore, StoreError};
 use covenant::controller::database::delivery::{DeliveryError, check_guard, deliver};
+use harness::fault::{Fault, Write};
+use harness::user::User;
+use harness::world::fixtures::credential;
+use harness::{Finished as _, advice, cluster, eventually, kubectl};
 use serde_json::json;
 
-use super::{Delivered, Team, credential};
-use crate::dataplane::advice;
-use crate::fault::{Fault, Write};
-use crate::shipped::User;
-use crate::support::{Finished as _, cluster, eventually, kubectl};
+use super::{Delivered, Team};
 
 fn creates(write: &Write) -> bool {
     write.method == "POST" && write.resource() == ["secrets"]

@@ -1,10 +1,11 @@
 //! Tests reading the Secret in which an administrator provides the login of an imported database.
 
 use covenant::controller::database::credentials::{Owner, StoreError};
+use harness::world::fixtures::credential;
+use harness::{Finished as _, kubectl, kubectl_with_input};
 use serde_json::json;
 
-use super::{Team, credential};
-use crate::support::{Finished as _, kubectl, kubectl_with_input};
+use super::Team;
 
 const NAMESPACE: &str = "covenant-credentials";
 

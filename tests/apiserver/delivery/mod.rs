@@ -14,16 +14,14 @@ use std::sync::LazyLock;
 use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::api::postgresql_tenant::delivery::DeliverySpec;
 use covenant::cluster::client;
-use covenant::controller::database::credentials::{Credential, CredentialStore, Password};
+use covenant::controller::database::credentials::{Credential, CredentialStore};
 use covenant::controller::database::delivery::{Delivery, DeliveryError, check_guard, deliver};
 use covenant::controller::database::provision::Endpoint;
-use covenant::controller::database::rotation::Rotation;
+use harness::fault::Rig;
+use harness::{Finished as _, cluster, eventually, kubectl, namespace};
 use kube::Client;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
-
-use crate::fault::Rig;
-use crate::support::{Finished as _, cluster, eventually, kubectl, namespace};
 
 const SECRET: &str = "main-orders-postgresql";
 
@@ -116,15 +114,4 @@ fn tenant(namespace: &str, name: &str) -> String {
         "metadata": {"name": name, "namespace": namespace}, "spec": {"provision": {"instanceRef": {"name": "main"}}},
     });
     cluster().create(&tenant)["metadata"]["uid"].as_str().unwrap().to_owned()
-}
-
-pub fn credential(password: &str) -> Credential {
-    Credential {
-        username: "orders".into(),
-        password: Password::new(password.into()),
-        next: None,
-        rotation: Rotation::default(),
-        evidence: None,
-        changed_at: "2026-12-24T18:00:00Z".parse().unwrap(),
-    }
 }

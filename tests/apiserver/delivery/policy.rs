@@ -2,12 +2,13 @@
 //! the Secrets that Covenant manages.
 
 use covenant::controller::database::delivery::{DeliveryError, check_guard};
+use harness::fault::Fault;
+use harness::user::User;
+use harness::world::fixtures::credential;
+use harness::{Finished as _, eventually, kubectl, kubectl_with_input};
 use serde_json::{Value, json};
 
-use super::{SECRET, Team, credential};
-use crate::fault::Fault;
-use crate::shipped::User;
-use crate::support::{Finished as _, eventually, kubectl, kubectl_with_input};
+use super::{SECRET, Team};
 
 const CONTROLLER: &str = "system:serviceaccount:covenant-system:covenant-controller";
 

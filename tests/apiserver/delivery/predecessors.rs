@@ -3,12 +3,13 @@
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::controller::database::credentials::{Credential, Owner, StoreError};
 use covenant::controller::database::delivery::{Delivery, DeliveryError, deliver};
+use harness::fault::Fault;
+use harness::lab::{DATABASE, GROUP, Lab, uid};
+use harness::world::fixtures::credential;
+use harness::{Finished as _, cluster, kubectl};
 use serde_json::json;
 
-use super::{Team, credential, tenant};
-use crate::binding::lab::{DATABASE, GROUP, Lab, uid};
-use crate::fault::Fault;
-use crate::support::{Finished as _, cluster, kubectl};
+use super::{Team, tenant};
 
 /// Makes the next read of this resource fail.
 fn fail_next_read(team: &Team, resource: &'static str) {

@@ -6,10 +6,11 @@ use std::sync::{Arc, Mutex};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::controller::database::credentials::{Credential, Owner, Password};
+use harness::fault::{Fault, Write as Request};
+use harness::world::fixtures::credential;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-use super::{Team, credential};
-use crate::fault::{Fault, Write as Request};
+use super::Team;
 
 const CANARY: &str = "Kanarienvogel0123456789";
 

@@ -4,9 +4,10 @@ use covenant::api::postgresql_database::ServerIdentity;
 use covenant::api::postgresql_tenant::rotation::Requests;
 use covenant::controller::database::credentials::{Credential, Owner, Password, StoreError};
 use covenant::controller::database::rotation::Rotation;
+use harness::world::fixtures::credential;
+use harness::{Finished as _, kubectl};
 
-use super::{Team, credential};
-use crate::support::{Finished as _, kubectl};
+use super::Team;
 
 const NAMESPACE: &str = "covenant-credentials";
 

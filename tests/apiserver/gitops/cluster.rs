@@ -5,14 +5,14 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::controlplane::postgresql::PostgreSql;
 use covenant::controlplane::{Output, Signal, binaries};
+use harness::environment::Command;
+use harness::health::free_port;
+use harness::installation::{shipped, wait_for_webhook};
+use harness::world::{instance_spec, majors, server};
+use harness::{ClusterGuard, Finished as _, eventually, eventually_or, kubectl_on};
 use serde_json::{Value, json};
 
 use super::{DATABASE_API, SYSTEM};
-use crate::dataplane::world::{instance_spec, majors, server};
-use crate::environment::Command;
-use crate::support::health::free_port;
-use crate::support::installation::{shipped, wait_for_webhook};
-use crate::support::{ClusterGuard, Finished as _, eventually, eventually_or, kubectl_on};
 
 pub struct GitOpsCluster {
     pub plane: ClusterGuard,
@@ -95,7 +95,7 @@ impl GitOpsCluster {
     }
 
     pub fn stop_controller(&self) {
-        self.plane.processes().stop("controller", Signal::KILL, crate::support::PATIENCE).unwrap();
+        self.plane.processes().stop("controller", Signal::KILL, harness::PATIENCE).unwrap();
     }
 
     pub fn wait_for_webhook(&self) {

@@ -3,12 +3,13 @@
 
 use std::collections::BTreeSet;
 
+use harness::audit::audit;
+use harness::operator::install_stand_in;
+use harness::vault::{IN_MEMORY, Vault};
 use serde_json::{Value, json};
 
-use super::{DATABASE_API, GitOpsCluster, REVOKE, SYSTEM, contract, deployment, namespace};
-use crate::openbao::operator::install_stand_in;
-use crate::openbao::vault::{IN_MEMORY, Vault};
-use crate::support::audit::audit;
+use super::cluster::GitOpsCluster;
+use super::{DATABASE_API, REVOKE, SYSTEM, contract, deployment, namespace};
 
 const MANAGER: &str = "neighbour";
 const FINALIZER: &str = "example.com/hold";

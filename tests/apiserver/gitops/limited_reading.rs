@@ -1,11 +1,12 @@
 //! Follows "Limit which Secrets the controller reads" in `docs/install.md`, with Helm and with kustomize.
 
 use covenant::controlplane::Output;
+use harness::environment::Command;
+use harness::installation::shipped;
+use harness::{Finished as _, eventually};
 
-use super::{GitOpsCluster, SYSTEM, contract, namespace, tenant};
-use crate::environment::Command;
-use crate::support::installation::shipped;
-use crate::support::{Finished as _, eventually};
+use super::cluster::GitOpsCluster;
+use super::{SYSTEM, contract, namespace, tenant};
 
 /// The shell commands of the manual's section.
 struct Manual {

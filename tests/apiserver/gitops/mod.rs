@@ -2,10 +2,8 @@
 
 mod cluster;
 mod field_ownership;
-mod flux;
-mod helm;
 mod limited_reading;
-mod replace;
+mod nightly;
 
 use serde_json::{Value, json};
 
@@ -14,17 +12,6 @@ use cluster::GitOpsCluster;
 const SYSTEM: &str = "covenant-system";
 const DATABASE_API: &str = "database.ayatori.ddupan.top/v1alpha1";
 const REVOKE: &str = "database.ayatori.ddupan.top/revoke";
-
-/// Starts a cluster in which Flux has installed the chart and the Instance `main`.
-fn installed_by_flux() -> GitOpsCluster {
-    let cluster = GitOpsCluster::start();
-    flux::sync(&cluster, "covenant", &[vec![namespace(SYSTEM)], cluster.chart()].concat());
-    cluster.start_webhook();
-    cluster.start_controller(&[]);
-    cluster.wait_for_webhook();
-    flux::sync(&cluster, "platform", &cluster.instance());
-    cluster
-}
 
 fn namespace(name: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})

@@ -4,16 +4,16 @@
 
 use std::sync::Arc;
 
+use harness::eventually_or;
+use harness::fault::{self, Write};
+use harness::lab::{DATABASE, TENANT, ready};
+use harness::world::new_database;
+use harness::world::wire::Fault;
+use harness::world::wired::killer;
 use serde_json::{Value, json};
 
 use super::Platform;
 use super::proxy::Proxy;
-use crate::binding::lab::{DATABASE, TENANT, ready};
-use crate::dataplane::crashes::killer;
-use crate::dataplane::wire::Fault;
-use crate::dataplane::world::new_database;
-use crate::fault::{self, Write};
-use crate::support::eventually_or;
 
 /// Provisions a database, rotates its password, and drops the database. `places` lists the credential stores to use: the
 /// first for provisioning, then one per rotation.

@@ -1,29 +1,16 @@
 //! Tests that a sealed Vault never makes a Tenant Ready.
 
+use harness::lab::TENANT;
+use harness::world::{evidence, new_database};
+
 use super::Platform;
-use super::vault::Vault;
-use crate::binding::lab::TENANT;
-use crate::dataplane::evidence::store::{self, Store};
-use crate::dataplane::world::new_database;
-
-impl Store for Vault {
-    const ERROR: &str = "sealed";
-
-    fn fail(&self, _: &str) {
-        self.seal();
-    }
-
-    fn recover(&self, _: &str) {
-        self.unseal();
-    }
-}
 
 #[test]
 #[ignore = "slow"]
 fn an_edit_is_not_ready_while_vault_is_sealed() {
     let platform = Platform::new("bao-edit");
     let _operator = platform.operator();
-    store::assert_edit_waits_for_the_store(&platform.world, &*platform.vault);
+    evidence::assert_edit_waits_for_the_store(&platform.world, &*platform.vault);
 }
 
 #[test]
@@ -31,8 +18,8 @@ fn an_edit_is_not_ready_while_vault_is_sealed() {
 fn a_sealed_vault_hides_neither_a_lost_database_nor_a_refused_password() {
     let platform = Platform::new("bao-hidden");
     let _operator = platform.operator();
-    store::assert_lost_database_stays_reported(&platform.world, &*platform.vault);
-    store::assert_refused_password_stays_reported(&platform.world, &*platform.vault);
+    evidence::assert_lost_database_stays_reported(&platform.world, &*platform.vault);
+    evidence::assert_refused_password_stays_reported(&platform.world, &*platform.vault);
 }
 
 /// The new password works on the server, and the old Secret looks whole. Together they must not count as Ready.

@@ -3,23 +3,20 @@
 
 mod crashes;
 mod evidence;
-pub mod operator;
 mod proxy;
 mod replies;
 mod revocation;
 mod rotation;
 mod tenants;
-pub mod vault;
 
 use std::sync::Arc;
 
+use harness::installation::shipped;
+use harness::lab::{DATABASE, uid};
+use harness::operator::{self, Operator};
+use harness::vault::{IN_MEMORY, Vault};
+use harness::world::{World, majors};
 use serde_json::{Value, json};
-
-use crate::binding::lab::{DATABASE, uid};
-use crate::dataplane::world::{World, majors};
-use crate::installation::shipped;
-use operator::Operator;
-use vault::{IN_MEMORY, Vault};
 
 /// The name of both the ExternalSecret and the Secret of the Tenant `shop`.
 const DELIVERED: &str = "main-shop-postgresql";

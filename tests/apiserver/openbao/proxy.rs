@@ -4,8 +4,8 @@ use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 
-use super::vault::{Vault, exchange};
-use crate::dataplane::wire::Fault;
+use harness::vault::{Vault, exchange};
+use harness::world::wire::Fault;
 
 #[derive(Default)]
 struct Plan {

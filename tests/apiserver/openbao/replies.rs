@@ -7,14 +7,14 @@ use covenant::api::postgresql_database::ServerIdentity;
 use covenant::api::postgresql_tenant::rotation::Requests;
 use covenant::controller::database::credentials::{Credential, CredentialStore, Owner, Password, StoreError};
 use covenant::controller::database::rotation::Rotation;
+use harness::vault::{IN_MEMORY, Vault};
+use harness::world::fixtures::credential;
+use harness::world::store;
+use harness::{Finished as _, admin_client, cluster, eventually, kubectl};
 use serde_json::json;
 use tokio::runtime::Runtime;
 
 use super::proxy::Proxy;
-use super::vault::{IN_MEMORY, Vault};
-use crate::dataplane::world::store;
-use crate::delivery::credential;
-use crate::support::{Finished as _, admin_client, cluster, eventually, kubectl};
 
 const OWNER: Owner<'static> = Owner { name: "orders", uid: "in-vault" };
 const DATA: &str = "secret/data/covenant/in-vault";

@@ -1,12 +1,12 @@
 //! Tests password revocation while Vault is sealed, and before a restore.
 
+use harness::lab::{DATABASE, TENANT, ready};
+use harness::world::new_database;
+use harness::world::restores::assert_successor_is_left_alone;
+use harness::world::team::rotating_database;
 use serde_json::json;
 
 use super::Platform;
-use crate::binding::lab::{DATABASE, TENANT, ready};
-use crate::dataplane::successors::assert_successor_is_left_alone;
-use crate::dataplane::team::rotating_database;
-use crate::dataplane::world::new_database;
 
 const HALF_DONE: &str = "closed the logins and ended their sessions. The new password is still to come";
 

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use harness::lab::{DATABASE, TENANT};
+use harness::world::new_database;
+use harness::world::team::rotating_database;
+use harness::world::wire::Fault;
+use harness::{eventually, operator};
+
+use super::Platform;
 use super::proxy::Proxy;
-use super::{Platform, operator};
-use crate::binding::lab::{DATABASE, TENANT};
-use crate::dataplane::team::rotating_database;
-use crate::dataplane::wire::Fault;
-use crate::dataplane::world::new_database;
-use crate::support::eventually;
 
 #[test]
 #[ignore = "slow"]

@@ -1,12 +1,12 @@
 //! A Tenant's lifecycle with Vault, including failures.
 
+use harness::installation::shipped;
+use harness::lab::{DATABASE, TENANT, message, ready, uid};
+use harness::world::new_database;
+use harness::{Finished as _, eventually, operator};
 use serde_json::{Value, json};
 
-use super::{DELIVERED, Platform, operator};
-use crate::binding::lab::{DATABASE, TENANT, message, ready, uid};
-use crate::dataplane::world::new_database;
-use crate::installation::shipped;
-use crate::support::{Finished as _, eventually};
+use super::{DELIVERED, Platform};
 
 impl Platform {
     #[track_caller]

@@ -1,10 +1,9 @@
 //! Tests the admission policy `covenant-contract-author`. To create a contract, a user needs `get` permission on every
 //! object that the contract references.
 
+use harness::user::{User, grant};
+use harness::{Finished, kubectl, kubectl_with_input, namespace};
 use serde_json::{Value, json};
-
-use crate::shipped::{User, grant};
-use crate::support::{Finished, kubectl, kubectl_with_input, namespace};
 
 const POLICY: &str = "ValidatingAdmissionPolicy 'covenant-contract-author' with binding 'covenant-contract-author' denied request: ";
 

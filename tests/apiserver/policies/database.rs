@@ -1,10 +1,9 @@
 //! Tests the admission policies `covenant-database-bind`, `covenant-database-reopen` and `covenant-database-policy`, with
 //! users that have the ClusterRoles from `manifests/`.
 
+use harness::user::User;
+use harness::{Finished, eventually, kubectl, kubectl_with_input};
 use serde_json::{Value, json};
-
-use crate::shipped::User;
-use crate::support::{Finished, eventually, kubectl, kubectl_with_input};
 
 const GROUP: &str = "database.ayatori.ddupan.top";
 

@@ -6,12 +6,11 @@
 use std::time::{Duration, Instant};
 
 use covenant::controlplane::{ControlPlane, Output};
+use harness::installation::shipped;
+use harness::{Finished as _, admin_client, cluster, eventually};
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};
-
-use crate::shipped::folder;
-use crate::support::{Finished as _, admin_client, cluster, eventually};
 
 fn apply(plane: &ControlPlane, object: &Value, flags: &[&str]) -> Output {
     let arguments = [&["apply", "--server-side", "-f", "-"], flags].concat();
@@ -35,7 +34,7 @@ fn start() -> &'static ControlPlane {
 }
 
 fn install_policy(plane: &ControlPlane) {
-    plane.kubectl(&["apply", "--warnings-as-errors", "-k", &folder("warnings")], None).unwrap().success();
+    plane.kubectl(&["apply", "--warnings-as-errors", "-k", &shipped("warnings")], None).unwrap().success();
     eventually("the policy is in force", || {
         let output = apply(plane, &secret("web", &json!({})), &["--dry-run=server"]);
         output.stderr.contains("covenant-required-keys").then_some(())
@@ -63,7 +62,7 @@ fn a_secret_without_a_required_key_is_written_with_a_warning() {
     assert_eq!(warning(&secret("other", &json!({"user": "canary"})), &[]), "");
     assert_eq!(warning(&secret("web", &json!({"user": "canary", "password": "canary"})), &[]), "");
 
-    plane.kubectl(&["delete", "-k", &folder("crds")], None).unwrap().success();
+    plane.kubectl(&["delete", "-k", &shipped("crds")], None).unwrap().success();
     warning(&secret("web", &json!({"user": "changed"})), &[]);
 }
 

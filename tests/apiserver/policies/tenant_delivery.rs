@@ -1,10 +1,9 @@
 //! Tests the admission policy `covenant-tenant-delivery`. To set labels or annotations in a Tenant's `spec.delivery`, a user
 //! needs `get` and `patch` on the Tenant's Secret.
 
+use harness::user::User;
+use harness::{eventually, kubectl};
 use serde_json::{Value, json};
-
-use crate::shipped::User;
-use crate::support::{eventually, kubectl};
 
 #[test]
 fn labels_need_get_and_patch_on_the_delivered_secret() {

@@ -1,9 +1,8 @@
 //! Tests the admission policy `covenant-tenant-grants`. To add or widen a grant, a user needs `get` on the Tenant's Secret.
 
+use harness::user::User;
+use harness::{Finished as _, eventually, kubectl};
 use serde_json::{Value, json};
-
-use crate::shipped::User;
-use crate::support::{Finished as _, eventually, kubectl};
 
 const NAMESPACE: &str = "policy-grants";
 const REFUSAL: &str = "spec.grants needs the permission get on";

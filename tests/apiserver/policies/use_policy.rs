@@ -2,10 +2,9 @@
 //! granted the verb `use` on it. The policy applies to every Tenant in the cluster, so the test starts a separate control
 //! plane.
 
+use harness::installation::shipped;
+use harness::{Finished as _, cluster, eventually};
 use serde_json::{Value, json};
-
-use crate::shipped::folder;
-use crate::support::{Finished as _, cluster, eventually};
 
 #[test]
 fn a_namespace_needs_the_verb_use_on_what_its_tenants_name() {
@@ -19,7 +18,7 @@ fn a_namespace_needs_the_verb_use_on_what_its_tenants_name() {
     let on = |instance: &str| json!({"provision": {"instanceRef": {"name": instance}}});
     let refusal = |name: &str, spec: &Value| apply(name, spec, &["--dry-run=server"]).stderr;
     apply("early", &on("main"), &[]).success();
-    kubectl(&["apply", "-k", &folder("use-policy")], None).success();
+    kubectl(&["apply", "-k", &shipped("use-policy")], None).success();
 
     let denied = r#"namespace "default" may not use postgresqlinstances "main""#;
     eventually("the policy is in force", || refusal("shop", &on("main")).contains(denied).then_some(()));

@@ -11,13 +11,13 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::api::names;
 use covenant::controlplane::postgresql::PostgreSql;
+use harness::audit::audit;
+use harness::controller::Controller;
+use harness::installation::shipped;
+use harness::world::{instance_spec, majors, server};
+use harness::{Cluster, ClusterGuard, Finished as _, eventually};
 use serde_json::{Value, json};
 
-use crate::controller::Controller;
-use crate::dataplane::world::{instance_spec, majors, server};
-use crate::support::audit::audit;
-use crate::support::installation::shipped;
-use crate::support::{Cluster, ClusterGuard, Finished as _, eventually};
 use store::Row;
 
 /// A control plane whose etcd was loaded with the objects that an earlier Covenant version stored.

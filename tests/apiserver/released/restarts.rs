@@ -1,10 +1,10 @@
 //! Upgrade tests for the blocks stored by 96799d1. Its state is that of ad47f05, and the contract `shop/web`. That contract
 //! ignores the key `salt`, and its restart is blocked until the Secret has the key `region` again.
 
+use harness::controller::Controller;
 use serde_json::{Value, json};
 
 use super::rotations::{assert_no_ready_has_changed, upgraded};
-use crate::controller::Controller;
 
 #[test]
 #[ignore = "slow"]

@@ -11,16 +11,16 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
 use covenant::controlplane::postgresql::PostgreSql;
+use harness::audit::audit;
+use harness::controller::Controller;
+use harness::installation::shipped;
+use harness::lab::{DATABASE, TENANT, ready};
+use harness::world::team::rotation;
+use harness::world::{majors, server};
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 
 use super::{StoredRelease, store};
-use crate::binding::lab::{DATABASE, TENANT, ready};
-use crate::controller::Controller;
-use crate::dataplane::team::rotation;
-use crate::dataplane::world::{majors, server};
-use crate::installation::shipped;
-use crate::support::audit::audit;
-use crate::support::{Finished as _, eventually};
 
 const TENANTS: [&str; 5] = ["plain", "once", "twice", "revoked", "midway"];
 

@@ -5,11 +5,10 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::controlplane::{ControlPlane, ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, Signal};
+use harness::environment::Command;
+use harness::health::{ask, free_port};
+use harness::{PATIENCE, binaries, eventually};
 use serde_json::{Value, json};
-
-use crate::environment::Command;
-use crate::support::health::{ask, free_port};
-use crate::support::{PATIENCE, binaries, eventually};
 
 /// One key of etcd with its value: JSON for custom resources, protobuf for everything else.
 pub struct Row {

@@ -4,12 +4,13 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use harness::alerts;
+use harness::health::ask;
+
 use super::security::{until_leading, with_controller};
-use crate::alerts;
 use crate::cluster::{Cluster, collection_of, faulty_contract, good_contract, on_cluster};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::health::ask;
 
 /// How long requests are sent between the first and the second metrics scrape.
 const LOAD: Duration = Duration::from_secs(8);

@@ -6,6 +6,8 @@ use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
 use covenant::controlplane::postgresql::PostgreSql;
+use harness::health::metric;
+use harness::{Finished as _, eventually_within, postgresql};
 use serde_json::json;
 
 use super::provisioning::{SCRAPE_INTERVAL, create, register};
@@ -14,8 +16,6 @@ use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::figures::{cpu, size};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::health::metric;
-use crate::support::{Finished as _, eventually_within, postgresql};
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {

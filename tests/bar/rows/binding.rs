@@ -5,15 +5,15 @@ use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
 use futures::future::join_all;
+use harness::audit::{self, audit};
+use harness::eventually;
+use harness::health::ask;
 use serde_json::{Value, json};
 
 use super::security::{until_leading, with_controller_at};
 use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::audit::{self, audit};
-use crate::support::eventually;
-use crate::support::health::ask;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {

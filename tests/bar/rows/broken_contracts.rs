@@ -4,6 +4,8 @@ use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
 use futures::future::join_all;
+use harness::health::{ask, metric};
+use harness::{eventually, eventually_within};
 use serde_json::json;
 
 use super::contracts::{contract, namespace, secret, secrets};
@@ -13,8 +15,6 @@ use crate::cluster::{Cluster, collection, on_own_cluster};
 use crate::figures::{memory, mib, size};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::health::{ask, metric};
-use crate::support::{eventually, eventually_within};
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {

@@ -3,13 +3,13 @@
 use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
+use harness::eventually;
 
 use super::contracts::{contract, secret, secrets};
 use super::security::{until_leading, with_controller_at};
 use crate::cluster::{Cluster, collection, on_own_cluster};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::eventually;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {

@@ -12,6 +12,7 @@ use covenant::cluster::client;
 use futures::StreamExt as _;
 use futures::future::{join, join_all};
 use futures::stream::BoxStream;
+use harness::health::ask;
 use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, WatchEvent, WatchParams};
 use serde_json::{Value, json};
 
@@ -20,7 +21,6 @@ use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::figures::{cpu, memory, mib, millis, percentile};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::health::ask;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {

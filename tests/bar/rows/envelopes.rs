@@ -1,9 +1,8 @@
 //! Test cases for the `malformed-reviews` check: unusual or broken AdmissionReviews, each with its expected response. The
 //! "envelope" is the part of a review around the object.
 
+use harness::reviews::{four_kib, four_kib_faulty, many, review};
 use serde_json::{Value, json};
-
-use crate::reviews::{four_kib, four_kib_faulty, many, review};
 
 /// How the webhook must respond to a test case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

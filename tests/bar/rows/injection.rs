@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use covenant::api::Kind;
 use futures::future::join_all;
+use harness::eventually;
+use harness::reviews::{Template, four_kib, review};
 use serde_json::{Value, json};
 
 use super::load::good;
@@ -13,10 +15,8 @@ use crate::caller::Endpoint;
 use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::figures::{cpu, mib};
 use crate::load::peak;
-use crate::reviews::{Template, four_kib, review};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::eventually;
 use crate::webhook::Webhook;
 
 pub(super) fn rows() -> Vec<Row> {

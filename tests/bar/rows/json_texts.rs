@@ -232,7 +232,7 @@ fn json(rig: &Rig) -> Outcome {
         let object = format!(
             "{{\"kind\":\"SecretContract\",\"metadata\":{{\"name\":\"payments\"}},\"spec\":{{\"odd\":{text}}}}}"
         );
-        crate::reviews::review("CREATE", "SecretContract", &Value::from("OBJECT"), &Value::Null).replacen(
+        harness::reviews::review("CREATE", "SecretContract", &Value::from("OBJECT"), &Value::Null).replacen(
             "\"OBJECT\"",
             &object,
             1,

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use harness::environment::Command;
 use serde_json::Value;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::load::good;
 use crate::caller::Endpoint;
-use crate::environment::Command;
 use crate::load::rate;
 use crate::rig::{NAME, Rig};
 use crate::row::{Class, Outcome, Row};
@@ -189,7 +189,7 @@ fn logs(rig: &Rig) -> Outcome {
     let endpoint = Endpoint::new(rig, webhook.admission);
     let sent = super::hostile::send_all(rig, &webhook);
     let report = rig.runtime.block_on(rate(&endpoint, &good(), 5, 100, Duration::from_secs(2)));
-    let text = crate::support::eventually("the last line is written to its end", || {
+    let text = harness::eventually("the last line is written to its end", || {
         std::fs::read_to_string(&webhook.log).ok().filter(|text| text.ends_with('\n'))
     });
     let is_whole =

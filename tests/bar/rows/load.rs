@@ -2,14 +2,14 @@
 
 use std::time::{Duration, Instant};
 
+use harness::environment::Command;
+use harness::reviews::{Template, four_kib, review};
 use serde_json::Value;
 
 use crate::baseline::Baseline;
 use crate::caller::Endpoint;
-use crate::environment::Command;
 use crate::figures::{median, mib, millis};
 use crate::load::{Report, burst, peak, rate};
-use crate::reviews::{Template, four_kib, review};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::webhook::Webhook;

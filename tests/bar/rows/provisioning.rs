@@ -9,6 +9,8 @@ use std::time::{Duration, Instant};
 use covenant::api::{Kind, names};
 use covenant::controlplane::postgresql::PostgreSql;
 use futures::future::join_all;
+use harness::health::ask;
+use harness::{Finished as _, eventually_within, postgresql};
 use serde_json::json;
 
 use super::security::{until_leading, with_controller_at};
@@ -16,9 +18,6 @@ use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::figures::cpu;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::health::ask;
-use crate::support::postgresql;
-use crate::support::{Finished as _, eventually_within};
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use harness::certificates::{CertificateSetup, drift};
+
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::certificates::{CertificateSetup, drift};
 
 /// How long to watch the idle controller, to check that it makes no further writes.
 const REST: Duration = Duration::from_secs(10);

@@ -8,14 +8,14 @@ use std::time::{Duration, Instant};
 
 use covenant::authority::Lifetimes;
 use covenant::controlplane::Signal;
+use harness::certificates::steady::Steady;
+use harness::certificates::{CertificateSetup, LEAF, SYSTEM, authority, tls};
+use harness::environment::Command;
+use harness::eventually;
 use jiff::SignedDuration;
 
-use crate::environment::Command;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::certificates::steady::Steady;
-use crate::support::certificates::{CertificateSetup, LEAF, SYSTEM, authority, tls};
-use crate::support::eventually;
 
 /// The argument that makes this program run only the certificate issuer: `authority KUBECONFIG`. The issuer exits when its
 /// standard input closes.

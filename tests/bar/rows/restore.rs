@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use covenant::api::{Kind, names};
 use covenant::controlplane::postgresql::{PostgreSql, newest};
 use futures::{StreamExt as _, stream};
+use harness::health::ask;
+use harness::{Finished as _, eventually_within, postgresql};
 use serde_json::{Value, json};
 
 use super::provisioning::{SCRAPE_INTERVAL, create, register};
@@ -15,8 +17,6 @@ use super::security::{until_leading, with_controller_at};
 use crate::cluster::{Cluster, collection, on_own_cluster};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row, Verdict};
-use crate::support::health::ask;
-use crate::support::{Finished as _, eventually_within, postgresql};
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {

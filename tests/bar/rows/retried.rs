@@ -11,13 +11,13 @@ use covenant::process::health::Checks;
 use covenant::rules::Installation;
 use covenant::webhook::config::{Limits, Timeouts};
 use covenant::webhook::{Decision, Review, validate};
+use harness::{Finished as _, PATIENCE, eventually};
 use serde_json::json;
 
 use super::panics::serve_with;
 use crate::cluster::{collection_of, good_contract, on_cluster, within};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::{Finished as _, PATIENCE, eventually};
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {

@@ -4,15 +4,15 @@
 use std::collections::BTreeSet;
 
 use covenant::api::Kind;
+use harness::audit::audit;
+use harness::eventually;
+use harness::installation::shipped;
 use serde_json::{Value, json};
 
 use super::security::{SYSTEM, broken_contract, with_controller};
 use crate::cluster::{Cluster, on_cluster};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::audit::audit;
-use crate::support::eventually;
-use crate::support::installation::shipped;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {

@@ -3,14 +3,14 @@
 use std::time::Instant;
 
 use covenant::authority::Lifetimes;
+use harness::certificates::steady::Steady;
+use harness::certificates::{AUTHORITY, CertificateSetup, LEAF};
+use harness::eventually;
 use jiff::SignedDuration;
 use serde_json::json;
 
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::certificates::steady::Steady;
-use crate::support::certificates::{AUTHORITY, CertificateSetup, LEAF};
-use crate::support::eventually;
 
 /// The number of concurrent callers. Each sends up to about 30 requests a second.
 const CALLERS: usize = 8;

@@ -7,19 +7,19 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::api::Kind;
 use covenant::controlplane::Signal;
+use harness::environment::Command;
+use harness::eventually;
+use harness::installation::shipped;
+use harness::reviews::{Template, review};
 use serde_json::{Value, json};
 
 use super::load::good;
 use crate::caller::Endpoint;
 use crate::cluster::{Cluster, object, on_cluster};
-use crate::environment::Command;
 use crate::faulty;
 use crate::load::rate;
-use crate::reviews::{Template, review};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::eventually;
-use crate::support::installation::shipped;
 use crate::webhook::Webhook;
 
 pub(super) const SYSTEM: &str = "covenant-system";
@@ -136,14 +136,14 @@ pub(super) fn with_controller_binary<T>(
     plane.processes().start("controller", controller).unwrap();
     let done = act(port);
     plane.processes().signal("controller", Signal::KILL);
-    plane.processes().wait("controller", crate::support::PATIENCE).unwrap();
+    plane.processes().wait("controller", harness::PATIENCE).unwrap();
     (done, std::fs::read_to_string(plane.processes().log_file("controller")).unwrap())
 }
 
 /// Waits until the controller that serves metrics on `port` has become the leader.
 pub(super) fn until_leading(port: u16) {
     eventually("the controller leads", || {
-        let (_, text) = crate::support::health::ask(port, "/metrics")?;
+        let (_, text) = harness::health::ask(port, "/metrics")?;
         text.lines().any(|line| line == "covenant_leader 1").then_some(())
     });
 }
@@ -186,7 +186,7 @@ fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
             let found = cluster.wait(cluster.rest.get(&format!("{contracts}/web"))).body;
             found.to_string().contains("SecretNotFound").then_some(())
         });
-        let metrics = crate::support::health::ask(port, "/metrics").unwrap_or_default().1;
+        let metrics = harness::health::ask(port, "/metrics").unwrap_or_default().1;
         (judged["status"].to_string(), metrics)
     });
     let events = cluster.covenant.kubectl(&["get", "events", "-n", &namespace, "-o", "json"]).stdout;

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
 use covenant::controlplane::postgresql::{PostgreSql, newest};
+use harness::{Finished as _, eventually_within, postgresql};
 use serde_json::{Value, json};
 
 use super::provisioning::{create, neighbour_waits, register};
@@ -14,7 +15,6 @@ use super::security::{until_leading, with_controller_at};
 use crate::cluster::{Cluster, collection, on_own_cluster};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
-use crate::support::{Finished as _, eventually_within, postgresql};
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use harness::reviews::{Template, as_go, contract, largest, many, review};
 use serde_json::{Value, json};
 
 use crate::baseline::Baseline;
 use crate::caller::Endpoint;
 use crate::figures::{mib, millis};
 use crate::load::{Report, burst};
-use crate::reviews::{Template, as_go, contract, largest, many, review};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 use crate::webhook::Webhook;

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use crate::environment::Command;
+use harness::environment::Command;
+
 use crate::figures::mib;
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
@@ -51,7 +52,7 @@ fn check(_: &Rig) -> Outcome {
     let mut wrong = Vec::new();
     let manifest = read("Cargo.toml");
     // Require `forbid`, because `deny` could be overridden by an `allow` in the code.
-    if !manifest.contains("[lints.rust]\nunsafe_code = \"forbid\"") {
+    if !manifest.contains("[workspace.lints.rust]\nunsafe_code = \"forbid\"") {
         wrong.push("unsafe code is not forbidden".to_owned());
     }
     let locked = locked(&mut wrong);

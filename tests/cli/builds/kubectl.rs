@@ -1,10 +1,10 @@
 //! Checks that Covenant's own kustomize builder produces the same objects as `kubectl kustomize`.
 
 use covenant::cli::input::yaml;
+use harness::environment::Command;
 use serde_json::Value;
 
 use super::Fixture;
-use crate::environment::Command;
 use crate::tools::KUBECTL;
 
 /// Builds the folder `top` in `files` with both Covenant and `kubectl kustomize`. Asserts that they produce the same

@@ -2,8 +2,9 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
+use harness::program;
+
 use super::{HELMS, REMOTE_DEPENDENCY, Repository, application, external, pod};
-use crate::program;
 
 const BASE: &[&str] = &["--base", "HEAD"];
 

@@ -13,12 +13,13 @@ mod undeployed;
 
 use std::path::{Path, PathBuf};
 
+use harness::environment::Command;
+use harness::program::{self, Run};
 use serde_json::Value;
 
 use crate::check::harness::Folder;
-use crate::environment::Command;
-use crate::program::{self, Run};
 use crate::roots::GIT_ENVIRONMENT;
+
 pub(crate) use crate::tools::HELMS;
 
 /// The `PATH`, with `programs` in front.

@@ -2,8 +2,9 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
+use harness::program;
+
 use super::{Repository, secret};
-use crate::program;
 
 const ENDLESS: &str =
     "{{ range until 9999 }}{{ range until 9999 }}{{ range until 9999 }}{{ end }}{{ end }}{{ end }}";

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
+use harness::program;
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;
 
 use super::{HELMS, REMOTE_DEPENDENCY, Report, Repository, pod, secret};
-use crate::program;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Input {

@@ -1,11 +1,11 @@
 //! Tests the SARIF, JUnit XML and GitHub annotation output of `covenant check`. Each format must point at the right line,
 //! and escape names that come from manifests.
 
+use harness::environment::Command;
+use harness::{json_schema, program};
 use serde_json::{Value, json};
 
 use super::harness::{Folder, GOOD, SECRET, SEVEN, check_input, contract};
-use crate::environment::Command;
-use crate::{json_schema, program};
 
 /// Writes manifests that trigger every type of finding: invalid fields, invalid Secret keys, a workload that does not use
 /// the Secret, an unreadable document and a duplicate object.

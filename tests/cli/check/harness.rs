@@ -2,10 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use harness::environment::Command;
+use harness::program::{self, Run};
 use serde_json::Value;
-
-use crate::environment::Command;
-use crate::program::{self, Run};
 
 pub(crate) fn run(arguments: &[&str], folder: &Path, input: &str) -> Run {
     let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));

@@ -1,9 +1,9 @@
 //! Tests the text and JSON output of `covenant check`, its exit codes, and the order of its findings.
 
+use harness::environment::Command;
 use serde_json::{Value, json};
 
 use super::harness::{Folder, GOOD, SECRET, SEVEN, check_input, contract, fields};
-use crate::environment::Command;
 
 #[test]
 fn all_seven_errors_are_reported_at_once() {

@@ -3,8 +3,9 @@
 
 use std::path::Path;
 
+use harness::environment::Command;
+
 use super::harness::{Folder, GOOD, check_input, contract, run};
-use crate::environment::Command;
 
 #[test]
 fn a_pasted_command_gets_the_folder_as_one_argument() {

@@ -1,11 +1,11 @@
 //! Tests the human-readable output of `covenant check` for common mistakes. All mistakes must be reported in one run, each
 //! with its cause and the related lines.
 
+use harness::environment::Command;
+use harness::program;
 use serde_json::json;
 
 use super::harness::{Folder, GOOD, SECRET, check_input, contract};
-use crate::environment::Command;
-use crate::program;
 
 /// Collapses all whitespace to single spaces, so that assertions do not depend on line wrapping.
 fn words(text: &str) -> String {

@@ -7,11 +7,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use covenant::cluster::request::TIME_LIMIT;
+use harness::environment::Command;
+use harness::program::{self, Run};
 use serde_json::json;
 
 use crate::check::harness::Folder;
-use crate::environment::Command;
-use crate::program::{self, Run};
 use server::{BEHIND_PROXY, Reply, Server};
 
 const PODS: &str = "/pods?";

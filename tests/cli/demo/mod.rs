@@ -9,9 +9,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
+use harness::environment::Command;
 use rustix::process::{Pid, Signal, kill_process};
-
-use crate::environment::Command;
 
 fn demo(arguments: &[&str]) -> std::process::Command {
     let mut command = Command::downloading(env!("CARGO_BIN_EXE_covenant"));

@@ -2,8 +2,6 @@
 //! `tests/assets/health` evaluates them with the same interpreters that those tools use.
 
 mod generate;
-#[path = "../../support/go.rs"]
-mod go;
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -13,9 +11,9 @@ use std::sync::LazyLock;
 use covenant::api::Kind;
 use covenant::api::conditions::Health::{self, Degraded, Healthy, Progressing};
 use covenant::cli::input::yaml;
+use harness::environment::Command;
+use harness::go;
 use serde_json::{Value, json};
-
-use crate::environment::Command;
 
 fn recipe(name: &str) -> Value {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/recipes").join(name);

@@ -5,12 +5,12 @@
 //! only in the broken version, and lines marked `+` only in the fixed version.
 
 use covenant::rules::scan::ScanReason;
+use harness::environment::Command;
+use harness::program::run;
 
 use super::{Page, read};
 use crate::charts::{HELMS, path_with};
 use crate::check::harness::Folder;
-use crate::environment::Command;
-use crate::program::run;
 use crate::roots::GIT_ENVIRONMENT;
 
 /// The findings that only occur in a live cluster, each with its remedy. They have no example file; `tests/apiserver` covers

@@ -1,9 +1,9 @@
 //! Generates `docs/reference/metrics.md` from the metrics that the webhook and the controller register.
 
 use covenant::api::events::ChangeKind;
+use harness::registered_metrics;
 
 use super::{Page, code};
-use crate::registered_metrics;
 
 #[test]
 fn metrics() {

@@ -3,9 +3,10 @@
 //! `check` and `scan` build kustomizations in the same way. They differ when a build is incomplete, for example because a
 //! remote base was skipped. `check` still reports errors, while `scan` downgrades them to warnings.
 
+use harness::json_schema;
+
 use super::{Repository, external};
 use crate::check::harness::{GOOD, SECRET};
-use crate::json_schema;
 
 fn with_contract(name: &str) -> Repository {
     let repository = Repository::new(name);

@@ -19,11 +19,11 @@ mod scan;
 mod tools;
 mod unknown;
 
+use harness::environment::Command;
+use harness::program::Run;
 use serde_json::Value;
 
 use crate::check::harness::{Folder, run};
-use crate::environment::Command;
-use crate::program::Run;
 
 /// Environment variables that keep the developer's Git configuration out of the tests.
 pub(crate) const GIT_ENVIRONMENT: [(&str, &str); 6] = [

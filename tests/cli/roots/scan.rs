@@ -1,9 +1,10 @@
 //! Tests that `scan` evaluates each root separately. A root is a set of objects that are applied together, such as a
 //! kustomize overlay.
 
+use harness::json_schema;
+
 use super::{Repository, deployment, expected, external};
 use crate::check::harness::SECRET;
-use crate::json_schema;
 
 #[test]
 fn overlays_do_not_see_each_others_makers() {

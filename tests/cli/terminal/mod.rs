@@ -4,8 +4,9 @@
 
 use std::path::{Path, PathBuf};
 
+use harness::environment::Command;
+
 use crate::check::harness::run;
-use crate::environment::Command;
 
 const COLUMNS: usize = 80;
 

@@ -6,8 +6,7 @@ mod rehearsal;
 use std::{env, fs};
 
 use covenant::controlplane::{Output, Processes, free_port};
-
-use crate::environment::Command;
+use harness::environment::Command;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

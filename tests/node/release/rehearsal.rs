@@ -3,7 +3,7 @@
 use std::env;
 
 use super::{Release, VERSION};
-use crate::harness::{on_node, sh, start_postgresql, try_sh, wait_until_enforced};
+use crate::steps::{on_node, sh, start_postgresql, try_sh, wait_until_enforced};
 use crate::team;
 
 /// Publishes the node's image and the tool in it, with fakes for the other platforms. Afterwards only the registry and the

@@ -2,7 +2,7 @@
 //!
 //! A module that had such items re-exports its namesake here with one glob import, and `provision` is re-exported
 //! whole. Every function here is deprecated, and only the tests of released paths call one: a test that went through a
-//! wrapper would miss the inputs that the wrapper leaves out. `tests/layering.rs` checks both.
+//! wrapper would miss the inputs that the wrapper leaves out. `tests/layering` checks both.
 #![expect(deprecated, reason = "these items use each other")]
 
 pub(super) mod binding;

@@ -1,5 +1,5 @@
 //! Tests of whole patterns: the constructs where Go differs from other regex dialects, the limits, and a comparison with two
-//! independent matchers. The comparison with Go itself is in `tests/go_oracle.rs`.
+//! independent matchers. The comparison with Go itself is in `tests/go_oracle`.
 
 mod agreement;
 mod characters;

@@ -4,14 +4,14 @@
 use std::collections::BTreeMap;
 
 use covenant::api::Kind;
+use harness::rest::{APPLY, JSON, MERGE, Rest};
+use harness::{claims, eventually};
 use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, collection, object, on_cluster};
 use crate::faulty;
 use crate::rig::Rig;
 use crate::row::Outcome;
-use crate::support::rest::{APPLY, JSON, MERGE, Rest};
-use crate::support::{claims, eventually};
 
 /// Leases are ignored when looking for side effects, because leader election and the API server renew them all the time.
 const IGNORED_RESOURCE: &str = "leases";

@@ -5,19 +5,20 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use Part::{Configuration, Definitions, Namespace};
 use covenant::api::Kind;
 use covenant::controlplane::{Output, Signal};
+use harness::environment::Command;
+use harness::health::free_port;
+use harness::installation::shipped;
+use harness::rest::Rest;
+use harness::{ClusterGuard, Finished as _, eventually_within};
 use serde_json::{Value, json};
 
 use crate::cluster::{collection, faulty_contract, good_contract, object};
-use crate::environment::Command;
 use crate::rig::Rig;
 use crate::row::Outcome;
 use crate::rows::security::SYSTEM;
-use crate::support::health::free_port;
-use crate::support::installation::shipped;
-use crate::support::rest::Rest;
-use crate::support::{ClusterGuard, Finished as _, eventually_within};
 
 const ROUNDS: usize = 20;
 
@@ -42,8 +43,6 @@ enum Part {
     Configuration,
     Definitions,
 }
-
-use Part::{Configuration, Definitions, Namespace};
 
 const ORDERS: [[Part; 3]; 6] = [
     [Namespace, Configuration, Definitions],

@@ -7,16 +7,16 @@ use std::fmt::Write as _;
 use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
+use harness::claims;
+use harness::installation::SERVICE_NAME;
+use harness::probe::{Probe, Reply};
+use harness::rest::{APPLY, Answer, Rest};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
 use crate::cluster::{Cluster, collection, faulty_contract, good_contract, object, on_cluster, within};
 use crate::rig::Rig;
 use crate::row::Outcome;
-use crate::support::claims;
-use crate::support::installation::SERVICE_NAME;
-use crate::support::probe::{Probe, Reply};
-use crate::support::rest::{APPLY, Answer, Rest};
 
 /// If this environment variable is set, the result of every test case is printed to standard error.
 const TABLE: &str = "COVENANT_BAR_TABLE";

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use covenant::api::Kind;
 use covenant::controlplane::{ETCD, KUBE_APISERVER, Signal};
+use harness::claims;
+use harness::rest::Answer;
 use serde_json::{Value, json};
 
 use crate::cluster::{collection, good_contract, object, on_cluster};
 use crate::rig::Rig;
 use crate::row::Outcome;
-use crate::support::claims;
-use crate::support::rest::Answer;
 
 /// Returns one object of each essential built-in kind, with the API path for creating it.
 fn foreign() -> Vec<(&'static str, Value)> {

@@ -10,15 +10,15 @@ use std::path::PathBuf;
 
 use covenant::api::Kind;
 use covenant::rules::id::{Layer, RuleId};
+use harness::claims;
+use harness::reviews::{Template, review};
 use serde_json::{Value, json};
 
 use crate::caller::{Connection, Endpoint};
 use crate::cluster::object;
 use crate::faulty::{self, Faulty};
-use crate::reviews::{Template, review};
 use crate::rig::Rig;
 use crate::row::Outcome;
-use crate::support::claims;
 use crate::webhook::Webhook;
 
 /// The rules that `ratchet.tsv` does not cover. Each entry explains why, or names another test that covers the rule.

@@ -4,14 +4,14 @@
 use std::collections::BTreeSet;
 
 use covenant::api::Kind;
+use harness::claims;
+use harness::rest::{APPLY, Answer, JSON, MERGE};
 use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, collection, object, on_cluster};
 use crate::faulty::{self, Faulty};
 use crate::rig::Rig;
 use crate::row::Outcome;
-use crate::support::claims;
-use crate::support::rest::{APPLY, Answer, JSON, MERGE};
 
 /// The errors in a response, as (field, message) pairs. If the response has no `details.causes`, the set holds one pair:
 /// (status code, message).

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use covenant::controlplane::Output;
+use harness::rest::Cause;
 use serde_json::{Value, json};
 
 use super::kubectl::{FORMS, Form};
 use crate::cluster::Cluster;
-use crate::support::rest::Cause;
 
 /// kubectl's error output for a refused object, with the details needed to normalize it.
 pub(super) struct Printed<'a> {

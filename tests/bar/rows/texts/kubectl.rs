@@ -12,6 +12,7 @@ use std::sync::Mutex;
 use covenant::api::Kind;
 use covenant::controlplane::binaries::SUPPORTED;
 use covenant::controlplane::{Output, Version};
+use harness::rest::Cause;
 use serde_json::{Value, json};
 
 use super::built_in::{self, Forms, Printed};
@@ -19,7 +20,6 @@ use crate::cluster::{Cluster, collection_of, on_cluster};
 use crate::faulty::{self, Faulty};
 use crate::rig::Rig;
 use crate::row::Outcome;
-use crate::support::rest::Cause;
 
 const REMAKE: &str = "COVENANT_REMAKE_TEXTS";
 

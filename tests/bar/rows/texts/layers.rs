@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 
 use covenant::api::Kind;
 use covenant::rules::id::{Layer, RuleId};
+use harness::audit::audit;
+use harness::rest::Answer;
 use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, collection, collection_of, on_cluster};
 use crate::faulty::{self, Faulty};
 use crate::rig::Rig;
 use crate::row::Outcome;
-use crate::support::audit::audit;
-use crate::support::rest::Answer;
 
 /// The name of a test case whose single mistake gets two errors from the CRD schema. Its number is too large for an int64,
 /// which is reported as both "wrong type" and "out of bounds".

@@ -1,0 +1,4 @@
+//! What the benchmarks of repositories and charts share.
+
+pub mod repository;
+pub mod usage;

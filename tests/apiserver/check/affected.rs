@@ -1,0 +1,129 @@
+//! Tests of `covenant check --server --affected`, which checks its input against the contracts that are already in the
+//! cluster.
+
+use harness::contracts::{apply, contract, kubectl, secret};
+use harness::operator::definition;
+use harness::program::{Run, covenant};
+use harness::{cluster, eventually, namespace};
+use serde_json::{Value, json};
+
+fn deployment(key: &str) -> String {
+    let variable = json!({"name": "PASSWORD", "valueFrom": {"secretKeyRef": {"name": "web", "key": key}}});
+    let labels = json!({"app": "web"});
+    json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
+        "replicas": 0, "selector": {"matchLabels": labels},
+        "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": "app", "env": [variable]}]}}}})
+    .to_string()
+}
+
+/// Creates a namespace with a Secret, a Deployment and a satisfied contract, all named `web`, plus an unrelated contract.
+/// Returns the namespace's name.
+fn application() -> String {
+    let namespace = namespace("affected");
+    apply(&secret(&namespace, "web", &json!({"user": "shop", "password": "CANARY-stored-value"})));
+    apply(&deployment("password").replacen(
+        "\"metadata\":{",
+        &format!("\"metadata\":{{\"namespace\":\"{namespace}\","),
+        1,
+    ));
+    let spec = json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "password", "minLength": 16}],
+        "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}],
+        "policy": {"requireWorkloadReference": true}});
+    apply(&contract(&namespace, "web", &spec));
+    apply(&contract(&namespace, "unrelated", &json!({"secretRef": {"name": "absent"}})));
+    namespace
+}
+
+fn check(namespace: &str, flags: &[&str], input: &str) -> Run {
+    let run = covenant(
+        cluster().kubeconfig(),
+        &[&["check", "--server", "-n", namespace, "-"], flags].concat(),
+        input,
+    );
+    assert!(!run.out.contains("CANARY") && !run.out.contains("unrelated"), "{}", run.out);
+    run
+}
+
+#[test]
+fn a_secret_or_workload_alone_is_checked_against_the_stored_contract() {
+    let namespace = &application();
+    let with_password =
+        |password: &str| secret(namespace, "web", &json!({"user": "shop", "password": password}));
+    let without_flag = check(namespace, &["--strict"], &with_password("CANARY"));
+    assert!(without_flag.code == 0 && without_flag.out.contains("--affected"), "{}", without_flag.out);
+
+    let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "source"},
+        "spec": {"target": {"name": "web"}, "data": [{"secretKey": "renamed", "remoteRef": {"key": "web"}}]}});
+    for (input, code, text) in [
+        (with_password("CANARY"), 1, "\"password\" has fewer than 16 bytes"),
+        (deployment("other"), 1, "ReferenceMissing"),
+        (external.to_string(), 1, "\"password\" is missing"),
+        (with_password("CANARY-generated-again"), 0, "the value of \"password\" would change"),
+        (with_password("CANARY-stored-value"), 0, "contracts: 1 Ready"),
+    ] {
+        let run = check(namespace, &["--affected"], &input);
+        assert!(run.code == code && run.out.contains(text), "{text}: {}{}", run.out, run.err);
+    }
+
+    let renamed = secret(namespace, "web", &json!({"renamed": "CANARY"}))
+        + &contract(
+            namespace,
+            "web",
+            &json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "renamed"}]}),
+        );
+    let run = check(namespace, &["--affected", "-o", "json"], &renamed);
+    let report: Value = serde_json::from_str(&run.out).unwrap();
+    assert_eq!(
+        (run.code, report["results"].as_array().unwrap().len()),
+        (0, 1),
+        "the input's own contract counts"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn advice_for_a_missing_secret_names_its_producer() {
+    let namespace = &application();
+    kubectl(&["delete", "secret", "web", "-n", namespace]);
+    let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "web"},
+        "spec": {"dataFrom": [{"extract": {"key": "web"}}]}});
+    let run = check(namespace, &["--affected", "-o", "json"], &external.to_string());
+    assert!(run.out.contains("is expected to make it") && !run.out.contains("create it"), "{}", run.out);
+}
+
+#[test]
+fn a_changed_external_secret_counts_instead_of_the_stored_secret() {
+    let namespace = &application();
+    cluster().apply(&definition([true, true]));
+    let path = format!("/apis/external-secrets.io/v1/namespaces/{namespace}/externalsecrets");
+    eventually("the kind is served", || (cluster().get_path(&path).code == 200).then_some(()));
+    // `kubectl apply` finds the kind through discovery, which lists it later.
+    cluster().wait_for_definitions();
+    let external = |keys: &[&str], source: &str| {
+        let data: Vec<_> =
+            keys.iter().map(|key| json!({"secretKey": key, "remoteRef": {"key": source}})).collect();
+        json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret",
+            "metadata": {"name": "web", "namespace": namespace}, "spec": {"refreshInterval": "1h", "data": data}})
+        .to_string()
+    };
+    let unchanged = external(&["password"], "web");
+    let run = check(namespace, &["--affected"], &unchanged);
+    assert!(run.code == 0 && run.out.contains("1 Unknown"), "a new one replaces the values: {}", run.out);
+
+    apply(&unchanged.replace("\"1h\"", "\"1h0m0s\""));
+    let mail = contract(
+        namespace,
+        "web",
+        &json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "mail"}]}),
+    );
+    for (input, code, text) in [
+        (unchanged.clone(), 0, "contracts: 1 Ready"),
+        (external(&["password"], "elsewhere"), 0, "1 Unknown"),
+        (external(&["password", "mail"], "web") + &mail, 0, "1 Unknown"),
+        (external(&["password", "mial"], "web") + &mail, 1, "\"mail\" is missing"),
+        (unchanged + &mail, 1, "\"mail\" is missing"),
+    ] {
+        let run = check(namespace, &["--affected"], &input);
+        assert!(run.code == code && run.out.contains(text), "{input}: {}{}", run.out, run.err);
+    }
+}

@@ -1,0 +1,397 @@
+//! `covenant status` and `covenant check --server` use the caller's cluster and permissions, and print the
+//! same messages as the controller.
+
+use harness::audit::audit;
+use harness::contracts::{apply, get, kubectl, until};
+use harness::controller::Controller;
+use harness::program::covenant;
+use harness::{Finished as _, cluster, eventually, namespace};
+use serde_json::{Value, json};
+
+fn contract(namespace: &str) -> Value {
+    json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+        "metadata": {"name": "web", "namespace": namespace},
+        "spec": {"secretRef": {"name": "web"}, "requiredKeys": [{"name": "token"}, {"name": "url", "minLength": 40}],
+            "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]}})
+}
+
+fn secret(namespace: &str, data: Value) -> Value {
+    json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "web", "namespace": namespace}, "stringData": data})
+}
+
+/// The type, status, reason and message of each condition, sorted. Omits PodsCurrent, which `covenant check` cannot predict.
+fn conditions(holder: &Value) -> Vec<Vec<String>> {
+    let fields = ["type", "status", "reason", "message"];
+    let words =
+        |condition: &Value| fields.map(|field| condition[field].as_str().unwrap().to_owned()).to_vec();
+    let mut all: Vec<_> = holder["conditions"].as_array().unwrap().iter().map(words).collect();
+    all.retain(|condition| condition[0] != "PodsCurrent");
+    all.sort();
+    all
+}
+
+#[test]
+fn status_and_check_agree_with_the_controller() {
+    let namespace = &namespace("caller");
+    let admin = cluster().kubeconfig();
+    apply(&secret(namespace, json!({"url": "CANARY-7c1"})).to_string());
+    let contract = contract(namespace);
+    // Predict the status before the contract is applied.
+    let before = covenant(admin, &["check", "--server", "-o", "json", "-"], &contract.to_string());
+    assert_eq!((before.code, before.err.as_str()), (1, ""), "{}", before.out);
+
+    apply(&contract.to_string());
+    let target = ["status", "--namespace", namespace, "sctr/web"];
+    let unseen = covenant(admin, &target, "");
+    assert_eq!(unseen.code, 1);
+    assert!(
+        unseen.out.contains("has not been evaluated yet") && unseen.out.contains("covenant-controller"),
+        "{}",
+        unseen.out
+    );
+
+    let controller = Controller::alone(namespace);
+    controller.ready();
+    let object = ["secretcontracts", namespace, "web"];
+    let stored = until(&object, "Ready", "False", "KeysInvalid");
+    assert_eq!(conditions(&before.json()["results"][0]), conditions(&stored["status"]));
+    let live = covenant(admin, &["check", "--server", "-o", "json", "-"], &stored.to_string()).json();
+    assert_eq!(conditions(&live["results"][0]), conditions(&stored["status"]));
+
+    let output = covenant(admin, &target, "");
+    assert_eq!((output.code, output.err.as_str()), (1, ""));
+    for part in [
+        &format!("SecretContract {namespace}/web is not Ready: KeysInvalid\n"),
+        "  KeysValid is False (KeysInvalid)\n    \"token\" is missing\n    \"url\" has fewer than 40 bytes\n    → correct the Secret",
+        &format!(":\n      kubectl --namespace {namespace} edit secret web\n"),
+        "  WorkloadsConfigured is False (WorkloadNotFound); it does not count for Ready\n",
+    ] {
+        assert!(output.out.contains(part), "{part:?} is not in {}", output.out);
+    }
+    let all = covenant(admin, &["status", "--namespace", namespace], "");
+    // The ages of the Events differ between two runs.
+    let report = output.out.split("  Events").next().unwrap();
+    assert!(all.out.contains(report), "{}", all.out);
+
+    // A Secret in the input takes precedence over the stored one.
+    let long = "https://example.com/a-long-enough-address-of-forty";
+    let repaired = secret(namespace, json!({"token": "t", "url": long}));
+    let preview =
+        covenant(admin, &["check", "--server", "-o", "json", "-"], &format!("{contract}\n{repaired}"));
+    assert_eq!(
+        (preview.code, &preview.json()["results"][0]["ready"]),
+        (0, &json!("True")),
+        "{}",
+        preview.out
+    );
+    apply(&repaired.to_string());
+    until(&object, "Ready", "True", "ContractSatisfied");
+    let ready = covenant(admin, &target, "");
+    assert_eq!(ready.code, 0, "{}", ready.out);
+    assert!(ready.out.starts_with(&format!("SecretContract {namespace}/web is Ready\n")), "{}", ready.out);
+    eventually("the Event of the change is told", || {
+        covenant(admin, &target, "").out.contains("\n    Normal ContractSatisfied, ").then_some(())
+    });
+    for run in [before, unseen, output, all, preview, ready] {
+        assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"));
+    }
+    list_is_brief_for_ready_objects_and_wait_names_its_cause(namespace);
+    assert_eq!(controller.stop(), Some(0));
+}
+
+/// Needs a running controller, and the Secret `web` in `namespace`.
+fn list_is_brief_for_ready_objects_and_wait_names_its_cause(namespace: &str) {
+    for (name, secret, status, reason) in [
+        ("absent", "absent", "False", "SecretNotFound"),
+        ("fine-1", "web", "True", "ContractSatisfied"),
+        ("fine-2", "web", "True", "ContractSatisfied"),
+    ] {
+        let mut contract = contract(namespace);
+        contract["metadata"]["name"] = json!(name);
+        contract["spec"] = json!({"secretRef": {"name": secret}});
+        apply(&contract.to_string());
+        until(&["secretcontracts", namespace, name], "Ready", status, reason);
+    }
+    let list = covenant(cluster().kubeconfig(), &["status", "-n", namespace, "contracts"], "").out;
+    let start = format!(
+        "SecretContract {namespace}/fine-1 is Ready\nSecretContract {namespace}/fine-2 is Ready\n\n\
+         SecretContract {namespace}/absent is not Ready: SecretNotFound\n"
+    );
+    assert!(list.starts_with(&start), "{list}");
+    assert!(list.ends_with("\n4 objects: 3 Ready, 1 not Ready, 0 Unknown\n"), "{list}");
+
+    let waited =
+        covenant(cluster().kubeconfig(), &["status", "-n", namespace, "contract/absent", "--wait=2s"], "");
+    let waiting =
+        format!("covenant: waiting: SecretContract {namespace}/absent is not Ready (SecretNotFound)\n");
+    assert_eq!((waited.code, waited.err.matches(&waiting).count()), (1, 1), "{}", waited.err);
+}
+
+#[test]
+fn check_uses_stored_objects_and_existing_claims() {
+    let namespace = &namespace("claims");
+    let admin = cluster().kubeconfig();
+    let api = "database.ayatori.ddupan.top/v1alpha1";
+    let instance = format!("main-{namespace}");
+    let tenant = |name: &str, database: &str| {
+        json!({"apiVersion": api, "kind": "PostgreSQLTenant", "metadata": {"name": name, "namespace": namespace},
+            "spec": {"provision": {"instanceRef": {"name": instance}, "database": database, "loginRole": database}}})
+    };
+    apply(&tenant("first", "orders").to_string());
+    let second =
+        covenant(admin, &["check", "--server", "-o", "json", "-"], &tenant("second", "orders").to_string());
+    let report = second.json();
+    assert_eq!((second.code, &report["results"][0]["verdict"]), (1, &json!("Invalid")), "{}", second.err);
+    let findings = report["results"][0]["findings"].to_string();
+    assert!(findings.contains("is taken on this Instance by another Tenant or Database"), "{findings}");
+    assert!(findings.contains("Ready cannot be known in advance"), "{findings}");
+    // Checking a Tenant that is already stored must not report a name conflict with itself.
+    let again =
+        covenant(admin, &["check", "--server", "-o", "json", "-"], &tenant("first", "orders").to_string());
+    let findings = again.json()["results"][0]["findings"].to_string();
+    assert!(!findings.contains("is taken on this Instance"), "{findings}");
+    assert!(findings.contains("the controller has not evaluated the stored object yet"), "{findings}");
+    // Both Tenants get the note "Ready cannot be known in advance". The text output must print it only once.
+    let both =
+        [tenant("third", "third"), tenant("fourth", "fourth")].map(|tenant| tenant.to_string()).concat();
+    let output = covenant(admin, &["check", "--server", "-"], &both);
+    assert_eq!(output.out.matches("Ready cannot be known in advance").count(), 1, "{}", output.out);
+    // If the stored object already has the same validation error, the check only warns, as the webhook does.
+    let mut old = contract(namespace);
+    old["spec"]["requiredKeys"] = json!([{"name": "a", "envName": "9A"}]);
+    apply(&old.to_string());
+    old["metadata"]["labels"] = json!({"new": "label"});
+    let same = covenant(admin, &["check", "--server", "-o", "json", "-"], &old.to_string()).json();
+    assert_eq!(same["results"][0]["verdict"], "Valid", "{same}");
+    assert_eq!(same["summary"]["warnings"], 1, "{same}");
+    kubectl(&["delete", "postgresqltenants", "first", "--namespace", namespace, "--wait=false"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn missing_permissions_are_reported_and_nothing_is_written() {
+    let namespace = &namespace("rights");
+    kubectl(&["create", "serviceaccount", "nobody", "--namespace", namespace]);
+    kubectl(&["create", "serviceaccount", "reader", "--namespace", namespace]);
+    kubectl(&[
+        "create",
+        "rolebinding",
+        "reader",
+        "--namespace",
+        namespace,
+        "--clusterrole",
+        "covenant-contract-viewer",
+        "--serviceaccount",
+        &format!("{namespace}:reader"),
+    ]);
+    let user = format!("system:serviceaccount:{namespace}:reader");
+    let request = json!({"namespace": namespace, "verb": "get", "group": "secrets.codepop.tech",
+        "resource": "secretcontracts"});
+    eventually("the role applies", || cluster().allows(&user, &request).then_some(()));
+    apply(&secret(namespace, json!({"token": "CANARY-7c1"})).to_string());
+    apply(&contract(namespace).to_string());
+    let nobody = &cluster().kubeconfig_for_service_account(namespace, "nobody").unwrap();
+    let reader = &cluster().kubeconfig_for_service_account(namespace, "reader").unwrap();
+
+    let refused = covenant(nobody, &["status", "--namespace", namespace, "sctr/web"], "");
+    assert_eq!((refused.code, refused.out.as_str(), refused.err.lines().count()), (2, "", 1));
+    assert!(
+        refused.err.contains("you may not get secretcontracts.secrets.codepop.tech in namespace"),
+        "{}",
+        refused.err
+    );
+    assert!(refused.err.contains("covenant-contract-viewer"), "{}", refused.err);
+    let all = covenant(nobody, &["status", "--namespace", namespace], "");
+    assert_eq!((all.code, all.err.matches("you may not list ").count()), (2, 1), "{}{}", all.err, all.out);
+    let nowhere = ["status", "--namespace", "nowhere"];
+    let absent = covenant(cluster().kubeconfig(), &nowhere, "");
+    assert_eq!(absent.code, 2, "{}", absent.out);
+    assert!(absent.err.starts_with("covenant: there is no namespace nowhere; "), "{}", absent.err);
+    let blind = covenant(nobody, &nowhere, "");
+    assert!(
+        !blind.err.contains("there is no namespace") && blind.err.contains("you may not list "),
+        "{}",
+        blind.err
+    );
+    let output = covenant(reader, &["status", "--namespace", namespace, "sctr/web"], "");
+    assert!(
+        output.out.starts_with(&format!("SecretContract {namespace}/web ")),
+        "{}{}",
+        output.out,
+        output.err
+    );
+    assert!(
+        output
+            .out
+            .ends_with(&format!("  Events: not shown: you may not list events in namespace {namespace}\n")),
+        "{}",
+        output.out
+    );
+
+    let input = contract(namespace).to_string();
+    let checked = covenant(reader, &["check", "--server", "-o", "json", "-"], &input);
+    let entry = &checked.json()["results"][0];
+    assert_eq!((&entry["verdict"], &entry["ready"]), (&json!("Valid"), &json!("Unknown")), "{}", checked.err);
+    assert_eq!(entry["conditions"][0]["reason"], "AccessDenied", "{entry}");
+    assert_eq!(checked.err, "");
+    let blind = covenant(nobody, &["check", "--server", "-o", "json", "-"], &input);
+    assert_eq!(
+        blind.err,
+        "covenant: the stored secretcontracts are not known: you may not read them; each is validated as a new object\n"
+    );
+
+    let version = |object: &[&str; 3]| get(object)["metadata"]["resourceVersion"].clone();
+    assert_eq!(get(&["secretcontracts", namespace, "web"])["metadata"]["generation"], 1);
+    assert!(version(&["secret", namespace, "web"]).is_string());
+    let ours = |agent: &str| agent.starts_with("covenant/");
+    let events = audit(cluster());
+    let verbs: std::collections::BTreeSet<String> =
+        events.iter().filter(|event| ours(&event.user_agent)).map(|event| event.verb.clone()).collect();
+    assert!(verbs.contains("get") && verbs.iter().all(|verb| verb == "get" || verb == "list"), "{verbs:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn status_and_check_follow_kubectl_conventions() {
+    let namespace = &namespace("habits");
+    apply(&contract(namespace).to_string());
+    let kubeconfig = &cluster().folder().join("habits");
+    std::fs::copy(cluster().kubeconfig(), kubeconfig).unwrap();
+    let change = ["config", "set-context", "--current", "--namespace", namespace];
+    cluster().kubectl_as(kubeconfig, &change, None).expect("kubectl runs").success();
+    let status = |arguments: &[&str]| covenant(kubeconfig, &[&["status"], arguments].concat(), "");
+
+    let expected = format!("SecretContract {namespace}/web has not been evaluated yet\n");
+    let pasted = kubectl(&["get", "sctr", "--namespace", namespace, "-o", "name"]);
+    for target in
+        [&["sctr/web"][..], &["sctr", "web"], &[pasted.trim()], &["sctr"], &[], &["--all-namespaces"]]
+    {
+        let output = status(target);
+        assert!(
+            output.code == 1 && output.out.contains(&expected),
+            "{target:?}: {}{}",
+            output.out,
+            output.err
+        );
+    }
+    let everywhere = covenant(cluster().kubeconfig(), &["status", "-A", "-o", "json"], "").json();
+    let mut results = everywhere["results"].as_array().unwrap().iter();
+    let found = results.find(|result| result["namespace"] == json!(namespace)).unwrap();
+    assert_eq!(
+        (&found["name"], &found["ready"], &found["reason"]),
+        (&json!("web"), &json!("Unknown"), &json!(null))
+    );
+    let ambiguous = status(&["-A", "sctr/web"]);
+    assert!(ambiguous.code == 2 && ambiguous.err.contains("--namespace"), "{}", ambiguous.err);
+
+    let mut contract = contract(namespace);
+    contract["metadata"].as_object_mut().unwrap().remove("namespace");
+    let checked =
+        covenant(kubeconfig, &["check", "--server", "-o", "json", "-f", "-"], &contract.to_string());
+    assert_eq!(checked.json()["results"][0]["namespace"], json!(namespace), "{}", checked.err);
+}
+
+#[test]
+fn unreachable_cluster_is_a_one_line_error() {
+    let folder = cluster().folder().join("nowhere");
+    std::fs::create_dir_all(&folder).unwrap();
+    let kubeconfig = folder.join("kubeconfig");
+    let text = "apiVersion: v1\nkind: Config\ncurrent-context: x\nclusters: [{name: x, cluster: {server: 'http://127.0.0.1:1'}}]\n\
+                contexts: [{name: x, context: {cluster: x, user: x}}]\nusers: [{name: x, user: {}}]\n";
+    std::fs::write(&kubeconfig, text).unwrap();
+    for arguments in [&["status"][..], &["check", "--server", "-"]] {
+        let run = covenant(&kubeconfig, arguments, "{}");
+        assert_eq!((run.code, run.out.as_str(), run.err.lines().count()), (2, "", 1), "{}", run.err);
+        assert!(run.err.starts_with("covenant: the cluster does not answer: "), "{}", run.err);
+    }
+    // `--kubeconfig` and `--context` take precedence over the KUBECONFIG variable.
+    let there = cluster().kubeconfig().to_str().unwrap();
+    let output = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--namespace", "default"], "");
+    assert!(output.code < 2 && !output.out.is_empty(), "{}", output.err);
+    let other = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--context", "gone"], "");
+    assert_eq!((other.code, other.err.lines().count()), (2, 1));
+    assert!(other.err.starts_with("covenant: --context gone: "), "{}", other.err);
+}
+
+#[test]
+#[ignore = "slow"]
+fn advice_fits_a_delivered_secret_and_a_deletion_without_a_controller() {
+    let namespace = &namespace("advice");
+    let status = |target| {
+        covenant(cluster().kubeconfig(), &["status", "-n", namespace, "-o", "json", target], "").json()
+    };
+    apply(&secret(namespace, json!({"uri": "postgresql://"})).to_string());
+    apply(&contract(namespace).to_string());
+    let controller = Controller::alone(namespace);
+    until(&["sctr", namespace, "web"], "Ready", "False", "KeysInvalid");
+    controller.kill();
+    // Create a Ready Tenant by hand, with the finalizer and status that the controller would have set.
+    let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
+        "metadata": {"name": "web", "namespace": namespace, "finalizers": ["database.ayatori.ddupan.top/tenant-release"]},
+        "spec": {"databaseRef": {"name": namespace}}});
+    apply(&tenant.to_string());
+    let ready = json!({"status": {"secretName": "web", "conditions": [{"type": "Ready", "status": "True", "reason": "Ready",
+        "message": "Delivered.", "observedGeneration": 1, "lastTransitionTime": "2026-10-10T08:30:00Z"}]}});
+    kubectl(&[
+        "patch",
+        "pgt/web",
+        "-n",
+        namespace,
+        "--subresource=status",
+        "--type=merge",
+        "-p",
+        &ready.to_string(),
+    ]);
+
+    let remedy = status("sctr/web")["results"][0]["problems"][0]["remedy"].to_string();
+    assert!(remedy.contains("undoes edits") && remedy.contains("edit sctr web"), "{remedy}");
+    assert_eq!(status("pgt/web")["results"][0]["problems"], json!([]));
+    kubectl(&["delete", "pgt/web", "-n", namespace, "--wait=false"]);
+    let problem = status("pgt/web")["results"][0]["problems"][0].to_string();
+    assert!(
+        problem.contains("tenant-release") && problem.contains("check that the controller is running"),
+        "{problem}"
+    );
+    kubectl(&[
+        "patch",
+        "pgt/web",
+        "-n",
+        namespace,
+        "--type=merge",
+        "-p",
+        r#"{"metadata":{"finalizers":null}}"#,
+    ]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_refusal_names_the_namespace_flag_or_the_role_that_a_team_lacks() {
+    let namespace = &namespace("team");
+    let account = format!("--serviceaccount={namespace}:team");
+    kubectl(&["create", "serviceaccount", "team", "-n", namespace]);
+    kubectl(&[
+        "create",
+        "rolebinding",
+        "team",
+        "--clusterrole=covenant-tenant-editor",
+        &account,
+        "-n",
+        namespace,
+    ]);
+    let team = &cluster().kubeconfig_for_service_account(namespace, "team").unwrap();
+
+    let own = eventually("the role counts", || {
+        Some(covenant(team, &["status", "-n", namespace], "")).filter(|run| run.code == 1)
+    });
+    assert!(own.err.contains("covenant-contract-editor if you also write contracts"), "{}", own.err);
+    assert!(!own.err.contains("another namespace"), "{}", own.err);
+
+    let switched =
+        cluster().kubectl_as(team, &["config", "set-context", "--current", "--namespace=default"], None);
+    switched.unwrap().success();
+    for command in [&["status"][..], &["status", "pgt/orders"], &["rotate", "pgt/orders", "--yes"]] {
+        let run = covenant(team, command, "");
+        let first = " in namespace default; if you mean another namespace, name it with -n. Otherwise, ";
+        assert!(run.code == 2 && run.err.contains(first), "{}", run.err);
+    }
+}

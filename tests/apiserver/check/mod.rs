@@ -1,0 +1,5 @@
+//! Tests of `covenant check --server` and `covenant status`, run with the permissions of their caller.
+
+mod affected;
+mod caller;
+mod commit;

@@ -1,0 +1,117 @@
+//! If the installed CRDs are from another Covenant version, the controller must report the mismatch and not reconcile those
+//! kinds.
+
+use std::path::Path;
+
+use covenant::controlplane::ControlPlane;
+use harness::audit::audit;
+use harness::contracts::MANIFESTS;
+use harness::controller::Controller;
+use harness::{ClusterGuard, eventually, kubectl_on};
+use serde_json::{Value, json};
+
+fn shipped(plural: &str) -> Value {
+    let path = Path::new(MANIFESTS).join(format!("crds/{plural}.yaml"));
+    serde_saphyr::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
+}
+
+fn define(plane: &ControlPlane, definition: &Value) {
+    kubectl_on(
+        plane,
+        &["apply", "--server-side", "--force-conflicts", "-f", "-"],
+        Some(&definition.to_string()),
+    );
+}
+
+fn remove(object: &mut Value, pointer: &str, name: &str) {
+    object.pointer_mut(pointer).unwrap().as_object_mut().unwrap().remove(name).expect(name);
+}
+
+/// Waits until the readiness check `check` fails with a message that contains `words`. Returns the whole message.
+#[track_caller]
+fn until_check_fails(controller: &Controller, check: &str, words: &str) -> String {
+    eventually(&format!("{check}: {words}"), || {
+        let (code, text) = controller.http(&format!("/readyz/{check}"));
+        (code != 200 && text.contains(words)).then_some(text)
+    })
+}
+
+#[test]
+#[ignore = "slow"]
+fn crds_of_another_version_stop_reconciliation() {
+    let own = ClusterGuard::empty();
+    let plane = own.as_static();
+    for folder in ["namespace", "rbac"] {
+        kubectl_on(plane, &["apply", "-k", &format!("{MANIFESTS}/{folder}")], None);
+    }
+    let controller = Controller::start_as(plane, "covenant-controller", "definitions", &[]);
+    let text = until_check_fails(&controller, "postgresqldatabases", "does not serve postgresqldatabases");
+    assert!(text.contains("install the CustomResourceDefinitions of version"), "{text}");
+    assert_eq!(controller.http("/readyz").0, 503);
+
+    for plural in ["secretcontracts", "postgresqlinstances", "postgresqltenants"] {
+        define(plane, &shipped(plural));
+    }
+    let databases = shipped("postgresqldatabases");
+    let version = "/spec/versions/0";
+    let status = format!("{version}/schema/openAPIV3Schema/properties/status/properties");
+    for (pointer, name, lacks) in [
+        (version, "subresources", "it lacks the subresource status;"),
+        (
+            version,
+            "selectableFields",
+            "it lacks the selectable field spec.tenantRef.uid, the selectable field",
+        ),
+        (status.as_str(), "release", "it lacks status.release;"),
+    ] {
+        let mut old = databases.clone();
+        remove(&mut old, pointer, name);
+        if name == "release" {
+            // Remove the CEL rules too, because those that refer to the removed field would not compile.
+            remove(&mut old, &format!("{version}/schema/openAPIV3Schema"), "x-kubernetes-validations");
+        }
+        kubectl_on(
+            plane,
+            &["delete", "crd", "--ignore-not-found", "postgresqldatabases.database.ayatori.ddupan.top"],
+            None,
+        );
+        define(plane, &old);
+        // One outdated CRD fails the readiness checks of all three PostgreSQL kinds, because they depend on each other.
+        for check in ["postgresqldatabases", "postgresqlinstances", "postgresqltenants"] {
+            until_check_fails(&controller, check, lacks);
+        }
+    }
+    eventually("contracts are none of this", || {
+        (controller.http("/readyz/secretcontracts").0 == 200).then_some(())
+    });
+    // Another thread writes the log, so it can lag behind the checks.
+    eventually("it is in the log", || controller.log().contains("it lacks status.release").then_some(()));
+    let instance = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLInstance", "metadata": {"name": "main"},
+        "spec": {"endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.10"}, "adminCredentialRef": {"name": "admin"}}});
+    let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
+        "metadata": {"name": "shop", "namespace": "default"}, "spec": {"provision": {"instanceRef": {"name": "main"}}}});
+    for object in [&instance, &tenant] {
+        kubectl_on(plane, &["create", "-f", "-"], Some(&object.to_string()));
+    }
+    std::thread::sleep(std::time::Duration::from_secs(5));
+    let user = "system:serviceaccount:covenant-system:covenant-controller";
+    let written: Vec<String> = audit(plane)
+        .into_iter()
+        .filter(|event| {
+            event.user.username == user && event.is_write() && !event.request_uri.contains("/leases")
+        })
+        .map(|event| event.request_uri)
+        .collect();
+    assert!(written.is_empty(), "{written:?}");
+
+    define(plane, &databases);
+    eventually("the right definitions are found without a restart", || {
+        (controller.http("/readyz").0 == 200).then_some(())
+    });
+    eventually("the Tenant is bound", || {
+        let found = kubectl_on(plane, &["get", "postgresqltenant", "shop", "-o", "json"], None);
+        let found: Value = serde_json::from_str(&found).unwrap();
+        (found["status"]["phase"] == "Bound").then_some(())
+    });
+    assert_eq!(controller.stop(), Some(0));
+}

@@ -1,0 +1,4 @@
+//! The long lists of cases and the long waits of the contract controller.
+
+mod corpus;
+mod endurance;

@@ -1,0 +1,32 @@
+//! Contracts whose writes hang do not occupy the workers that all namespaces share.
+
+use std::time::Duration;
+
+use harness::contracts::until;
+use harness::controller::Controller;
+use harness::fault::{Fault, Rig};
+use harness::{cluster, eventually, namespace};
+use serde_json::json;
+
+#[test]
+#[ignore = "slow"]
+fn a_contract_does_not_wait_for_the_writes_of_another_namespace() {
+    let slow = namespace("slow");
+    let other = namespace("other");
+    let create = |namespace: &str, name: &str| {
+        cluster().create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+            "metadata": {"name": name, "namespace": namespace},
+            "spec": {"secretRef": {"name": name}, "requiredKeys": [{"name": "password"}]}}));
+    };
+    for number in 0..40 {
+        create(&slow, &format!("web-{number}"));
+    }
+    let rig = Rig::start(cluster(), "covenant-controller", &slow);
+    let hanging =
+        rig.on(usize::MAX, Fault::Delay(Duration::from_hours(1)), move |write| write.target.contains(&slow));
+    let _controller = Controller::start_with(cluster(), &rig.kubeconfig, &other, &["--leader-elect=false"]);
+    // Eight workers that wait for their timeouts would not get this far before the test gives up.
+    eventually("all writes hang at once", || (rig.hits(hanging) >= 40).then_some(()));
+    create(&other, "web");
+    until(&["sctr", &other, "web"], "Ready", "False", "SecretNotFound");
+}

@@ -1,0 +1,4 @@
+//! Tests that the commands in Covenant's messages work when they are run unchanged.
+
+mod coverage;
+mod repairs;

@@ -1,0 +1,77 @@
+//! Follows the commands that no test of their feature comes across.
+
+use harness::eventually;
+use harness::lab::{DATABASE, INSTANCE, TENANT, message};
+use harness::world::fixtures::world;
+use harness::world::{World, new_database};
+use serde_json::json;
+
+#[test]
+#[ignore = "slow"]
+fn a_database_is_repaired_released_and_abandoned_by_its_messages() {
+    let world = world("repairs");
+    let lab = &world.lab;
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    let after_restart = |reason| {
+        world.restart_with(Vec::new());
+        message(&lab.until_reason(DATABASE, &database, reason))
+    };
+
+    world.sql("postgres", "ALTER DATABASE shop ALLOW_CONNECTIONS false");
+    world.follow_sql("postgres", &after_restart("CredentialRefused"), "ALLOW_CONNECTIONS");
+    lab.until_reason(DATABASE, &database, "Bound");
+
+    world.on_credential("shop", "delete", &[]);
+    lab.follow(&after_restart("CredentialLost"), "covenant rotate");
+    let secret =
+        eventually("a working Secret", || Some(world.secret("shop")).filter(|secret| world.logs_in(secret)));
+
+    lab.delete(TENANT, "shop");
+    let released = world.until_says(DATABASE, &database, "To lock the former team out");
+    lab.follow(&released, "covenant revoke");
+    assert!(!world.logs_in(&secret));
+    let revoked = world.until_says(DATABASE, &database, "was revoked after the release");
+    lab.follow(&revoked, "covenant reopen");
+    lab.until_reason(DATABASE, &database, "Available");
+
+    world.server.stop().unwrap();
+    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    lab.delete(DATABASE, &database);
+    lab.follow(&world.until_says(DATABASE, &database, "will not come back"), "abandon");
+    lab.until_gone(DATABASE, &database);
+    world.server.restart().unwrap();
+    assert_eq!(world.count("shop"), (1, 1));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_statements_for_an_instance_and_a_reader_remove_their_causes() {
+    // PostgreSQL 14 records no collation version for a database.
+    let world = World::inspected_often("notes", 18);
+    let lab = &world.lab;
+    let owner = world.tenant("shop", &new_database());
+    let follow_note = |part: &str| {
+        world.follow_sql("postgres", &world.until_says(INSTANCE, "main", part), part);
+        lab.until(INSTANCE, "main", "without the note", |instance| !message(instance).contains(part));
+    };
+
+    world.sql("postgres", "REVOKE shop FROM administrator CASCADE");
+    follow_note("WITH ADMIN OPTION");
+
+    // The locale C has no version, so this uses the built-in provider.
+    world.sql(
+        "postgres",
+        "UPDATE pg_database SET datlocprovider = 'b', datlocale = 'C', datcollversion = '0' WHERE datname = 'template1'",
+    );
+    follow_note("REFRESH COLLATION VERSION");
+
+    let mut reader = new_database();
+    reader["delivery"] = json!({"database": "shop"});
+    lab.create(TENANT, "reports", &reader);
+    let refused = world.until_says(TENANT, "reports", "GRANT CONNECT");
+    world.sql_as(&owner, harness::advice::sql(&refused, "GRANT CONNECT"));
+    lab.until_reason(TENANT, "reports", "Ready");
+    assert!(world.logs_in(&world.secret("reports")));
+    world.rotate("shop", "1");
+}

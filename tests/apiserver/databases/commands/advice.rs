@@ -1,0 +1,82 @@
+//! The advice after a team's slips: it keeps the data, and has commands that the reader's role may run.
+
+use harness::advice::shell;
+use harness::lab::{DATABASE, TENANT, message};
+use harness::world::{World, majors, new_database};
+use serde_json::json;
+
+use super::user::User;
+
+const UNDO: &str = "docs/postgresql-change.md#undo-a-deletion";
+
+#[test]
+#[ignore = "slow"]
+fn a_team_replaces_a_refused_password_and_an_administrator_stops_a_drop() {
+    let world = World::new("own-advice", *majors().last().unwrap());
+    let lab = &world.lab;
+    let [team, admin] = ["edit", "covenant-resource-admin"].map(|role| User::new(&world, role));
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+
+    world.sql("postgres", "ALTER ROLE shop PASSWORD 'another'");
+    world.restart_with(Vec::new());
+    let of_database = message(&lab.until_reason(DATABASE, &database, "CredentialRefused"));
+    assert_eq!(shell(&of_database, "revoke"), format!("covenant revoke pgdb/{database}"));
+    let refused = message(&lab.until_reason(TENANT, "shop", "CredentialRefused"));
+    let command = shell(&refused, "revoke").strip_prefix("covenant ").unwrap();
+    team.run(&format!("{command} --yes"), 0, "has the new password");
+    assert!(world.logs_in(&world.secret("shop")));
+
+    world.server.stop().unwrap();
+    world.drop_tenant("shop");
+    let waits = world.until_says(DATABASE, &database, "will not come back");
+    assert!(waits.contains(UNDO), "{waits}");
+    let retain = lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Retain"}}));
+    let refusal = retain.unwrap_err().to_string();
+    assert!(refusal.contains(UNDO) && refusal.contains("annotation abandon"), "{refusal}");
+    admin.run(&format!("reopen pgdb/{database} --yes"), 1, UNDO);
+    admin.run(&format!("status pgdb/{database}"), 1, UNDO);
+    lab.follow(&waits, "abandon");
+    lab.until_gone(DATABASE, &database);
+    world.server.restart().unwrap();
+    assert_eq!(world.count("shop"), (1, 1));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_contract_is_told_of_a_tenant_only_if_that_delivers_its_secret() {
+    let world = World::new("whose-secret", *majors().last().unwrap());
+    let lab = &world.lab;
+    let (cluster, namespace) = (lab.plane(), &lab.namespace);
+    let secret = "main-shop-postgresql";
+    let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+        "metadata": {"name": "web", "namespace": namespace},
+        "spec": {"secretRef": {"name": secret}, "requiredKeys": [{"name": "dsn"}]}});
+    cluster.create(&contract);
+    // No controller evaluates contracts here.
+    let ready = json!({"type": "Ready", "status": "False", "reason": "KeysInvalid", "message": "A key is missing.",
+        "observedGeneration": 1, "lastTransitionTime": "2026-01-01T00:00:00Z"});
+    let path =
+        format!("/apis/secrets.codepop.tech/v1alpha1/namespaces/{namespace}/secretcontracts/web/status");
+    cluster.patch_path(&path, &json!({"status": {"conditions": [ready]}})).success("a status");
+    let file = cluster.folder().join("whose-secret.json");
+    std::fs::write(&file, contract.to_string()).unwrap();
+    let user = User::new(&world, "cluster-admin");
+    let status = format!("status sctr/web -n {namespace}");
+    let check = format!("check --server {}", file.display());
+
+    lab.kubectl(&["create", "secret", "generic", secret, "-n", namespace, "--from-literal=a=b"], None);
+    lab.create(TENANT, "shop", &new_database());
+    let taken = message(&lab.until_reason(TENANT, "shop", "SecretNameTaken"));
+    assert!(
+        taken.contains("To keep it, set spec.secretName") && taken.contains("loses its content"),
+        "{taken}"
+    );
+    user.run(&status, 1, "correct the Secret where it is made");
+    user.run(&check, 1, "add what is missing to the Secret");
+
+    lab.follow(&taken, "delete secret");
+    lab.until_reason(TENANT, "shop", "Ready");
+    user.run(&status, 1, "Covenant delivers this Secret");
+    user.run(&check, 1, "spec.delivery.keys");
+}

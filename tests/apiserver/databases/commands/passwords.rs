@@ -1,0 +1,142 @@
+//! `covenant rotate` and `covenant revoke`.
+
+use harness::lab::{DATABASE, TENANT};
+use harness::world::{World, majors, new_database};
+use serde_json::{Value, json};
+
+use super::user::{GROUP, User};
+
+/// A world with the Tenant `shop`, and the arguments that name this Tenant and its Database.
+fn world(id: &str) -> (World, String, String) {
+    let world = World::new(id, *majors().last().unwrap());
+    world.tenant("shop", &new_database());
+    let (tenant, database) =
+        (format!("pgt/shop -n {}", world.lab.namespace), format!("pgdb/{}", world.database_of("shop")));
+    (world, tenant, database)
+}
+
+#[track_caller]
+fn assert_replaced(world: &World, old: &Value) {
+    assert!(world.logs_in(&world.secret("shop")) && !world.logs_in(old));
+}
+
+#[test]
+fn a_team_revokes_and_rotates_its_password() {
+    let (world, tenant, database) = world("commands");
+    let (team, leaked) = (User::new(&world, "covenant-tenant-editor"), world.secret("shop"));
+    team.run(&format!("rotate {tenant}"), 1, "no spec.rotation");
+    team.run(&format!("revoke {tenant}"), 2, "--yes");
+    team.run(&format!("revoke {tenant} --dry-run"), 0, "Nothing was changed");
+    team.run(&format!("revoke {database} --yes"), 2, "ask the platform team");
+    team.run("revoke pgt/shoop --yes", 2, "there is no PostgreSQLTenant");
+    let declined = team.answer(&format!("revoke {tenant}"), "");
+    assert!(declined.code == 1 && declined.out.contains("[y/N]"), "{}", declined.out);
+    assert_eq!(world.lab.get(TENANT, "shop")["metadata"]["annotations"], Value::Null);
+
+    let _session = world.session(&leaked, "shop", "SELECT 1");
+    let confirmed = team.answer(&format!("revoke {tenant}"), "y");
+    assert_eq!(confirmed.code, 0, "{}", confirmed.out);
+    assert_replaced(&world, &leaked);
+    assert_eq!(world.sessions(), "0");
+    assert!(
+        world.lab.get(TENANT, "shop")["metadata"]["managedFields"].to_string().contains("covenant-request")
+    );
+
+    let old = world.secret("shop");
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {}}})).unwrap();
+    let viewer = User::new(&world, "covenant-tenant-viewer");
+    for command in ["rotate", "revoke --yes", "revoke --dry-run"] {
+        viewer.run(&format!("{command} {tenant}"), 2, "covenant-tenant-editor");
+    }
+    team.run(&format!("rotate {tenant}"), 0, "The old login \"shop\" works");
+    let new = world.secret("shop");
+    assert!(new["username"] == "_shop" && world.logs_in(&new) && world.logs_in(&old));
+
+    User::new(&world, "covenant-resource-admin").run(
+        &format!("rotate {database} --yes"),
+        0,
+        "no longer works",
+    );
+    assert_replaced(&world, &new);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_survives_a_second_request_and_a_gitops_pass() {
+    let (world, tenant, database) = world("commands-races");
+    for (kind, name, target, role) in [
+        (TENANT, "shop", tenant, "covenant-tenant-editor"),
+        (DATABASE, &world.database_of("shop"), database, "covenant-resource-admin"),
+    ] {
+        let user = User::new(&world, role);
+        let revoke = || user.start(&format!("revoke {target} --yes"));
+
+        // The first request is removed, and then overwritten, before the controller sees it.
+        let leaked = world.secret("shop");
+        world.kill();
+        let first = revoke().until_it_says("to record");
+        world.take_back(kind, name, "revoke");
+        let first = first.until_it_says("written again");
+        let second = revoke().until_it_says("to record");
+        world.start();
+        for command in [first, second] {
+            command.finish(0, "no longer works");
+            assert_replaced(&world, &leaked);
+        }
+
+        // The value from Git comes back after the request was recorded, and so causes a second revocation.
+        let leaked = world.secret("shop");
+        let in_git = world.lab.get(kind, name)["metadata"]["annotations"][format!("{GROUP}/revoke")].take();
+        world.server.stop().unwrap();
+        let command = revoke().until_it_says("waits for the new password");
+        world.ask(kind, name, "revoke", in_git.as_str().unwrap());
+        world.server.restart().unwrap();
+        command.finish(0, "no longer works");
+        let delivered = world.secret("shop");
+        assert_replaced(&world, &leaked);
+        world.lab.quiet();
+        assert!(world.logs_in(&delivered));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_unfinished_request_is_reported_and_stays_pending() {
+    let (world, tenant, _) = world("commands-pending");
+    let (team, leaked) = (User::new(&world, "covenant-tenant-editor"), world.secret("shop"));
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {}}})).unwrap();
+    world.lab.quiet();
+    world.server.stop().unwrap();
+    team.run(&format!("rotate {tenant} --timeout 0s"), 1, "still pending");
+    team.run(&format!("revoke {tenant} --yes --timeout 1s"), 1, "still pending");
+    let revoke = || team.start(&format!("revoke {tenant} --yes"));
+    revoke().until_it_says("may still work").interrupt().finish(1, "still pending");
+    world.server.restart().unwrap();
+    assert_eq!(world.wait_for_shop("2m").code, 0);
+    assert_replaced(&world, &leaked);
+
+    // The revocation is carried out, but an administrator has locked the team out.
+    world.sql("postgres", "ALTER ROLE shop NOLOGIN");
+    revoke().until_it_says("CredentialRefused").interrupt().finish(1, "still pending");
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_import_is_refused_even_if_the_team_cannot_read_its_database() {
+    let world = World::new("commands-import", *majors().last().unwrap());
+    world.sql("postgres", "CREATE ROLE legacy LOGIN PASSWORD 'made-up'");
+    world.sql("postgres", "CREATE DATABASE legacy OWNER legacy");
+    world.lab.plane().apply(
+        &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}}),
+    );
+    world.lab.plane().create(&json!({"apiVersion": "v1", "kind": "Secret",
+        "metadata": {"name": "legacy", "namespace": "covenant-credentials"},
+        "stringData": {"username": "legacy", "password": "made-up"}}));
+    let import = json!({"instanceRef": {"name": "main"}, "database": "legacy", "loginRole": "legacy",
+        "source": "Import", "credentialRef": {"mount": "kubernetes", "path": "legacy"}});
+    world.lab.create(DATABASE, "legacy", &import);
+    world.tenant("shop", &json!({"databaseRef": {"name": "legacy"}}));
+    let team = User::new(&world, "covenant-tenant-editor");
+    team.run(&format!("revoke pgt/shop -n {} --yes", world.lab.namespace), 1, "imported");
+    assert_eq!(world.lab.get(TENANT, "shop")["metadata"]["annotations"], Value::Null);
+}

@@ -1,0 +1,145 @@
+//! `covenant hand-back` and `covenant reopen`.
+
+use harness::lab::{DATABASE, TENANT};
+use harness::world::backup::{back_up, restore};
+use harness::world::restores::lose_cluster;
+use harness::world::team::rotating_database;
+use harness::world::{World, majors, new_database};
+use serde_json::json;
+
+use super::user::{GROUP, User};
+
+/// Deletes a Tenant, and returns the name of its Database once that is Released.
+fn release(world: &World, tenant: &str) -> String {
+    let database = world.database_of(tenant);
+    world.lab.delete(TENANT, tenant);
+    world.lab.until_reason(DATABASE, &database, "Released");
+    database
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_administrator_hands_databases_back_and_reopens_them() {
+    let world = World::new("commands-released", *majors().last().unwrap());
+    let admin = User::new(&world, "covenant-resource-admin");
+    let secret = world.tenant("shop", &new_database());
+    world.tenant("blog", &rotating_database());
+    world.ask(TENANT, "blog", "rotate", "1");
+    let twin = world.until_rotated("blog", "1");
+    admin.run(&format!("reopen pgdb/{} --yes", world.database_of("shop")), 1, "Bound, not Released");
+    let [shop, blog] = ["shop", "blog"].map(|tenant| release(&world, tenant));
+    admin.run(&format!("hand-back pgdb/{shop} --yes"), 1, "no Tenant waits");
+    world.lab.create(TENANT, "shop", &new_database());
+
+    world.lab.plane().create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
+        "metadata": {"name": "patcher"}, "rules": [{"apiGroups": [GROUP], "resources": ["*"], "verbs": ["get", "patch"]}]}));
+    let patcher = User::new(&world, "patcher");
+    for command in ["hand-back", "reopen"] {
+        patcher.run(&format!("{command} pgdb/{shop} --yes"), 2, "must be allowed to reopen");
+        admin.run(&format!("{command} pgdb/{shop}"), 2, "--yes");
+        admin.run(&format!("{command} pgdb/{shop} --dry-run"), 0, "Nothing was changed");
+    }
+
+    world.kill();
+    let command = admin.start("hand-back --all --yes").until_it_says("to accept");
+    world.take_back(DATABASE, &shop, "hand-back");
+    let command = command.until_it_says("written again");
+    world.start();
+    command.finish(0, &format!("Skipped PostgreSQLDatabase {blog}"));
+    assert!(world.secret("shop") == secret && world.logs_in(&secret));
+
+    admin.run(&format!("reopen pgdb/{blog} --yes"), 0, "it is Available");
+    assert!(!world.logs_in(&twin));
+    assert_eq!(world.lab.get(DATABASE, &blog)["status"]["phase"], "Available");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
+    let world = World::new("commands-rivals", *majors().last().unwrap());
+    let (lab, admin) = (&world.lab, User::new(&world, "covenant-resource-admin"));
+    world.tenant("shop", &new_database());
+    let database = release(&world, "shop");
+    // A foreign Secret keeps the wanted Tenant from binding, so that the rival wins without a race.
+    lab.plane().create(&json!({"apiVersion": "v1", "kind": "Secret",
+        "metadata": {"name": "foreign", "namespace": lab.namespace}}));
+    lab.create(TENANT, "wanted", &json!({"databaseRef": {"name": database}, "secretName": "foreign"}));
+    let line = format!("reopen pgdb/{database} --for {}/wanted", lab.namespace);
+
+    let question = admin.start_on_terminal(&line).until_it_says("wanted waits for it");
+    lab.claimant("rival", &database);
+    question.answer("y").finish(1, "rival would be able to take it");
+    assert_eq!(lab.get(DATABASE, &database)["spec"]["tenantRef"]["name"], "shop");
+    lab.delete(TENANT, "rival");
+    lab.until_gone(TENANT, "rival");
+
+    let command = admin.start(&format!("{line} --yes")).until_it_says("wanted to bind it");
+    lab.claimant("rival", &database);
+    command.finish(1, "rival has taken it instead of");
+
+    // The manual's way back.
+    lab.until_reason(TENANT, "rival", "Ready");
+    let leaked = world.secret("rival");
+    release(&world, "rival");
+    lab.patch(TENANT, "wanted", &json!({"spec": {"secretName": "own"}})).unwrap();
+    admin.run(&format!("revoke pgdb/{database} --yes"), 0, "no longer works");
+    admin.run(&format!("{line} --yes"), 0, "it is bound to");
+    assert_eq!(lab.get(DATABASE, &database)["status"]["tenant"], format!("{}/wanted", lab.namespace));
+    assert!(!world.logs_in(&leaked));
+}
+
+#[test]
+#[ignore = "slow"]
+fn handing_on_times_out_while_the_server_is_down() {
+    let world = World::new("commands-down", *majors().last().unwrap());
+    let admin = User::new(&world, "covenant-resource-admin");
+    let [_, leaked] = ["shop", "blog"].map(|tenant| world.tenant(tenant, &new_database()));
+    let [shop, blog] = ["shop", "blog"].map(|tenant| release(&world, tenant));
+    admin.run(&format!("revoke pgdb/{blog} --yes"), 0, "no longer works");
+    assert!(!world.logs_in(&leaked));
+    world.lab.create(TENANT, "shop", &new_database());
+    world.lab.quiet();
+
+    world.server.stop().unwrap();
+    admin.run(&format!("hand-back pgdb/{shop} --yes --timeout 2s"), 1, "still pending");
+    admin.run(&format!("reopen pgdb/{blog} --yes --timeout 2s"), 1, "still pending");
+    world.lab.until_reason(DATABASE, &shop, "ServerUnreachable");
+    let again = admin.start(&format!("hand-back pgdb/{shop} --yes")).until_it_says("to verify");
+    world.server.restart().unwrap();
+    again.finish(0, "main-shop-postgresql");
+    assert!(world.logs_in(&world.secret("shop")));
+    world.lab.until_reason(DATABASE, &blog, "Available");
+}
+
+#[test]
+#[ignore = "slow"]
+fn handing_on_stops_at_a_conflict() {
+    let world = World::new("commands-conflict", *majors().last().unwrap());
+    let admin = User::new(&world, "covenant-resource-admin");
+    let [shop, blog] = ["shop", "blog"].map(|tenant| {
+        world.tenant(tenant, &new_database());
+        release(&world, tenant)
+    });
+    // After a restore, nothing shows that these roles are still the Databases' own.
+    let backup = back_up(&world);
+    lose_cluster(&world);
+    world.sql("postgres", "COMMENT ON ROLE shop IS NULL; COMMENT ON ROLE blog IS NULL");
+    restore(&world, &backup);
+    world.start();
+    for database in [&shop, &blog] {
+        world.lab.until_reason(DATABASE, database, "Released");
+    }
+    world.lab.create(TENANT, "shop", &new_database());
+    world.until_says(DATABASE, &shop, "covenant hand-back");
+
+    let commands = [format!("hand-back pgdb/{shop} --yes"), format!("reopen pgdb/{blog} --yes")]
+        .map(|line| admin.start(&line));
+    for (command, database) in commands.into_iter().zip([&shop, &blog]) {
+        command.finish(1, &format!("{database} needs an administrator (Conflict): "));
+    }
+    admin.run(
+        &format!("hand-back pgdb/{shop} --yes --timeout 0s"),
+        1,
+        "still pending, and needs an administrator",
+    );
+}

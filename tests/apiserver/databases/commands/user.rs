@@ -1,0 +1,110 @@
+//! A user who runs `covenant`.
+
+use std::ffi::OsStr;
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::path::PathBuf;
+use std::process::{Child, ChildStderr, Stdio};
+
+use harness::environment::Command;
+use harness::program::{Run, run};
+use harness::world::World;
+use harness::{binary, eventually};
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::json;
+
+pub const GROUP: &str = "database.ayatori.ddupan.top";
+
+pub struct User(PathBuf);
+
+impl User {
+    /// A service account with the ClusterRole `role`, which must allow reading Tenants.
+    pub fn new(world: &World, role: &str) -> Self {
+        let (cluster, namespace) = (world.lab.plane(), &world.lab.namespace);
+        cluster.create(&json!({"apiVersion": "v1", "kind": "ServiceAccount",
+            "metadata": {"name": role, "namespace": namespace}}));
+        cluster.create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",
+            "metadata": {"name": format!("{namespace}-{role}")}, "roleRef": {"kind": "ClusterRole", "name": role},
+            "subjects": [{"kind": "ServiceAccount", "name": role, "namespace": namespace}]}));
+        let name = format!("system:serviceaccount:{namespace}:{role}");
+        let read = json!({"group": GROUP, "resource": "postgresqltenants", "verb": "get"});
+        eventually("the role applies", || cluster.allows(&name, &read).then_some(()));
+        Self(cluster.kubeconfig_for_service_account(namespace, role).unwrap())
+    }
+
+    /// Runs a command without a terminal, and checks its exit code and a part of its output.
+    #[track_caller]
+    pub fn run(&self, line: &str, code: i32, part: &str) {
+        self.start(line).finish(code, part);
+    }
+
+    pub fn output(&self, line: &str) -> Run {
+        run(Command::new(binary("covenant")).args(line.split(' ')).env("KUBECONFIG", &self.0), "")
+    }
+
+    /// Runs a command on a terminal, and types `answer`.
+    pub fn answer(&self, line: &str, answer: &str) -> Run {
+        let arguments = ["-qec", &format!("{} {line}", binary("covenant").display()), "/dev/null"];
+        run(Command::new("script").args(arguments).env("KUBECONFIG", &self.0), &format!("{answer}\n"))
+    }
+
+    pub fn start(&self, line: &str) -> Started {
+        self.spawn(binary("covenant"), &line.split(' ').collect::<Vec<_>>(), Stdio::null())
+    }
+
+    /// Starts a command on a terminal, where it waits for [`Started::answer`].
+    pub fn start_on_terminal(&self, line: &str) -> Started {
+        let script = format!("exec script -qec '{} {line}' /dev/null >&2", binary("covenant").display());
+        self.spawn("sh", &["-c", &script], Stdio::piped())
+    }
+
+    fn spawn(&self, program: impl AsRef<OsStr>, arguments: &[&str], stdin: Stdio) -> Started {
+        let mut command = Command::new(program);
+        command.args(arguments).env("KUBECONFIG", &self.0).stdin(stdin);
+        let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        Started { stderr: BufReader::new(child.stderr.take().unwrap()), child, output: String::new() }
+    }
+}
+
+/// A running command. Its own timeout keeps a test from hanging.
+pub struct Started {
+    child: Child,
+    stderr: BufReader<ChildStderr>,
+    output: String,
+}
+
+impl Started {
+    #[track_caller]
+    pub fn until_it_says(mut self, part: &str) -> Self {
+        while !self.output.contains(part) {
+            assert!(self.stderr.read_line(&mut self.output).unwrap() > 0, "no {part:?} in: {}", self.output);
+        }
+        self
+    }
+
+    pub fn answer(mut self, answer: &str) -> Self {
+        writeln!(self.child.stdin.as_mut().unwrap(), "{answer}").unwrap();
+        self
+    }
+
+    pub fn interrupt(self) -> Self {
+        kill_process(Pid::from_child(&self.child), Signal::INT).unwrap();
+        self
+    }
+
+    #[track_caller]
+    #[expect(clippy::print_stdout, reason = "shown when it fails")]
+    pub fn finish(mut self, code: i32, part: &str) {
+        self.stderr.read_to_string(&mut self.output).unwrap();
+        self.child.stdout.take().unwrap().read_to_string(&mut self.output).unwrap();
+        println!("{}", self.output);
+        assert_eq!(self.child.wait().unwrap().code(), Some(code));
+        assert!(self.output.contains(part), "no {part:?} in the output");
+    }
+}
+
+impl Drop for Started {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}

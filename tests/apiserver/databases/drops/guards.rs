@@ -1,0 +1,119 @@
+//! A drop happens only while it is wanted, and `abandon` stops it at its next step.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use harness::eventually;
+use harness::fault::Gate;
+use harness::lab::{DATABASE, Lab, TENANT};
+use harness::world::fixtures::{import, world};
+use harness::world::new_database;
+use harness::world::wire::Fault;
+use harness::world::wired::{hold, is_credential, killer, resume_without, wired_world};
+
+const CLOSE_LOGIN: &str = "NOLOGIN PASSWORD NULL";
+
+#[test]
+#[ignore = "slow"]
+fn an_import_that_is_abandoned_during_the_login_for_its_drop_stays() {
+    let (world, wire) = wired_world("abandon-import");
+    import(&world);
+    // This is the start of a connection. Only a drop logs in as the owner to the administrator's database.
+    let held = hold(&wire, "user\0old\0database\0postgres\0", || world.lab.delete(DATABASE, "old"));
+
+    world.ask(DATABASE, "old", "abandon", "true");
+    drop(held);
+
+    world.lab.until_gone(DATABASE, "old");
+    assert_eq!(world.count("old"), (1, 1));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_drop_that_is_abandoned_during_one_step_takes_no_further_step() {
+    let (world, wire) = wired_world("abandon-step");
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    let held = hold(&wire, CLOSE_LOGIN, || drop(world.drop_tenant("shop")));
+
+    world.ask(DATABASE, &database, "abandon", "true");
+    drop(held);
+
+    world.lab.until_gone(DATABASE, &database);
+    assert_eq!(world.count("shop"), (1, 1));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_drop_that_is_abandoned_while_a_new_leader_resumes_it_takes_no_step() {
+    let (world, wire) = wired_world("abandon-resumed");
+    let secret = world.tenant("shop", &new_database());
+    wire.fail(CLOSE_LOGIN, Fault::KillBefore(killer(&Arc::downgrade(&world))));
+    let database = world.drop_tenant("shop");
+    eventually("the drop has started", || (!world.is_running()).then_some(()));
+    let gate = Gate::default();
+    world.lab.rig.on_reads(usize::MAX, gate.fault(), is_credential);
+    world.start();
+    gate.until_holding();
+    // A drop goes on without the credential if that read times out.
+    wire.stall(0);
+
+    world.ask(DATABASE, &database, "abandon", "true");
+    wire.resume();
+    gate.open();
+
+    world.lab.until_gone(DATABASE, &database);
+    assert!(world.logs_in(&secret));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_start_of_a_drop_is_not_recorded_after_abandon() {
+    let world = world("abandon-start");
+    let lab = &world.lab;
+    let mut spec = Lab::database_spec("spare");
+    spec["reclaimPolicy"] = "Delete".into();
+    lab.create(DATABASE, "spare", &spec);
+    lab.until_reason(DATABASE, "spare", "Available");
+    world.kill();
+    lab.delete(DATABASE, "spare");
+    // After the credential, the backend reads the Database once to decide, and once more to write the start. Hold the latter.
+    let gate = Gate::default();
+    let reads_left = AtomicU32::new(0);
+    lab.rig.on_reads(usize::MAX, gate.fault(), move |read| {
+        if is_credential(read) {
+            reads_left.store(2, Ordering::Relaxed);
+        }
+        if read.resource() != ["postgresqldatabases", "spare"] {
+            return false;
+        }
+        let left = reads_left.load(Ordering::Relaxed);
+        reads_left.store(left.saturating_sub(1), Ordering::Relaxed);
+        left == 1
+    });
+    world.start();
+    gate.until_holding();
+
+    world.ask(DATABASE, "spare", "abandon", "true");
+    gate.open();
+
+    lab.until_gone(DATABASE, "spare");
+    assert_eq!(world.count("spare"), (1, 1));
+    for write in lab.rig.requests() {
+        let conditions = write.body["status"]["conditions"].as_array().cloned().unwrap_or_default();
+        assert!(conditions.iter().all(|condition| condition["type"] != "DropStarted"), "{write}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_credential_that_vanishes_during_the_creation_drops_nothing() {
+    let (world, wire) = wired_world("vanishes-early");
+    let held = hold(&wire, "CREATE DATABASE", || drop(world.lab.create(TENANT, "shop", &new_database())));
+    world.lab.until_bound("shop");
+
+    world.on_credential("shop", "delete", &[]);
+
+    resume_without(&world, &world.database_of("shop"), held, CLOSE_LOGIN);
+    assert_eq!(world.count("shop"), (1, 1));
+}

@@ -1,0 +1,99 @@
+//! Grants whose access, settings or admin role change while they are active.
+
+use harness::advice;
+use harness::lab::TENANT;
+use harness::world::team::rotation;
+use harness::world::{World, on_each};
+use serde_json::json;
+
+use super::{
+    READ, READER, WRITE, assert_out, grant, may, owner_and_reader, recheck, until_admitted, until_ended,
+    until_state,
+};
+
+const WRITER: (&str, &str) = ("reports", "ReadWrite");
+
+#[test]
+#[ignore = "slow"]
+fn widening_only_adds_and_narrowing_fails_closed() {
+    on_each("grant-widened", |world| {
+        let (_, reader) = owner_and_reader(world);
+        let revocations = || world.server.log().matches("REVOKE CONNECT ON").count();
+        for (obstacle, reason, repair) in [
+            ("ALTER ROLE orders CONNECTION LIMIT 0", "GrantFailed", "ALTER ROLE orders CONNECTION LIMIT -1"),
+            (
+                "GRANT CREATE ON SCHEMA public TO PUBLIC",
+                "PublicCanCreate",
+                "REVOKE CREATE ON SCHEMA public FROM PUBLIC",
+            ),
+        ] {
+            let _session = world.session(&reader, "orders", READ);
+            let before = revocations();
+            world.sql("orders", obstacle);
+            grant(world, &[WRITER]);
+            until_admitted(world, "reports");
+            assert!(may(world, &reader, WRITE));
+            assert_eq!((revocations(), &*world.sessions()), (before, "1"));
+
+            grant(world, &[READER]);
+            until_state(world, "reports", "Waiting", reason);
+            assert_out(world, &reader);
+            world.sql("orders", repair);
+            recheck(world);
+            until_admitted(world, "reports");
+            assert!(may(world, &reader, READ) && !may(world, &reader, WRITE));
+        }
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
+    // Before PostgreSQL 16, any administrator can.
+    let world = &World::new("grant-new-admin", 18);
+    let (_, reader) = owner_and_reader(world);
+    grant(world, &[WRITER]);
+    until_admitted(world, "reports");
+    world.sql(
+        "postgres",
+        r#"CREATE ROLE successor LOGIN CREATEDB CREATEROLE PASSWORD 'secret';
+           GRANT orders, reports, "orders-readers", "orders-writers" TO successor WITH ADMIN OPTION"#,
+    );
+    world.admin_secret(
+        "main",
+        &json!({"username": "successor", "password": "secret", "ca.crt": world.server.authority}),
+    );
+    recheck(world);
+    let follow = |message: String| {
+        assert!(message.contains(r#"The role "administrator" or"#), "{message}");
+        world.sql_as(&world.administrator(), advice::sql(&message, "REVOKE"));
+        recheck(world);
+    };
+
+    grant(world, &[READER]);
+    let message = until_state(world, "reports", "Waiting", "MembershipRemains");
+    assert_out(world, &reader);
+    follow(message);
+    until_admitted(world, "reports");
+    assert!(may(world, &reader, READ) && !may(world, &reader, WRITE));
+
+    grant(world, &[]);
+    until_ended(world, "reports", &reader);
+    follow(world.until_says(TENANT, "orders", r#"REVOKE "orders-readers""#));
+    assert_eq!(world.sql("postgres", "SELECT pg_has_role('reports', 'orders-readers', 'MEMBER')"), "f");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_guests_own_setting_needs_no_superuser_to_survive_a_rotation() {
+    on_each("grant-setting", |world| {
+        let (_, reader) = owner_and_reader(world);
+        world.sql_as(&reader, "ALTER ROLE CURRENT_USER IN DATABASE orders SET search_path = app");
+        world.ask(TENANT, "reports", "rotate", "1");
+        let blocked = rotation(&world.until_rotation("reports", "RotationBlocked", "An administrator runs"));
+        world
+            .sql_as(&world.administrator(), advice::sql(blocked["message"].as_str().unwrap(), "search_path"));
+        recheck(world);
+        assert_eq!(world.sql_as(&world.until_rotated("reports", "1"), "SHOW search_path"), "app");
+    });
+}

@@ -1,0 +1,118 @@
+//! The Instance's `connectRole`, set up as the manual says.
+
+use covenant::controlplane::Processes;
+use harness::environment::Command;
+use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
+use harness::world::{World, majors, new_database, on_each};
+use harness::{eventually, health};
+use serde_json::json;
+
+use super::{READ, blocks, grant, may, owner, owner_and_reader, recheck, until_ended, until_state};
+
+fn may_connect(world: &World, role: &str, database: &str) -> bool {
+    world.sql("postgres", &format!("SELECT has_database_privilege('{role}', '{database}', 'CONNECT')")) == "t"
+}
+
+#[track_caller]
+fn until_connects(world: &World, role: &str, database: &str) {
+    eventually("CONNECT is granted", || may_connect(world, role, database).then_some(()));
+}
+
+#[test]
+#[ignore = "slow"]
+fn postgres_exporter_discovers_old_and_new_databases() {
+    on_each("exporter", |world| {
+        let [create, name, end] = blocks("Monitoring logins");
+        owner(world);
+        assert!(!world.server.log().contains("makeaclitem"), "a role was looked for without the field");
+        world.sql("postgres", &create.replace("platform_admin", &world.server.administrator));
+        world.lab.run_command(name);
+        until_connects(world, "watcher", "orders");
+        world.sql_as(&world.tenant("later", &new_database()), "CREATE TABLE items ()");
+
+        let processes = Processes::new().unwrap();
+        // The exporter runs this query in each database that it discovers.
+        let query = json!({"seen": {"query": "SELECT current_database() AS datname, count(*) AS tables FROM pg_stat_user_tables",
+            "metrics": [{"datname": {"usage": "LABEL"}}, {"tables": {"usage": "GAUGE", "description": "Tables"}}]}});
+        std::fs::write(processes.folder().join("queries.yaml"), query.to_string()).unwrap();
+        let port = health::free_port();
+        let source =
+            format!("postgresql://watcher:replace-this-password@127.0.0.1:{}/postgres", world.server.port);
+        let mut exporter = Command::new("prometheus-postgres-exporter");
+        // Older exporters ask for columns of pg_stat_bgwriter that PostgreSQL 17 has removed.
+        exporter.args([
+            "--auto-discover-databases",
+            "--extend.query-path=queries.yaml",
+            "--no-collector.bgwriter",
+        ]);
+        exporter.arg(format!("--web.listen-address=127.0.0.1:{port}")).env("DATA_SOURCE_NAME", source);
+        processes.start("exporter", exporter).unwrap();
+        let (_, metrics) = eventually("the exporter answers", || health::ask(port, "/metrics"));
+        let log = std::fs::read_to_string(processes.log_file("exporter")).unwrap();
+        for line in [
+            r#"seen_tables{datname="orders""#,
+            r#"seen_tables{datname="later""#,
+            "pg_exporter_last_scrape_error 0",
+        ] {
+            assert!(metrics.contains(line), "{line}: {log}");
+        }
+        assert!(!log.to_lowercase().contains("level=error"), "{log}");
+
+        let watcher =
+            json!({"username": "watcher", "password": "replace-this-password", "database": "orders"});
+        assert!(world.logs_in(&watcher) && !may(world, &watcher, READ));
+        let _sessions = ["orders", "later"].map(|database| world.session(&watcher, database, "SELECT 1"));
+        world.lab.until_gone(DATABASE, &world.drop_tenant("later"));
+        assert_eq!(world.count("later"), (0, 0));
+
+        world.sql("postgres", end);
+        assert!(!world.logs_in(&watcher));
+        eventually("its session has ended", || (world.sessions() == "0").then_some(()));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn what_keeps_a_connect_role_out_is_only_a_note() {
+    const ODD: &str = "a\"; b";
+    let world = &World::inspected_often("connect-role", majors()[0]);
+    let name = |role: &str| world.lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": role}}));
+    let (owner, reader) = owner_and_reader(world);
+    assert!(name("public").is_err() && name("PUBLIC").is_err());
+    for role in ["administrator", "orders-readers", "orders"] {
+        name(role).unwrap();
+        world.until_says(INSTANCE, "main", &format!("{role:?} of spec.connectRole gets nothing"));
+    }
+    world.tenant("open", &new_database());
+    assert!(!may_connect(world, "orders", "open"));
+    name(ODD).unwrap();
+    world.until_says(INSTANCE, "main", "does not exist");
+    world.tenant("busy", &new_database());
+
+    world.sql("open", "GRANT CREATE ON SCHEMA public TO PUBLIC; ALTER ROLE busy CONNECTION LIMIT 0");
+    world.sql("postgres", "ALTER DATABASE busy SET default_transaction_read_only = on");
+    let lock = world.session(&owner, "orders", "BEGIN; ALTER DATABASE orders CONNECTION LIMIT 50");
+    world.sql("postgres", r#"CREATE ROLE "a""; b" ROLE reports"#);
+    let [note, ..] = ["open", "busy", "orders"].map(|tenant| {
+        let note = world.until_says(TENANT, tenant, "is not admitted yet");
+        assert_eq!(ready(&world.lab.get(TENANT, tenant)).unwrap().1, "Ready");
+        assert!(!may_connect(world, ODD, tenant));
+        note
+    });
+    drop(lock);
+    world.follow_sql("open", &note, "ALTER SCHEMA");
+    world.sql("postgres", "ALTER ROLE busy CONNECTION LIMIT -1");
+    for database in ["open", "busy", "orders"] {
+        until_connects(world, ODD, database);
+    }
+
+    grant(world, &[]);
+    let message = until_state(world, "reports", "Ending", "AccessRemains");
+    assert!(message.contains(r#"as a member of "a""; b""#), "{message}");
+    assert!(world.logs_in(&reader) && !may(world, &reader, READ));
+    world.sql("postgres", r#"REVOKE "a""; b" FROM reports"#);
+    world.lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": null}})).unwrap();
+    recheck(world);
+    until_ended(world, "reports", &reader);
+    assert!(may_connect(world, ODD, "orders"));
+}

@@ -1,0 +1,68 @@
+//! Interrupts each statement of a grant's life in three ways: the controller is killed before it, is killed after it, or loses
+//! the reply.
+
+use std::sync::Arc;
+
+use harness::eventually;
+use harness::lab::DATABASE;
+use harness::world::majors;
+use harness::world::wire::Fault;
+use harness::world::wired::{killer, wired_world_on};
+
+use super::{READ, READER, WRITE, grant, groups, guest, may, owner, until_admitted, until_ended};
+
+/// Each row is one life of a database. It has a statement of the admission, and maybe one of the ending and one of the drop.
+const LIVES: [&[&str]; 8] = [
+    &["CREATE ROLE \"orders-readers\"", "FROM \"reports\" CASCADE", "DROP ROLE IF EXISTS \"orders-readers\""],
+    &["ALTER DEFAULT PRIVILEGES", "pg_terminate_backend", "DROP ROLE IF EXISTS \"orders-writers\""],
+    &["GRANT USAGE ON SCHEMA \"", "REVOKE \"orders-readers\""],
+    &["LOCK TABLE"],
+    &["items_id_seq"],
+    &[" prepared'"],
+    &["GRANT CONNECT"],
+    &["COMMIT"],
+];
+
+#[test]
+#[ignore = "slow"]
+fn a_grant_survives_a_crash_at_any_statement() {
+    for major in majors() {
+        let (world, wire) = wired_world_on(&format!("grant-crash-{major}"), major);
+        let kill = || killer(&Arc::downgrade(&world));
+        owner(&world);
+        guest(&world, "reports");
+        for statements in LIVES {
+            for fault in [Fault::KillBefore(kill()), Fault::KillAfter(kill()), Fault::LoseReply] {
+                let interrupted = |stage: usize, work: &dyn Fn()| {
+                    if let Some(statement) = statements.get(stage) {
+                        wire.fail(statement, fault.clone());
+                    }
+                    work();
+                    assert!(wire.is_over(), "statement {stage} of {statements:?} was never sent");
+                };
+                interrupted(0, &|| {
+                    grant(&world, &[READER]);
+                    let reader = until_admitted(&world, "reports");
+                    world.sql_as(&world.secret("orders"), "CREATE TABLE later ()");
+                    world.sql_as(&reader, "SELECT FROM items, items_id_seq, later");
+                    assert!(!may(&world, &reader, WRITE));
+                });
+                interrupted(1, &|| {
+                    let reader = world.secret("reports");
+                    let _session = world.session(&reader, "orders", READ);
+                    grant(&world, &[]);
+                    until_ended(&world, "reports", &reader);
+                });
+                interrupted(2, &|| {
+                    let database = world.drop_tenant("orders");
+                    eventually("the Database is gone", || {
+                        world.start_if_killed();
+                        world.lab.find(DATABASE, &database).is_none().then_some(())
+                    });
+                    assert_eq!(groups(&world), "");
+                });
+                owner(&world);
+            }
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! Transactions that lock the privileges of the shared database while a grant ends. Any role that may connect can open one, from
+//! any database.
+
+use harness::world::{World, majors};
+use harness::{eventually, postgresql};
+
+use super::{
+    READER, grant, guest, owner, owner_and_reader, recheck, until_admitted, until_ended, until_entry,
+};
+
+const LOCK: &str = "GRANT CONNECT ON DATABASE orders TO reports";
+
+#[test]
+#[ignore = "slow"]
+fn a_leaving_guest_loses_only_the_session_that_holds_the_lock() {
+    for major in majors() {
+        let world = &World::new(&format!("grant-lock-{major}"), major);
+        owner(world);
+        guest(world, "reports");
+        guest(world, "worker");
+        let released = format!("BEGIN; SAVEPOINT a; {LOCK}; RELEASE a");
+        // `reports` is ended first, so the lock of `worker` is in its way too.
+        for (holder, statements) in [("reports", format!("BEGIN; {LOCK}")), ("worker", released)] {
+            grant(world, &[READER, ("worker", "ReadOnly")]);
+            let secrets = ["reports", "worker"].map(|name| (name, until_admitted(world, name)));
+            let secret = world.secret(holder);
+            let _lock = world.session(&secret, holder, &statements);
+            let _other = world.session(&secret, holder, "BEGIN; CREATE TEMPORARY TABLE scratch ()");
+            grant(world, &[]);
+            for (name, secret) in &secrets {
+                until_ended(world, name, secret);
+            }
+            let left = format!(
+                "SELECT count(*) FROM pg_stat_activity WHERE usename = '{holder}' AND backend_xid IS NOT NULL"
+            );
+            assert_eq!(world.sql("postgres", &left), "1");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn any_other_transaction_in_the_way_is_named_and_left_alone() {
+    let server = postgresql::start(*majors().last().unwrap(), "max_prepared_transactions = 1");
+    let world = &World::without_instance("grant-lock-other", server);
+    world.instance("main", &world.server);
+    let (owner, reader) = owner_and_reader(world);
+    let until_named = |holder: &str| {
+        until_entry(world, "reports", holder, |entry| {
+            entry["state"] == "Ending" && entry["message"].as_str().is_some_and(|text| text.contains(holder))
+        });
+    };
+    let _older = world.session(&reader, "reports", "BEGIN; CREATE TEMPORARY TABLE scratch ()");
+    let lock = world.session(&owner, "orders", &format!("BEGIN; {LOCK}"));
+    let pid = "SELECT pid FROM pg_stat_activity WHERE usename = 'orders' AND backend_xid IS NOT NULL";
+    let pid = world.sql("postgres", pid);
+    grant(world, &[]);
+    until_named(&format!(r#"(PID {pid} of role "orders")"#));
+    assert_eq!(world.sessions(), "2");
+
+    world.kill();
+    // A REVOKE that waits for the lock outlives its client. It would succeed without the lock, and keep the reader out.
+    let own = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
+    eventually("the controller's sessions have ended", || (world.sql("postgres", own) == "0").then_some(()));
+    drop(lock);
+    world.sql_as(&reader, &format!("BEGIN; {LOCK}; PREPARE TRANSACTION 'held'"));
+    world.start();
+    let id = world.sql("postgres", "SELECT transaction FROM pg_prepared_xacts");
+    until_named(&format!(r#"(prepared transaction {id} of role "reports")"#));
+    world.sql("orders", "ROLLBACK PREPARED 'held'");
+    recheck(world);
+    until_ended(world, "reports", &reader);
+    assert_eq!(world.sessions(), "1");
+}

@@ -1,0 +1,66 @@
+//! A guest is admitted only if the grant, its consent and its role are still the same when the admission commits.
+
+use harness::fault::Gate;
+use harness::lab::TENANT;
+use harness::world::World;
+use harness::world::wire::Wire;
+use harness::world::wired::{Held, hold, resume_without, wired_world};
+use serde_json::json;
+
+use super::{READER, grant, guest, owner};
+
+const ADMIT: &str = r#"GRANT "orders-readers" TO "reports""#;
+
+/// Creates `orders`, and the guest `reports`, which has no grant yet.
+fn create_both(world: &World) {
+    owner(world);
+    guest(world, "reports");
+    world.lab.until_reason(TENANT, "reports", "DatabaseNotAccessible");
+}
+
+fn hold_admission<'a>(world: &World, wire: &'a Wire) -> Held<'a> {
+    create_both(world);
+    hold(wire, ADMIT, || grant(world, &[READER]))
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_grant_that_is_removed_during_the_admission_is_not_committed() {
+    let (world, wire) = wired_world("grant-removed");
+    let held = hold_admission(&world, &wire);
+
+    grant(&world, &[]);
+
+    resume_without(&world, &world.database_of("orders"), held, "COMMIT");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_role_that_changes_hands_during_the_admission_is_not_admitted() {
+    let (world, wire) = wired_world("grant-unmarked");
+    let held = hold_admission(&world, &wire);
+
+    world.sql("postgres", "COMMENT ON ROLE reports IS 'belongs to another team'");
+
+    resume_without(&world, &world.database_of("orders"), held, "COMMIT");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_guest_that_withdraws_its_consent_just_before_the_admission_is_not_admitted() {
+    let (world, wire) = wired_world("grant-no-consent");
+    create_both(&world);
+    // The check that admits a role is the first one after the Database's status has named it.
+    let gate = Gate::default();
+    world
+        .lab
+        .rig
+        .on(usize::MAX, gate.fault(), |write| write.body["status"]["guestRoles"] == json!(["reports"]));
+    grant(&world, &[READER]);
+    gate.until_holding();
+    let held = hold(&wire, "orders-readers", || gate.open());
+
+    world.lab.patch(TENANT, "reports", &json!({"spec": {"delivery": null}})).unwrap();
+
+    resume_without(&world, &world.database_of("orders"), held, ADMIT);
+}

@@ -1,0 +1,118 @@
+//! Tables that the owner keeps from its guests. Covenant never grants them again.
+
+use harness::world::{World, on_each};
+use harness::{advice, eventually};
+
+use super::{
+    READ, READER, WRITE, grant, guest, may, owner, owner_and_reader, recheck, until_admitted, until_entry,
+};
+
+const GROUPS: &str = r#""orders-readers", "orders-writers""#;
+
+#[track_caller]
+fn until_message(world: &World, part: &str) -> String {
+    until_entry(world, "reports", part, |entry| {
+        entry["message"].as_str().is_some_and(|text| text.contains(part))
+    })
+}
+
+#[test]
+fn a_table_is_withheld_before_the_first_guest_consents() {
+    on_each("withheld-early", |world| {
+        let owner = owner(world);
+        world.sql_as(&owner, "CREATE TABLE tokens ()");
+        grant(world, &[READER]);
+        until_message(world, "are prepared");
+        world.sql_as(&owner, &format!("REVOKE ALL ON tokens FROM {GROUPS}"));
+        guest(world, "reports");
+        let reader = until_admitted(world, "reports");
+        assert!(may(world, &reader, READ) && !may(world, &reader, "TABLE tokens"));
+        until_message(world, "tokens");
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn withheld_and_new_tables_stay_withheld_until_the_note_is_followed() {
+    on_each("withheld", |world| {
+        let (owner, reader) = owner_and_reader(world);
+        // This leaves the groups nothing but the schema.
+        world.sql_as(&owner, &format!("REVOKE ALL ON items, items_id_seq FROM {GROUPS}"));
+        for kind in ["TABLES", "SEQUENCES", "SCHEMAS"] {
+            world.sql_as(&owner, &format!("ALTER DEFAULT PRIVILEGES REVOKE ALL ON {kind} FROM {GROUPS}"));
+        }
+        world.sql_as(&owner, "CREATE TABLE newer ()");
+        recheck(world);
+        let note = until_message(world, "no new schemas or sequences or tables");
+        assert!(!may(world, &reader, READ) && !may(world, &reader, "TABLE newer"));
+
+        world.sql_as(&owner, advice::sql(&note, "ALTER DEFAULT PRIVILEGES"));
+        world.sql_as(&owner, "CREATE SCHEMA later; CREATE TABLE later.items (id serial)");
+        assert!(may(world, &reader, "SELECT FROM later.items, later.items_id_seq"));
+        recheck(world);
+        until_entry(world, "reports", "one note is left", |entry| {
+            !entry["message"].to_string().contains("no new")
+        });
+        assert!(!may(world, &reader, READ) && !may(world, &reader, "TABLE newer"));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_transferred_table_is_shared_only_by_the_statement_in_its_note() {
+    on_each("withheld-transferred", |world| {
+        let (owner, guest) = owner_and_reader(world);
+        grant(world, &[("reports", "ReadWrite")]);
+        until_admitted(world, "reports");
+        world.sql_as(&owner, &format!("CREATE TABLE tokens (); REVOKE ALL ON tokens FROM {GROUPS}"));
+        // pg_upgrade does not restore an ACL that equals the default, so the withheld table then looks like a transferred one.
+        world.sql(
+            "orders",
+            "UPDATE pg_class SET relacl = NULL WHERE relname = 'tokens';
+             CREATE SCHEMA loaded; CREATE TABLE loaded.items (id serial);
+             ALTER SCHEMA loaded OWNER TO orders; ALTER TABLE loaded.items OWNER TO orders",
+        );
+        let insert = "INSERT INTO loaded.items DEFAULT VALUES";
+        for name in [r#""loaded"."items""#, r#""loaded"."items_id_seq""#] {
+            recheck(world);
+            let note = until_message(world, name);
+            assert!(!may(world, &guest, insert));
+            world.sql_as(&owner, advice::sql(&note, name));
+        }
+        recheck(world);
+        until_message(world, "tokens");
+        assert!(may(world, &guest, insert) && !may(world, &guest, "TABLE tokens"));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn repairing_the_groups_shares_no_withheld_table() {
+    on_each("withheld-groups", |world| {
+        let (owner, reader) = owner_and_reader(world);
+        world.sql_as(&owner, &format!("CREATE TABLE tokens (); REVOKE ALL ON tokens FROM {GROUPS}"));
+        let until_prepared = || {
+            let prepared = "SELECT count(*) FROM pg_shdescription WHERE description LIKE '% prepared'";
+            eventually("both are marked", || (world.sql("postgres", prepared) == "2").then_some(()));
+            until_message(world, "tokens");
+            assert!(may(world, &reader, READ) && !may(world, &reader, "TABLE tokens"));
+        };
+        world.sql("orders", r#"DROP OWNED BY "orders-writers"; DROP ROLE "orders-writers""#);
+        recheck(world);
+        until_prepared();
+
+        world.sql(
+            "postgres",
+            r#"COMMENT ON ROLE "orders-readers" IS NULL; COMMENT ON ROLE "orders-writers" IS NULL"#,
+        );
+        recheck(world);
+        world.follow_sql("postgres", &until_message(world, "COMMENT ON ROLE"), "COMMENT ON ROLE");
+        recheck(world);
+        until_prepared();
+
+        // The new group of writers has nothing, and the note says so.
+        grant(world, &[("reports", "ReadWrite")]);
+        until_message(world, r#"TO "orders-writers""#);
+        assert!(!may(world, &reader, WRITE));
+    });
+}

@@ -1,0 +1,17 @@
+//! Runs the database controllers against a real API server and real PostgreSQL servers.
+//!
+//! Two terms recur. The *owner* is the role that owns a database, such as `shop`. Its *twin*, such as `_shop`, is the second
+//! login role that Covenant creates for rotation. The Tenant's Secret alternates between the two.
+
+mod advice;
+mod change;
+mod commands;
+mod drops;
+mod grants;
+mod model;
+mod provisioning;
+mod readiness;
+mod requests;
+mod restores;
+mod revocation;
+mod rotation;

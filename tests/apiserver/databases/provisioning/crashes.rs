@@ -1,0 +1,152 @@
+//! Crash tests. Each write to PostgreSQL or to a Secret is interrupted in three ways: the controller is killed before it, is
+//! killed after it, or loses the reply. In every case the Tenant must work, its deletion must leave nothing behind, and
+//! other databases must be untouched.
+
+use std::sync::Arc;
+
+use harness::eventually_or;
+use harness::fault::{self, Write};
+use harness::lab::{DATABASE, INSTANCE, TENANT, uid};
+use harness::world::wire::Fault;
+use harness::world::wired::{killer, wired_world_on};
+use harness::world::{World, majors, new_database};
+use serde_json::json;
+
+/// Fragments of the SQL statements that the controller sends to create, rotate and drop a database, in that order.
+const STATEMENTS: [&str; 9] = [
+    "CREATE ROLE",
+    "CREATE DATABASE",
+    "ALLOW_CONNECTIONS true",
+    "ALTER ROLE \"shop\" PASSWORD",
+    "NOLOGIN PASSWORD NULL",
+    "RENAME TO",
+    "COMMIT",
+    "DROP DATABASE",
+    "DROP ROLE",
+];
+
+/// The controller's writes to Secrets during a database's lifecycle. Each is an HTTP method and part of the path or Secret
+/// name.
+const SECRETS: [(&str, &str); 5] = [
+    ("POST", "/namespaces/covenant-credentials/secrets"),
+    ("PATCH", "/namespaces/covenant-credentials/secrets"),
+    ("POST", "-shop-"),
+    ("PATCH", "-postgresql"),
+    ("DELETE", "/namespaces/covenant-credentials/secrets"),
+];
+
+/// How many controllers are active at once.
+#[derive(Clone, Copy)]
+enum Leaders {
+    One,
+    Two,
+}
+
+/// Runs a database's lifecycle: create, log in, rotate, drop. Restarts the controller whenever a fault kills it.
+fn run_lifecycle(world: &World, case: &str, leaders: Leaders) {
+    let neighbours = "SELECT oid, datname FROM pg_database WHERE datname NOT LIKE 'shop%' ORDER BY 1";
+    let before = world.sql("postgres", neighbours);
+    world.lab.create(TENANT, "shop", &new_database());
+    let seen = || {
+        let all = [TENANT, DATABASE, INSTANCE].iter().flat_map(|kind| world.lab.all(kind));
+        all.fold(String::new(), |text, object| format!("{text}\n{:#}", object["status"]))
+    };
+    let eventually = |check: &dyn Fn() -> Option<()>| eventually_or(case, check, seen);
+    let ready = || {
+        eventually(&|| {
+            world.start_if_killed();
+            let tenant = world.lab.get(TENANT, "shop");
+            let ready = harness::lab::ready(&tenant);
+            ready.is_some_and(|(status, _)| status == "True").then_some(())
+        });
+    };
+    ready();
+    let first = world.secret("shop");
+    assert!(world.logs_in(&first), "{case}");
+    let database = world.database_of("shop");
+    let uid = uid(&world.lab.get(DATABASE, &database));
+    let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": "1"}},
+        "spec": {"reclaimPolicy": "Delete"}});
+    world.lab.patch(DATABASE, &database, &edit).unwrap();
+    eventually(&|| {
+        world.start_if_killed();
+        (world.secret("shop")["password"] != first["password"]).then_some(())
+    });
+    ready();
+    let logs_in = || world.logs_in(&world.secret("shop"));
+    match leaders {
+        Leaders::One => assert!(logs_in(), "{case}: Ready with a password that is refused"),
+        // The other controller may briefly write the old password back to the Secret.
+        Leaders::Two => eventually(&|| logs_in().then_some(())),
+    }
+    world.lab.delete(TENANT, "shop");
+    eventually(&|| {
+        world.start_if_killed();
+        world.lab.find(DATABASE, &database).is_none().then_some(())
+    });
+    let left = "SELECT count(*) FROM pg_roles WHERE rolname LIKE 'shop%' OR rolname LIKE 'covenant-drop%'";
+    assert_eq!((world.count("shop"), world.sql("postgres", left).as_str()), ((0, 0), "0"), "{case}");
+    assert_eq!(world.sql("postgres", neighbours), before, "{case}");
+    assert!(world.lab.plane().find("secret", "covenant-credentials", &uid).is_none(), "{case}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn lifecycle_survives_a_crash_at_any_statement() {
+    for major in majors() {
+        let (world, wire) = wired_world_on(&format!("crash-sql-{major}"), major);
+        for statement in STATEMENTS {
+            for (word, fault) in [
+                ("killed before", Fault::KillBefore(killer(&Arc::downgrade(&world)))),
+                ("killed after", Fault::KillAfter(killer(&Arc::downgrade(&world)))),
+                ("reply lost", Fault::LoseReply),
+            ] {
+                wire.fail(statement, fault);
+                run_lifecycle(&world, &format!("{statement}, {word}, on PostgreSQL {major}"), Leaders::One);
+                assert!(wire.is_over(), "{statement} was never sent");
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn lifecycle_survives_a_crash_at_any_secret_write() {
+    let (world, _wire) = wired_world_on("crash-api", *majors().last().unwrap());
+    for (method, path) in SECRETS {
+        for (word, fault) in [
+            ("killed before", fault::Fault::KillBefore(killer(&Arc::downgrade(&world)))),
+            ("killed after", fault::Fault::KillAfter(killer(&Arc::downgrade(&world)))),
+            ("reply lost", fault::Fault::LoseReply),
+        ] {
+            let is_it = move |write: &Write| write.method == method && names(write, path);
+            let rule = world.lab.rig.on(1, fault, is_it);
+            run_lifecycle(&world, &format!("{method} {path}, {word}"), Leaders::One);
+            assert_eq!(world.lab.rig.hits(rule), 1, "{method} {path} was never sent");
+        }
+    }
+}
+
+/// Whether the request writes a Secret whose path or name contains `part`.
+fn names(write: &Write, part: &str) -> bool {
+    let name = write.body["metadata"]["name"].as_str().unwrap_or_default();
+    write.target.contains("/secrets")
+        && !write.target.contains("dryRun")
+        && (write.target.contains(part) || name.contains(part))
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_second_leader_does_no_harm() {
+    for major in majors() {
+        let (world, _wire) = wired_world_on(&format!("two-leaders-{major}"), major);
+        let _second = world.second();
+        for round in 0..3 {
+            run_lifecycle(
+                &world,
+                &format!("two leaders, round {round}, on PostgreSQL {major}"),
+                Leaders::Two,
+            );
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! Tests databases with tables that belong to a role other than the database's owner. The Tenant stays Ready, and its status
+//! message gives the SQL that transfers the tables to the owner.
+
+use harness::lab::{TENANT, message};
+use harness::world::fixtures::import;
+use harness::world::on_each;
+use harness::world::team::rotating_database;
+use serde_json::json;
+
+#[test]
+#[ignore = "slow"]
+fn tables_of_other_roles_are_reported_with_sql_to_transfer_them() {
+    on_each("foreign-tables", |world| {
+        let follow_note = |tenant: &str, database: &str, count: &str, statement: &str| {
+            let secret = world.secret(tenant);
+            let text = |key: &str| secret[key].as_str().unwrap();
+            assert!(
+                !world
+                    .server
+                    .psql_as(text("username"), text("password"), database, "TABLE orders")
+                    .is_success()
+            );
+            let note = world.until_says(TENANT, tenant, count);
+            world.follow_sql(database, &note, statement);
+            world.sql_as(&secret, "INSERT INTO orders DEFAULT VALUES");
+            world.restart_with(Vec::new());
+            world.lab.until(TENANT, tenant, "without the note", |tenant| !message(tenant).contains("in all"));
+        };
+
+        import(world);
+        world.sql(
+            "old",
+            r#"CREATE ROLE "a""; --"; CREATE EXTENSION pg_stat_statements; CREATE TABLE orders (id serial);
+               CREATE SCHEMA "x y"; CREATE VIEW "x y".v AS SELECT 1; ALTER VIEW "x y".v OWNER TO "a""; --";
+               CREATE TABLE own (); ALTER TABLE own OWNER TO old"#,
+        );
+        world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
+        world.restart_with(Vec::new());
+        follow_note("old", "old", "of \"postgres\" and 1 more (3 in all)", "ALTER TABLE");
+
+        world.tenant("shop", &rotating_database());
+        world.ask(TENANT, "shop", "rotate", "1");
+        world.sql_as(&world.until_rotated("shop", "1"), "SET ROLE NONE; CREATE TABLE orders ()");
+        world.ask(TENANT, "shop", "rotate", "2");
+        world.until_rotated("shop", "2");
+        follow_note("shop", "shop", "of \"_shop\" (1 in all)", "REASSIGN OWNED");
+    });
+}

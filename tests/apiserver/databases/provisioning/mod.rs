@@ -1,0 +1,14 @@
+//! Tests of creating a database and its role, with the settings that were asked for.
+
+mod configuration;
+mod crashes;
+mod foreign_tables;
+mod guards;
+mod invariants;
+mod late_writes;
+mod names;
+mod neighbours;
+mod pg_upgrade;
+mod scale;
+mod settings;
+mod tenant_mistakes;

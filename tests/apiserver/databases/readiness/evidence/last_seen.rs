@@ -1,0 +1,105 @@
+//! Repairs a fault while Covenant cannot look, and follows the advice that the Tenant gives then.
+
+use harness::lab::{INSTANCE, TENANT, message, ready};
+use harness::world::evidence::Store;
+use harness::world::{World, new_database};
+use serde_json::json;
+
+use super::inspected_world;
+
+/// Waits until the Tenant names `cause`, and asserts that it keeps its `reason` and has dropped the `old` advice.
+#[track_caller]
+fn until_replaced(world: &World, tenant: &str, reason: &str, old: &str, cause: &str) -> String {
+    let found = world.lab.until(TENANT, tenant, cause, |found| message(found).contains(cause));
+    let advice = message(&found);
+    assert_eq!(ready(&found), Some(("False".to_owned(), reason.to_owned())), "{advice}");
+    assert!(advice.starts_with("When last seen, ") && !advice.contains(old), "{advice}");
+    advice
+}
+
+/// The database is lost, then its stored credential, and then the database is put back.
+fn restore_without_the_credential(world: &World) {
+    for (lose, old, restore) in [
+        ("ALTER DATABASE shop RENAME TO moved", "RENAME", "ALTER DATABASE moved RENAME TO shop"),
+        (
+            "CREATE DATABASE backup TEMPLATE shop OWNER shop; DROP DATABASE shop",
+            "start empty",
+            "ALTER DATABASE backup RENAME TO shop",
+        ),
+    ] {
+        world.kill();
+        for statement in lose.split("; ") {
+            world.sql("postgres", statement);
+        }
+        world.start();
+        world.until_says(TENANT, "shop", old);
+        world.on_credential("shop", "delete", &[]);
+        world.sql("postgres", restore);
+        let advice = until_replaced(world, "shop", "DatabaseLost", old, "covenant rotate");
+        world.lab.follow(&advice, "covenant rotate");
+        assert_eq!(world.sql_as(&world.until_usable("shop"), "TABLE items"), "tea");
+    }
+}
+
+/// An extension is added while the store fails.
+fn add_an_extension(world: &World) {
+    world.fail("shop");
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["pg_trgm"]}})).unwrap();
+    until_replaced(world, "shop", "ExtensionPending", "still to be installed", World::ERROR);
+    world.recover("shop");
+    world.until_usable("shop");
+}
+
+/// The owner gives the grant that the guest asks for, while the admin login fails.
+fn give_a_grant(world: &World) {
+    let mut guest = new_database();
+    guest["delivery"] = json!({"database": "shop"});
+    world.lab.create(TENANT, "reports", &guest);
+    world.until_says(TENANT, "reports", "spec.grants");
+    world.set_admin_secret("wrong", &world.server.authority);
+    // Until its next inspection, the controller still has the working password.
+    world.lab.until_reason(INSTANCE, "main", "CredentialRefused");
+    let grants = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"grants": grants}})).unwrap();
+    until_replaced(
+        world,
+        "reports",
+        "DatabaseNotAccessible",
+        "spec.grants",
+        "password authentication failed",
+    );
+    world.repair_admin_secret();
+    world.until_usable("reports");
+}
+
+/// The role has become a superuser, and its password leaks.
+fn revoke_a_superuser(world: &World) {
+    let leaked = world.secret("shop");
+    world.sql("postgres", "ALTER ROLE shop SUPERUSER");
+    world.ask(TENANT, "shop", "revoke", "1");
+    let found = world.lab.until(TENANT, "shop", "blocked", |found| {
+        message(found)
+            .split_once("the revocation is not done")
+            .is_some_and(|(_, cause)| cause.contains("runs: "))
+    });
+    let advice = message(&found);
+    let (_, cause) = advice.split_once("the revocation is not done").unwrap();
+    world.follow_sql("postgres", cause, "ALTER ROLE");
+    assert_eq!(world.wait_for_shop("2m").code, 0);
+    assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn advice_is_about_the_last_check() {
+    let world = &inspected_world("last-seen");
+    world.sql(
+        "template1",
+        "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
+    );
+    world.sql_as(&world.tenant("shop", &new_database()), "CREATE TABLE items AS SELECT 'tea'");
+    restore_without_the_credential(world);
+    add_an_extension(world);
+    revoke_a_superuser(world);
+    give_a_grant(world);
+}

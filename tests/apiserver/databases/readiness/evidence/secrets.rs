@@ -1,0 +1,173 @@
+//! Tests that a Tenant is Ready only while its Secret is whole and has a login that works.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use covenant::process::clock;
+use harness::eventually;
+use harness::fault::{Fault, Rig, Write};
+use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
+use harness::world::evidence::{assert_edit_waits, messages};
+use harness::world::new_database;
+use harness::world::team::rotating_database;
+use jiff::{SignedDuration, Timestamp};
+use serde_json::{Value, json};
+
+use super::inspected_world;
+
+const SECRET: &str = "main-shop-postgresql";
+/// A write to the Secret that ends within this time changes no condition.
+const SLOW_DELIVERY: SignedDuration = SignedDuration::from_secs(2);
+
+fn is_not_ready(tenant: &Value) -> bool {
+    ready(tenant).is_some_and(|(status, _)| status == "False")
+}
+
+fn is_delivery(write: &Write) -> bool {
+    write.resource() == ["secrets", SECRET] && !write.target.contains("dryRun")
+}
+
+/// How long a delivery can have run when the controller first reported the Tenant as not Ready. It begins only after the
+/// new password is stored.
+fn wait_before_not_ready(rig: &Rig, asked_at: Timestamp) -> SignedDuration {
+    let mut stored_at = asked_at;
+    for (at, write) in rig.requests_after(asked_at) {
+        if write.target.contains("/namespaces/covenant-credentials/secrets") {
+            stored_at = at;
+        }
+        if write.resource() == ["postgresqltenants", "shop", "status"] && is_not_ready(&write.body) {
+            return at.duration_since(stored_at);
+        }
+    }
+    panic!("the controller has not reported the Tenant as not Ready");
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_edit_is_not_ready_while_the_admin_secret_is_missing() {
+    let world = inspected_world("no-admin-secret");
+    world.tenant("shop", &new_database());
+    world.delete_admin_secret();
+    world.restart_with(Vec::new());
+    assert_edit_waits(&world, "main", || world.repair_admin_secret());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_secret_without_a_password_is_not_ready_when_the_stored_one_is_lost() {
+    let world = inspected_world("no-password");
+    let lab = &world.lab;
+    world.tenant("shop", &new_database());
+    world.on_credential("shop", "delete", &[]);
+    lab.plane().patch("secret", &lab.namespace, SECRET, &json!({"data": {"password": null}}));
+    let reported = lab.until(TENANT, "shop", "not Ready", is_not_ready);
+    world.check_across_restart("shop");
+    world.assert_never_ready(&reported);
+
+    world.ask(TENANT, "shop", "revoke", "1");
+    world.until_usable("shop");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_setting_that_fails_every_login_is_reported_in_the_servers_words() {
+    let world = inspected_world("preload");
+    let lab = &world.lab;
+    let secret = world.tenant("shop", &new_database());
+    world.sql("postgres", "ALTER DATABASE shop SET session_preload_libraries = 'absent'");
+    assert!(!world.logs_in(&secret));
+    world.check_again("shop");
+    let reported = lab.until(TENANT, "shop", "not Ready", is_not_ready);
+    world.check_across_restart("shop");
+    world.assert_never_ready(&reported);
+
+    let tenant = lab.get(TENANT, "shop");
+    assert!(message(&tenant).contains(r#""absent""#), "{}", message(&tenant));
+    for object in [tenant, lab.get(DATABASE, &world.database_of("shop"))] {
+        assert!(!messages(&object).contains("revoke"), "a new password does not help: {}", messages(&object));
+    }
+    world.sql("postgres", "ALTER DATABASE shop RESET session_preload_libraries");
+    assert!(world.until_usable("shop") == secret);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
+    let world = inspected_world("held-write");
+    let lab = &world.lab;
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    let gate = Arc::new(Mutex::new(()));
+    let passed = gate.clone();
+    lab.rig.on(usize::MAX, Fault::First(Arc::new(move || drop(passed.lock()))), is_delivery);
+    for (kind, name, request) in [(TENANT, "shop", "revoke"), (DATABASE, &database, "rotate")] {
+        let before = world.secret("shop");
+        let closed = gate.lock().unwrap();
+        world.ask(kind, name, request, "1");
+        // A slow look at the Secret gives the same reason while the revocation is only requested.
+        let reported = lab.until(TENANT, "shop", "the password is replaced", |tenant| {
+            ready(tenant).is_some_and(|(_, reason)| reason == "DeliveryPending")
+                && message(tenant).contains("The password was replaced on the server")
+        });
+        assert!(world.secret("shop") == before && !world.logs_in(&before), "{request}");
+        world.assert_never_ready(&reported);
+        drop(closed);
+        world.until_usable("shop");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
+    let world = inspected_world("harmless-write");
+    let lab = &world.lab;
+    world.tenant("shop", &rotating_database());
+    let mut round = 0;
+    let mut revoke_quickly = || {
+        round += 1;
+        lab.quiet();
+        let before = lab.until_reason(TENANT, "shop", "Ready");
+        let asked_at = clock::now();
+        world.ask(TENANT, "shop", "revoke", &round.to_string());
+        lab.until(TENANT, "shop", "revoked", |tenant| {
+            tenant["status"]["login"]["revoked"] == round.to_string().as_str()
+        });
+        // A busy machine can make any write slow. Only that excuses a round.
+        match lab.versions_since(&before).into_iter().find(is_not_ready) {
+            Some(tenant) => {
+                let waited = wait_before_not_ready(&lab.rig, asked_at);
+                assert!(waited >= SLOW_DELIVERY, "not Ready after only {waited:#}: {:#}", tenant["status"]);
+                None
+            }
+            None => Some(()),
+        }
+    };
+    for _ in 0..5 {
+        eventually("a revocation is delivered quickly", &mut revoke_quickly);
+    }
+
+    let before = lab.until_reason(TENANT, "shop", "Ready");
+    let slow = lab.rig.on(1, Fault::Delay(Duration::from_secs(5)), is_delivery);
+    world.ask(TENANT, "shop", "rotate", "1");
+    assert_eq!(world.until_rotated("shop", "1")["username"], "_shop");
+    assert_eq!(lab.rig.hits(slow), 1);
+    world.assert_ready_unchanged(&before);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_is_reported_as_done_although_the_admin_role_lacks_createdb() {
+    let world = inspected_world("no-createdb");
+    let lab = &world.lab;
+    let leaked = world.tenant("shop", &rotating_database());
+    world.sql("postgres", &format!("ALTER ROLE {} NOCREATEDB", world.server.administrator));
+    lab.until_reason(INSTANCE, "main", "RightsMissing");
+    world.ask(TENANT, "shop", "revoke", "1");
+    lab.until(TENANT, "shop", "reported as done", |tenant| {
+        let status = &tenant["status"];
+        status["login"]["revoked"] == "1"
+            && status["pendingRequests"].is_null()
+            && !messages(tenant).contains("waits")
+    });
+    assert!(world.until_usable("shop") != leaked && !world.logs_in(&leaked));
+}

@@ -1,0 +1,57 @@
+//! A password that does not work is neither delivered nor reported as Ready.
+
+use harness::fault::Fault;
+use harness::lab::{DATABASE, TENANT, ready};
+use harness::world::fixtures::world;
+use harness::world::new_database;
+
+const SECRET: &str = "main-shop-postgresql";
+
+/// With both writes failing, only the controller's memory says that it has ended the password in the Secret.
+#[test]
+#[ignore = "slow"]
+fn a_replaced_password_ends_readiness_although_neither_secret_nor_database_can_be_written() {
+    let world = world("two-writes");
+    let lab = &world.lab;
+    let old = world.tenant("shop", &new_database());
+    lab.rig.on(usize::MAX, Fault::Answer(503), |write| {
+        let is_delivery = write.resource() == ["secrets", SECRET] && !write.target.contains("dryRun");
+        is_delivery || (write.body["kind"] == DATABASE && write.body["status"]["rotation"] == "1")
+    });
+
+    world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
+
+    let reported = lab.until_reason(TENANT, "shop", "DeliveryPending");
+    assert!(world.secret("shop") == old && !world.logs_in(&old));
+    world.assert_never_ready(&reported);
+    lab.rig.clear();
+    world.until_usable("shop");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_deleted_secret_does_not_return_with_a_password_that_the_server_lacks() {
+    let world = world("unset-password");
+    let lab = &world.lab;
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    // The replacement of a lost credential is stored first, and the lock keeps it from the server.
+    world.on_credential("shop", "delete", &[]);
+    let lock =
+        world.session(&world.administrator(), "postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 50");
+    world.ask(DATABASE, &database, "rotate", "1");
+    world.until_says(DATABASE, &database, "transaction");
+    // A new controller does not know which login was delivered last.
+    world.kill();
+    lab.kubectl(&["delete", "secret", SECRET, "-n", &lab.namespace], None);
+
+    world.start();
+
+    lab.until(TENANT, "shop", "reported or delivered", |tenant| {
+        ready(tenant).is_some_and(|(_, reason)| reason == "DeliveryFailed")
+            || world.find_secret("shop").is_some()
+    });
+    assert!(world.find_secret("shop").is_none(), "the Secret is back");
+    drop(lock);
+    world.until_usable("shop");
+}

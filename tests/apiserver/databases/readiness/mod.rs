@@ -1,0 +1,232 @@
+//! Tests that a Tenant is Ready only while the login in its Secret works, even after accidents in PostgreSQL or the
+//! credential store.
+
+mod evidence;
+mod guards;
+
+use std::sync::Arc;
+
+use covenant::pki::{Authority, LeafRequest};
+use covenant::process::clock;
+use harness::fault::{Fault, Write};
+use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
+use harness::statements::statements;
+use harness::world::fixtures::import;
+use harness::world::team::rotating_database;
+use harness::world::{World, majors, new_database};
+use jiff::SignedDuration;
+use serde_json::json;
+
+fn world(id: &str) -> World {
+    let world = World::inspected_often(id, *majors().last().unwrap());
+    world.tenant("shop", &new_database());
+    world
+}
+
+fn until_usable(world: &World) {
+    world.lab.until_reason(TENANT, "shop", "Ready");
+    assert!(world.logs_in(&world.secret("shop")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_edit_during_a_delivery_is_reported_only_once_the_secret_has_it() {
+    let world = world("edited");
+    let (lab, plane, namespace) = (&world.lab, world.lab.plane(), world.lab.namespace.clone());
+    let edit = |value: &str| json!({"spec": {"delivery": {"labels": {"edit": value}}}});
+    let delivers = |write: &Write, value: &str| write.body["metadata"]["labels"]["edit"] == value;
+    let edit_again = move || drop(plane.patch(TENANT, &namespace, "shop", &edit("second")));
+    lab.rig.on(1, Fault::First(Arc::new(edit_again)), move |write| delivers(write, "first"));
+    lab.patch(TENANT, "shop", &edit("first")).unwrap();
+    lab.until(TENANT, "shop", "both edits are observed", |found| found["status"]["observedGeneration"] == 3);
+
+    let requests = lab.rig.requests();
+    let reported = requests.iter().position(|write| write.body["status"]["observedGeneration"] == 3).unwrap();
+    assert!(requests[..reported].iter().any(|write| delivers(write, "second")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn logins_are_verified_when_the_server_has_restarted() {
+    let world = world("restored");
+    let verifier = world.sql("postgres", "SELECT rolpassword FROM pg_authid WHERE rolname = 'shop'");
+    world.rotate("shop", "1");
+    world.lab.quiet();
+    // Restore the old password and restart PostgreSQL, as a restore from a backup would. The controller must notice the
+    // restart and test the login again, although it never saw the server down.
+    world.sql("postgres", &format!("ALTER ROLE shop PASSWORD '{verifier}'"));
+    world.server.restart().unwrap();
+    world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+    world.ask(TENANT, "shop", "revoke", "1");
+    until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_password_that_is_set_and_cannot_be_stored_ends_readiness() {
+    let world = world("unstored");
+    let is_second = |write: &Write| {
+        write.target.contains("/covenant-credentials/") && write.body["data"]["next-password"].is_null()
+    };
+    world.lab.rig.on(usize::MAX, Fault::Answer(503), is_second);
+    world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
+    world.until_says(TENANT, "shop", "refuses the login in the delivered Secret");
+    world.lab.rig.clear();
+    until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_password_is_replaced_while_delivery_is_refused() {
+    let world = world("unguarded");
+    let (first, database) = (world.secret("shop"), world.database_of("shop"));
+    world.kill();
+    let is_guard = |write: &Write| write.target.starts_with("/api/v1/namespaces?");
+    world.lab.rig.on(usize::MAX, Fault::Answer(403), is_guard);
+    world.ask(DATABASE, &database, "rotate", "1");
+    world.start();
+    world.until_says(DATABASE, &database, "the old password stays valid");
+    assert!(world.logs_in(&first));
+    world.lab.rig.clear();
+    world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
+    let world = world("both-gone");
+    world.on_credential("shop", "delete", &[]);
+    world.kill();
+    world.start();
+    world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
+    until_usable(&world);
+    world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace], None);
+    let tenant = world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
+    assert_eq!(ready(&tenant).unwrap().0, "False");
+    world.lab.follow(&message(&tenant), "covenant revoke");
+    until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() {
+    let world = world("recreated");
+    world.sql("postgres", "DROP DATABASE shop; DROP ROLE shop");
+    world.lab.until_reason(TENANT, "shop", "DatabaseLost");
+    world.sql("postgres", "CREATE ROLE shop LOGIN; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop");
+    let message = world.until_says(TENANT, "shop", "COMMENT ON ROLE");
+    assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "CredentialRefused");
+    world.follow_sql("postgres", &message, "COMMENT ON ROLE");
+    world.lab.follow(&world.until_says(TENANT, "shop", "To set a new one"), "covenant revoke");
+    until_usable(&world);
+}
+
+/// Creates a test environment in which the Tenant `shop` has rotated once, so that its Secret has the second login role,
+/// `_shop`.
+fn world_on_twin(id: &str) -> World {
+    let world = world(id);
+    world.lab.patch(TENANT, "shop", &json!({"spec": rotating_database()})).unwrap();
+    world.ask(TENANT, "shop", "rotate", "1");
+    world.until_rotated("shop", "1");
+    world
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_server_from_before_the_last_switch_is_repaired_by_a_revocation() {
+    let world = world_on_twin("restored-twin");
+    world.ask(TENANT, "shop", "rotate", "2");
+    world.until_rotated("shop", "2");
+    world.sql("postgres", "ALTER ROLE shop NOLOGIN PASSWORD NULL; ALTER ROLE _shop LOGIN PASSWORD 'earlier'");
+    world.server.restart().unwrap();
+    world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+    world.ask(TENANT, "shop", "revoke", "1");
+    until_usable(&world);
+    assert_eq!(world.open_logins(), "shop");
+}
+
+#[test]
+#[ignore = "slow"]
+fn twin_works_again_once_its_recreated_owner_has_the_marker() {
+    let world = world_on_twin("recreated-twin");
+    let again =
+        "CREATE ROLE shop; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop";
+    world.sql("postgres", &format!("DROP DATABASE shop; DROP ROLE shop; {again}"));
+    let message = world.until_says(TENANT, "shop", "COMMENT ON ROLE");
+    world.follow_sql("postgres", &message, "COMMENT ON ROLE");
+    world.lab.until_reason(TENANT, "shop", "Ready");
+    world.sql_as(&world.secret("shop"), "CREATE TABLE t ()");
+
+    world.sql("postgres", "DROP ROLE _shop");
+    world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+    world.ask(TENANT, "shop", "revoke", "1");
+    until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_expired_ca_ends_readiness() {
+    let world = world("expired");
+    let hours = |hours| clock::now() + SignedDuration::from_hours(hours);
+    for (valid_until, reason) in [(hours(-1), "ConnectionNotSecure"), (hours(9), "Ready")] {
+        let ca = Authority::new("ca", hours(-9), valid_until).unwrap();
+        let request = LeafRequest::serving("localhost", hours(-2), hours(5)).dns_name("localhost");
+        let pair = ca.issue(request).unwrap();
+        world.server.write("server.crt", &pair.cert_pem).unwrap();
+        world.server.write("server.key", pair.key_pem.pem()).unwrap();
+        world.server.restart().unwrap();
+        let (user, password) = (&world.server.administrator, &world.server.administrator_password);
+        world.admin_secret("main", &json!({"username": user, "password": password, "ca.crt": ca.cert_pem()}));
+        let by_name = json!({"spec": {"endpoint": {"hostaddr": null, "addressPolicy": "Resolve"}}});
+        world.lab.patch(INSTANCE, "main", &by_name).unwrap();
+        world.until_says(
+            INSTANCE,
+            "main",
+            if reason == "Ready" { "valid only until" } else { "has expired" },
+        );
+        world.lab.until_reason(TENANT, "shop", reason);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_extension_that_an_administrator_has_installed_is_noticed() {
+    let world = world("installed");
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["earthdistance"]}})).unwrap();
+    let tenant = world.lab.until_reason(TENANT, "shop", "ExtensionNotAvailable");
+    world.follow_sql("shop", &message(&tenant), "CREATE EXTENSION");
+    until_usable(&world);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_database_that_passes_to_another_owner_ends_readiness() {
+    let world = world("reassigned");
+    import(&world);
+    world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
+    world.tenant("copy", &new_database());
+    // Make the role `copy` the owner of the databases `shop` and `old`. Their Tenants can still log in, so the controller
+    // notices the change only if it checks who owns each database.
+    world.sql("postgres", "GRANT CONNECT ON DATABASE shop TO PUBLIC");
+    world.sql("copy", "REASSIGN OWNED BY shop, old TO copy");
+    for tenant in ["shop", "old"] {
+        let lost = world.lab.until_reason(TENANT, tenant, "DatabaseLost");
+        world.sql("postgres", &statements(&message(&lost)).concat());
+        world.lab.until_reason(TENANT, tenant, "Ready");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_owner_that_acts_as_another_role_stays_ready() {
+    let world = world("set-role");
+    world.sql("postgres", "CREATE ROLE writers ROLE shop; ALTER ROLE shop SET role = writers");
+    // Delete the controller's own copy of the password, so that it has to test the login from the Tenant's Secret instead.
+    world.on_credential("shop", "delete", &[]);
+    world.kill();
+    world.start();
+    world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
+    world.lab.quiet();
+    assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "Ready");
+}

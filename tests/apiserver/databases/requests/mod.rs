@@ -1,0 +1,218 @@
+//! Tests that a `rotate` or `revoke` request is either carried out or visibly fails, even if its annotation is removed or
+//! its Tenant is deleted.
+
+mod states;
+
+use std::time::Duration;
+
+use harness::eventually;
+use harness::fault::{Fault, Write};
+use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
+use harness::world::fixtures::world;
+use harness::world::team::rotating_database;
+use harness::world::{World, new_database};
+use serde_json::{Value, json};
+
+#[test]
+#[ignore = "slow"]
+fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
+    let world = world("taken-back");
+    world.tenant("shop", &rotating_database());
+    let database = world.database_of("shop");
+    world.revoke("shop", "git");
+    for (kind, name, annotation, in_git) in [
+        (TENANT, "shop", "revoke", Some("git")),
+        (TENANT, "shop", "rotate", None),
+        (DATABASE, &database, "revoke", None),
+        (DATABASE, &database, "rotate", None),
+    ] {
+        let leaked = world.secret("shop");
+        world.server.stop().unwrap();
+        world.ask(kind, name, annotation, "leak");
+        world.until_recorded(kind, name, annotation, "leak");
+        match in_git {
+            Some(value) => world.ask(kind, name, annotation, value),
+            None => world.take_back(kind, name, annotation),
+        }
+        world.kill();
+        let output = world.wait_for_shop("0s");
+        assert!(output.code == 1 && output.err.contains(&format!("{annotation}=\"leak\"")), "{}", output.err);
+        world.server.restart().unwrap();
+        world.start();
+        assert_eq!(world.wait_for_shop("2m").code, 0, "{kind} {annotation}");
+        assert!(world.logs_in(&world.secret("shop")) && world.secret("shop") != leaked);
+        eventually("the old login is closed", || (!world.logs_in(&leaked)).then_some(()));
+        world.lab.until(kind, name, "cleared", |object| object["status"]["pendingRequests"].is_null());
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_request_counts_if_it_is_taken_back_before_the_controller_can_record_it() {
+    let world = world("fleeting");
+    let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    world.lab.quiet();
+    let is_record = |write: &Write| write.target.contains("/postgresqldatabases/");
+    let rule = world.lab.rig.on(usize::MAX, Fault::Answer(503), is_record);
+    world.ask(DATABASE, &database, "revoke", "leak");
+    eventually("the record fails", || (world.lab.rig.hits(rule) > 0).then_some(()));
+    world.take_back(DATABASE, &database, "revoke");
+    world.lab.rig.clear();
+    world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["revocation"] == "leak");
+    assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn waiting_fails_if_the_request_vanishes_unseen() {
+    let world = world("vanished");
+    let secret = world.tenant("shop", &new_database());
+    world.kill();
+    world.ask(TENANT, "shop", "revoke", "leak");
+    // `covenant status` must see the Tenant's `revoke` annotation before the test removes it. So wait until the command
+    // reads the Database: by then it has already read the Tenant.
+    let is_read = |read: &Write| read.target.contains("/postgresqldatabases/");
+    let rule = world.lab.rig.on_reads(1, Fault::Delay(Duration::ZERO), is_read);
+    let output = std::thread::scope(|scope| {
+        let waiting = scope.spawn(|| world.wait_for_shop("2m"));
+        eventually("the command has seen the request", || (world.lab.rig.hits(rule) == 1).then_some(()));
+        world.take_back(TENANT, "shop", "revoke");
+        waiting.join().unwrap()
+    });
+    assert!(output.code == 1 && output.err.contains("disappeared before it was handled"), "{}", output.err);
+    assert!(world.logs_in(&secret));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_outlives_the_tenant_that_asked_for_it() {
+    let world = world("outlived");
+    let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    world.server.stop().unwrap();
+    world.ask(TENANT, "shop", "revoke", "leak");
+    let uid = world.release("shop");
+    world.server.restart().unwrap();
+    world.lab.until(DATABASE, &database, "revoked", |database| database["status"]["revocation"] == uid);
+    assert!(!world.logs_in(&leaked));
+}
+
+#[test]
+#[ignore = "slow"]
+fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
+    let world = world("reopen-twin");
+    let mut tenant = "shop";
+    world.tenant(tenant, &rotating_database());
+    let database = world.database_of(tenant);
+    // Rotate from the role `shop` to `_shop` and back, which leaves `_shop` unused. The loop below then gives the Database
+    // to new Tenants that do not use rotation.
+    for request in ["1", "2"] {
+        world.ask(TENANT, tenant, "rotate", request);
+        world.until_rotated(tenant, request);
+    }
+    assert_eq!(world.lab.get(DATABASE, &database)["status"]["twinRole"], "_shop");
+    for next in ["second", "third"] {
+        let former = world.secret(tenant);
+        let _session = world.session(&former, "shop", "SELECT 1");
+        let available = world.reopen(tenant);
+        assert!(!world.logs_in(&former) && world.sessions() == "0", "{tenant}");
+        assert!(!message(&available).contains("former tenant"));
+        assert!(world.logs_in(&world.tenant(next, &json!({"databaseRef": {"name": database}}))));
+        tenant = next;
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn reopening_without_a_twin_has_a_note_until_its_command_is_run() {
+    let world = world("reopen-note");
+    let (former, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    let note = "the former tenant can still log in";
+    assert!(message(&world.reopen("shop")).contains(note) && world.logs_in(&former));
+    world.tenant("next", &json!({"databaseRef": {"name": database}}));
+    let bound = message(&world.lab.until_reason(DATABASE, &database, "Bound"));
+    world.lab.follow(&bound, "covenant revoke");
+    assert!(!world.logs_in(&former) && !message(&world.lab.get(DATABASE, &database)).contains(note));
+}
+
+#[test]
+#[ignore = "slow"]
+fn next_tenant_can_reuse_a_revoke_value() {
+    let world = world("same-value");
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    world.revoke("shop", "1");
+    world.reopen("shop");
+    world.tenant("next", &json!({"databaseRef": {"name": database}}));
+    assert!(world.lab.get(TENANT, "next")["status"]["login"].is_null());
+    world.revoke("next", "1");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_replays_no_request_and_blocks_no_value() {
+    let world = world("no-replay");
+    world.tenant("shop", &new_database());
+    let (database, secret) = (world.database_of("shop"), world.revoke("shop", "1"));
+    for is_in_manifest in [true, false] {
+        world.release("shop");
+        world.lab.create(TENANT, "shop", &new_database());
+        if is_in_manifest {
+            world.ask(TENANT, "shop", "revoke", "1");
+        }
+        world.until_says(DATABASE, &database, "hand-back");
+        world.ask(DATABASE, &database, "hand-back", "now");
+        world.lab.until_reason(DATABASE, &database, "Bound");
+        assert_eq!(world.wait_for_shop("2m").code, 0);
+        assert!(world.secret("shop") == secret && world.logs_in(&secret));
+    }
+    world.revoke("shop", "1");
+}
+
+#[test]
+#[ignore = "slow"]
+fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
+    let world = world("unrendered");
+    let (first, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    let set_key = |value: Value| {
+        world
+            .lab
+            .patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"ADDRESS": value}}}}))
+            .unwrap();
+    };
+    // Remove `hostaddr` from the Instance, so that the template `${hostaddr}` cannot be rendered.
+    let endpoint = json!({"addressPolicy": "Resolve", "hostaddr": null});
+    world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": endpoint}})).unwrap();
+    set_key(json!("${hostaddr}"));
+    world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
+    world.ask(DATABASE, &database, "rotate", "1");
+    assert!(
+        world.until_says(DATABASE, &database, "The rotation waits").contains("spec.delivery.keys[ADDRESS]")
+    );
+    assert!(world.logs_in(&first));
+    set_key(Value::Null);
+    let rotated = world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    let second = world.secret("shop");
+    assert!(ready(&rotated).unwrap().0 == "True" && world.logs_in(&second) && !world.logs_in(&first));
+
+    set_key(json!("${hostaddr}"));
+    world.ask(TENANT, "shop", "revoke", "1");
+    assert!(
+        world.until_says(TENANT, "shop", "The password was replaced").contains("spec.delivery.keys[ADDRESS]")
+    );
+    assert!(!world.logs_in(&second));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
+    // Use PostgreSQL 14. Before version 16, only a superuser can alter a role that has REPLICATION.
+    let world = World::new("forbidden", 14);
+    let leaked = world.tenant("shop", &new_database());
+    world.sql("postgres", "ALTER ROLE shop REPLICATION");
+    world.ask(TENANT, "shop", "revoke", "1");
+    let note = world.until_says(TENANT, "shop", "a superuser runs: ");
+    assert!(note.contains("the revocation is not done") && world.logs_in(&leaked), "{note}");
+    world.follow_sql("postgres", &note, "NOREPLICATION");
+    assert_eq!(world.wait_for_shop("2m").code, 0);
+    assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
+}

@@ -1,0 +1,125 @@
+//! Tests a stored password, or a server, that was restored from before a password change.
+
+use harness::lab::{DATABASE, TENANT, message, uid};
+use harness::world::backup::CREDENTIALS;
+use harness::world::fixtures::world;
+use harness::world::team::{rotating_database, rotation};
+use harness::world::{World, new_database};
+use serde_json::{Value, json};
+
+use super::{password_works, until_password_is_refused};
+
+/// Returns the Secret in which the controller stores the password of the Tenant `shop`, as a backup has it.
+fn back_up_credential(world: &World) -> String {
+    let name = uid(&world.lab.get(DATABASE, &world.database_of("shop")));
+    let text = world.lab.kubectl(&["get", "secret", &name, "-n", CREDENTIALS, "-o", "json"], None);
+    let mut secret: Value = serde_json::from_str(&text).unwrap();
+    secret["metadata"]["resourceVersion"] = json!("");
+    secret.to_string()
+}
+
+fn restore_credential(world: &World, backup: &str) {
+    world.kill();
+    world.lab.kubectl(&["replace", "-f", "-"], Some(backup));
+    world.start();
+}
+
+/// Gives a role its old password again and restarts the server, as a restore of the server does.
+fn restore_login(world: &World, secret: &Value) {
+    let text = |key: &str| secret[key].as_str().unwrap();
+    world.sql("postgres", &format!("ALTER ROLE {} LOGIN PASSWORD '{}'", text("username"), text("password")));
+    assert!(password_works(world, secret));
+    world.server.restart().unwrap();
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_outdated_stored_password_does_not_replace_the_working_one() {
+    let world = world("old-store");
+    world.tenant("shop", &new_database());
+    let backup = back_up_credential(&world);
+    world.rotate("shop", "1");
+    let working = world.secret("shop");
+    let database = world.database_of("shop");
+    world.lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    world.take_back(DATABASE, &database, "rotate");
+
+    restore_credential(&world, &backup);
+    world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+    world.lab.quiet();
+    assert!(world.secret("shop") == working && world.logs_in(&working));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_twin_that_the_stored_credential_does_not_know_is_seen() {
+    let world = world("old-overlap");
+    let mut spec = rotating_database();
+    spec["rotation"]["minOverlap"] = "1h".into();
+    world.tenant("shop", &spec);
+    let backup = back_up_credential(&world);
+    world.ask(TENANT, "shop", "rotate", "1");
+    world.until_rotation("shop", "OverlapRunning", "");
+    let twin = world.secret("shop");
+    world.take_back(TENANT, "shop", "rotate");
+
+    restore_credential(&world, &backup);
+    world.lab.quiet();
+    world.lab.until(TENANT, "shop", "the twin is closed or reported", |tenant| {
+        let is_reported = rotation(tenant)["status"] != "True" || message(tenant).contains("_shop");
+        is_reported || !password_works(&world, &twin)
+    });
+    assert!(world.logs_in(&world.secret("shop")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_retired_login_that_a_restore_opens_is_closed_again() {
+    let world = World::inspected_often("old-server", *harness::world::majors().last().unwrap());
+    world.tenant("shop", &rotating_database());
+    // The first rotation retires the owner, and the second one the twin.
+    for request in ["1", "2"] {
+        let retired = world.secret("shop");
+        world.ask(TENANT, "shop", "rotate", request);
+        let current = world.until_rotated("shop", request);
+        restore_login(&world, &retired);
+        until_password_is_refused(&world, &retired, request);
+        assert!(world.logs_in(&current));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_released_database_reports_that_a_restore_has_undone_its_revocation() {
+    let world = World::inspected_often("old-released", *harness::world::majors().last().unwrap());
+    let leaked = world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    world.lab.delete(TENANT, "shop");
+    world.lab.until_reason(DATABASE, &database, "Released");
+    world.ask(DATABASE, &database, "revoke", "1");
+    world.lab.until(DATABASE, &database, "revoked", |database| database["status"]["revocation"] == "1");
+    world.lab.quiet();
+    let revoked = message(&world.lab.get(DATABASE, &database));
+
+    restore_login(&world, &leaked);
+    world.lab.until(DATABASE, &database, "the changed password is reported", |database| {
+        let message = message(database);
+        message != revoked && message.contains("password") && message.contains("changed")
+    });
+
+    // A controller that cannot reach the server keeps the finding, even if another release has worded it differently.
+    world.kill();
+    world.server.stop().unwrap();
+    let reword = r#"[{"op": "replace", "path": "/status/conditions/0/message", "value": "Other words."}]"#;
+    world
+        .lab
+        .kubectl(&["patch", "pgdb", &database, "--subresource=status", "--type=json", "-p", reword], None);
+    world.start();
+    let warning = world.until_says(DATABASE, &database, "an earlier password may work");
+    world.server.restart().unwrap();
+    world.lab.follow(&warning, "revoke");
+    until_password_is_refused(&world, &leaked, "revoked again");
+    world.lab.until(DATABASE, &database, "only Ready is left", |database| {
+        database["status"]["conditions"][1].is_null()
+    });
+}

@@ -1,0 +1,32 @@
+//! Tests that `maxOverlap` ends the old login in every state.
+
+use harness::lab::{DATABASE, TENANT, uid};
+use harness::world::backup::CREDENTIALS;
+use harness::world::fixtures::world;
+
+use super::{limit_overlap, password_works, tenant_in_overlap, until_password_is_refused};
+
+#[test]
+#[ignore = "slow"]
+fn max_overlap_closes_the_old_login_without_a_tenant_or_a_stored_password() {
+    let world = world("max-overlap");
+    let released = tenant_in_overlap(&world, "released");
+    let lost = tenant_in_overlap(&world, "lost");
+    limit_overlap(&world, "released", "30s");
+    limit_overlap(&world, "lost", "30s");
+    // Only the stored limit outlasts its Tenant.
+    let name = uid(&world.lab.get(DATABASE, &world.database_of("released")));
+    world.lab.plane().wait_for("secret", CREDENTIALS, &name, |stored| {
+        stored["metadata"]["annotations"].to_string().contains("PT30S")
+    });
+    world.lab.quiet();
+    world.kill();
+    world.lab.delete(TENANT, "released");
+    world.on_credential("lost", "delete", &[]);
+    world.start();
+
+    for (case, [old, new]) in [("released", released), ("lost", lost)] {
+        until_password_is_refused(&world, &old, case);
+        assert!(password_works(&world, &new), "{case}");
+    }
+}

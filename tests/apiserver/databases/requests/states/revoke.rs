@@ -1,0 +1,157 @@
+//! Tests that `revoke` needs only a server that answers.
+
+use harness::eventually;
+use harness::fault::{Fault, Write};
+use harness::lab::{DATABASE, INSTANCE, Narrowing, TENANT, message};
+use harness::world::fixtures::world;
+use harness::world::{World, new_database};
+use serde_json::{Value, json};
+
+use super::{add_foreign_finalizer, password_works, until_password_is_refused};
+
+/// Creates a Tenant, lets `prepare` change its state, and checks that `revoke` on its Database ends the password. `prepare`
+/// gets the Database's name and the Secret data.
+#[track_caller]
+fn revokes_after<Guard>(world: &World, tenant: &str, prepare: impl FnOnce(&str, &Value) -> Guard) {
+    let leaked = world.tenant(tenant, &new_database());
+    let database = world.database_of(tenant);
+    let _guard = prepare(&database, &leaked);
+    assert!(password_works(world, &leaked), "{tenant}");
+    world.ask(DATABASE, &database, "revoke", "leak");
+    until_password_is_refused(world, &leaked, tenant);
+}
+
+#[test]
+#[ignore = "slow"]
+fn revoke_runs_whatever_happened_on_the_server() {
+    let world = world("revoke-server");
+    revokes_after(&world, "given", |_, _| world.sql("postgres", "ALTER DATABASE given OWNER TO postgres"));
+    revokes_after(&world, "dropped", |_, _| world.sql("postgres", "DROP DATABASE dropped WITH (FORCE)"));
+    revokes_after(&world, "rights", |_, _| {
+        world.sql("postgres", &format!("ALTER ROLE {} NOCREATEDB", world.server.administrator));
+        world.restart_with(Vec::new());
+        world.lab.until_reason(INSTANCE, "main", "RightsMissing");
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
+    let world = world("revoke-objects");
+    let lab = &world.lab;
+    revokes_after(&world, "held", |database, _| {
+        add_foreign_finalizer(&world, "held");
+        lab.delete(TENANT, "held");
+        lab.until_reason(DATABASE, database, "Releasing");
+    });
+    revokes_after(&world, "deleting", |database, _| {
+        lab.delete(DATABASE, database);
+        lab.until_reason(DATABASE, database, "DeletionBlocked");
+    });
+    revokes_after(&world, "refused", |_, _| {
+        let is_deletion =
+            |write: &Write| write.method == "DELETE" && write.target.contains("/postgresqldatabases/");
+        let rule = lab.rig.on(usize::MAX, Fault::Answer(403), is_deletion);
+        world.drop_tenant("refused");
+        eventually("the deletion is refused", || (lab.rig.hits(rule) > 0).then_some(()));
+    });
+    revokes_after(&world, "returned", |database, _| {
+        lab.delete(TENANT, "returned");
+        lab.until_reason(DATABASE, database, "Released");
+        lab.until_gone(TENANT, "returned");
+        lab.create(TENANT, "returned", &new_database());
+        lab.until_reason(TENANT, "returned", "Conflict");
+        // The new Tenant has no right to the database yet, so its own request can only be named.
+        world.ask(TENANT, "returned", "revoke", "early");
+        lab.until(TENANT, "returned", "noted", |tenant| message(tenant).contains("requested revocation"));
+        let outage = lab.admission_away(Narrowing::Shipped);
+        world.ask(DATABASE, database, "hand-back", "now");
+        outage
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn revoke_on_a_tenant_that_is_being_deleted_is_carried_out() {
+    let world = world("revoke-deleted");
+    let leaked = world.tenant("unseen", &new_database());
+    world.kill();
+    world.lab.delete(TENANT, "unseen");
+    world.ask(TENANT, "unseen", "revoke", "leak");
+    world.start();
+    until_password_is_refused(&world, &leaked, "before the release");
+
+    let leaked = world.tenant("held", &new_database());
+    let database = world.database_of("held");
+    add_foreign_finalizer(&world, "held");
+    world.lab.delete(TENANT, "held");
+    world.lab.until_reason(DATABASE, &database, "Releasing");
+    world.lab.quiet();
+    world.ask(TENANT, "held", "revoke", "leak");
+    until_password_is_refused(&world, &leaked, "after the release");
+}
+
+#[test]
+#[ignore = "slow"]
+fn revoke_holds_a_deleted_database_until_the_password_is_refused() {
+    let world = world("revoke-retained");
+    let leaked = world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    world.lab.delete(TENANT, "shop");
+    world.lab.until_reason(DATABASE, &database, "Released");
+    world.kill();
+    world.ask(DATABASE, &database, "revoke", "leak");
+    world.lab.delete(DATABASE, &database);
+    world.start();
+    world.lab.until_gone(DATABASE, &database);
+    assert!(!password_works(&world, &leaked));
+    assert_eq!(world.count("shop"), (1, 1));
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_instance_that_is_being_deleted_still_serves_its_databases() {
+    let world = world("instance-deleted");
+    let leaked = world.tenant("shop", &new_database());
+    world.tenant("other", &new_database());
+    world.lab.delete(INSTANCE, "main");
+    world.lab.until_reason(INSTANCE, "main", "DeletionBlocked");
+    world.restart_with(Vec::new());
+
+    world.ask(TENANT, "shop", "revoke", "leak");
+    world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "leak");
+    assert!(!password_works(&world, &leaked) && world.logs_in(&world.secret("shop")));
+
+    let database = world.drop_tenant("other");
+    world.lab.until_gone(DATABASE, &database);
+    assert_eq!(world.count("other"), (0, 0));
+
+    world.sql("postgres", "ALTER ROLE shop PASSWORD 'changed by hand'");
+    world.restart_with(Vec::new());
+    world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+}
+
+#[test]
+#[ignore = "slow"]
+fn revoke_that_waits_for_a_recreated_instance_names_the_command_that_helps() {
+    let world = world("instance-again");
+    let lab = &world.lab;
+    let leaked = world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    lab.delete(TENANT, "shop");
+    lab.until_reason(DATABASE, &database, "Released");
+    world.kill();
+    lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
+    lab.delete(INSTANCE, "main");
+    world.instance("main", &world.server);
+    world.start();
+
+    world.ask(DATABASE, &database, "revoke", "leak");
+    let waiting = lab.until(DATABASE, &database, "the request and its remedy", |database| {
+        let message = message(database);
+        message.contains("revo") && message.contains("confirmed-instance-uid=")
+    });
+    assert!(password_works(&world, &leaked));
+    lab.follow(&message(&waiting), "confirmed-instance-uid");
+    until_password_is_refused(&world, &leaked, "confirmed");
+}

@@ -1,0 +1,98 @@
+//! Tests that `rotate` on a Database never trades a working password for one that the application cannot use.
+
+use harness::fault::{Fault, Write};
+use harness::lab::{DATABASE, TENANT, message};
+use harness::world::fixtures::world;
+use harness::world::team::Session;
+use harness::world::{World, new_database};
+use serde_json::{Value, json};
+
+const SECRET: &str = "main-shop-postgresql";
+
+/// Requests a rotation while the Secret cannot be written, and checks that it waits until `unblock` has run.
+#[track_caller]
+fn rotate_waits_until(world: &World, request: &str, working: &Value, unblock: impl FnOnce()) {
+    let database = world.database_of("shop");
+    world.ask(DATABASE, &database, "rotate", request);
+    world.lab.until(DATABASE, &database, "the rotation waits for the Secret", |database| {
+        let message = message(database);
+        message.contains("rotat") && message.contains(SECRET)
+    });
+    assert!(world.logs_in(working), "{request}");
+
+    unblock();
+    world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == request);
+    assert!(!world.logs_in(working) && world.logs_in(&world.secret("shop")), "{request}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn rotate_waits_while_the_secret_cannot_be_written() {
+    let world = world("unwritable");
+    let lab = &world.lab;
+    let on_secret = |verb: &str, arguments: &[&str]| {
+        lab.kubectl(&[&[verb, "secret", SECRET, "-n", &lab.namespace], arguments].concat(), None);
+    };
+
+    let working = world.tenant("shop", &new_database());
+    lab.rig.on(usize::MAX, Fault::Answer(403), |write: &Write| write.target.contains(SECRET));
+    rotate_waits_until(&world, "policy", &working, || lab.rig.clear());
+
+    let working = world.secret("shop");
+    on_secret("patch", &["-p", r#"{"metadata":{"finalizers":["example.com/keep"]}}"#]);
+    on_secret("delete", &["--wait=false"]);
+    let remove_finalizer =
+        || on_secret("patch", &["--type=merge", "-p", r#"{"metadata":{"finalizers":null}}"#]);
+    rotate_waits_until(&world, "finalizer", &working, remove_finalizer);
+
+    let working = world.secret("shop");
+    world.kill();
+    on_secret("delete", &[]);
+    lab.kubectl(&["create", "secret", "generic", SECRET, "-n", &lab.namespace], None);
+    world.start();
+    lab.until_reason(TENANT, "shop", "SecretNameTaken");
+    rotate_waits_until(&world, "taken", &working, || on_secret("delete", &[]));
+}
+
+/// Locks the role `shop` in an open transaction of the server's administrator.
+fn lock_role(world: &World) -> Session {
+    let login =
+        json!({"username": world.server.administrator, "password": world.server.administrator_password});
+    world.session(&login, "postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 50")
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_password_is_not_delivered_before_the_server_has_it() {
+    let world = world("lost-locked");
+    let working = world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    world.on_credential("shop", "delete", &[]);
+    let lock = lock_role(&world);
+    world.ask(DATABASE, &database, "rotate", "1");
+    world.until_says(DATABASE, &database, "transaction");
+    world.restart_with(Vec::new());
+    world.lab.quiet();
+    assert!(world.secret("shop") == working && world.logs_in(&working));
+
+    drop(lock);
+    world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    assert!(!world.logs_in(&working) && world.logs_in(&world.secret("shop")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn rotate_does_not_open_a_login_that_was_closed_while_it_waited() {
+    let world = world("closed-meanwhile");
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    let lock = lock_role(&world);
+    world.ask(DATABASE, &database, "rotate", "1");
+    world.until_says(DATABASE, &database, "transaction");
+    world.kill();
+    drop(lock);
+    world.sql("postgres", "ALTER ROLE shop NOLOGIN");
+    world.start();
+    world.until_says(TENANT, "shop", "not permitted to log in");
+    assert_eq!(world.open_logins(), "");
+}

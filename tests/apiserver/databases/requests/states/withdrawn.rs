@@ -1,0 +1,111 @@
+//! Tests requests that change while the controller waits for a connection. The request counts as it is when its turn comes.
+
+use harness::eventually;
+use harness::lab::{DATABASE, TENANT};
+use harness::postgresql::Frozen;
+use harness::world::fixtures::world;
+use harness::world::team::rotating_database;
+use harness::world::wired::wired_world;
+use harness::world::{World, new_database};
+use serde_json::{Value, json};
+
+use super::{limit_overlap, password_works, tenant_in_overlap};
+
+/// The number of connections that the controller opens to one server.
+const CONNECTIONS: usize = 2;
+
+fn events_of(world: &World, database: &str) -> Vec<Value> {
+    let mut events = world.lab.events_in("default");
+    events.retain(|event| event["regarding"]["name"] == database);
+    events
+}
+
+#[test]
+#[ignore = "slow"]
+fn abandon_keeps_a_database_whose_drop_has_not_started() {
+    let world = world("abandon");
+    let lab = &world.lab;
+    let tenants = ["a", "b", "c", "d", "e", "f"];
+    let secrets = tenants.map(|tenant| world.tenant(tenant, &new_database()));
+
+    let frozen = Frozen::new(&world.server);
+    let databases = tenants.map(|tenant| world.drop_tenant(tenant));
+    for database in &databases {
+        lab.until(DATABASE, database, "deleting", |database| database["status"]["phase"] == "Deleting");
+    }
+    // The drops must be waiting for a connection by now.
+    lab.quiet();
+    for database in &databases {
+        world.ask(DATABASE, database, "abandon", "true");
+    }
+    drop(frozen);
+    for database in &databases {
+        lab.until_gone(DATABASE, database);
+    }
+    lab.quiet();
+
+    let mut kept = 0;
+    for ((tenant, database), secret) in tenants.iter().zip(&databases).zip(&secrets) {
+        let is_kept = world.count(tenant) == (1, 1) && world.logs_in(secret);
+        let has_event =
+            |reason: &str| events_of(&world, database).iter().any(|event| event["reason"] == reason);
+        if is_kept {
+            kept += 1;
+            eventually("an Event says that the data stays", || has_event("DatabaseRetained").then_some(()));
+            assert!(!has_event("DatabaseDropped"), "{tenant}");
+        }
+    }
+    // Only a drop that holds a connection can have started.
+    assert!(kept >= tenants.len() - CONNECTIONS, "{kept} of {} databases were kept", tenants.len());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
+    let (world, wire) = wired_world("withdrawn");
+    let lab = &world.lab;
+    let unrotated = world.tenant("cancelled", &rotating_database());
+    let [old, _] = tenant_in_overlap(&world, "extended");
+
+    // The neighbours' databases take both connections, so the other two Tenants have to wait for one. The controller waits
+    // minutes for this statement, but only seconds for a frozen server.
+    let neighbours: [&str; CONNECTIONS] = ["first", "second"];
+    let holds = neighbours.map(|neighbour| {
+        let (resume, paused) = std::sync::mpsc::channel();
+        wire.hold("CREATE DATABASE", paused);
+        lab.create(TENANT, neighbour, &new_database());
+        eventually("the statement is held", || wire.is_over().then_some(()));
+        resume
+    });
+    limit_overlap(&world, "extended", "0s");
+    world.ask(TENANT, "cancelled", "rotate", "1");
+    lab.until(TENANT, "cancelled", "recorded", |tenant| {
+        !tenant["status"]["pendingRequests"]["rotate"].is_null()
+    });
+    lab.quiet();
+    limit_overlap(&world, "extended", "1h");
+    lab.patch(TENANT, "cancelled", &json!({"spec": {"rotation": null}})).unwrap();
+    drop(holds);
+
+    for neighbour in neighbours {
+        lab.until_reason(TENANT, neighbour, "Ready");
+    }
+    world.until_rotation("extended", "OverlapRunning", "");
+    lab.quiet();
+    assert!(password_works(&world, &old));
+    assert!(world.secret("cancelled") == unrotated && world.logs_in(&unrotated));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_reclaim_policy_counts_as_it_is_when_the_release_is_recorded() {
+    let world = world("late-policy");
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    world.kill();
+    world.lab.delete(TENANT, "shop");
+    world.lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    world.start();
+    world.lab.until_gone(DATABASE, &database);
+    assert_eq!(world.count("shop"), (0, 0));
+}

@@ -1,0 +1,284 @@
+//! After a restore, the names on the server may be another team's, and the markers may have a former UID. Covenant must
+//! change only what is proven to be the Database's own, and following its advice must be safe.
+
+use std::sync::Arc;
+
+use covenant::api::names::CONFIRMED_INSTANCE_ANNOTATION;
+use harness::eventually;
+use harness::fault::Fault;
+use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
+use harness::world::backup::{CREDENTIALS, back_up};
+use harness::world::fixtures::{tenant_with_row, until_event, world};
+use harness::world::restores::{catalog, delete_with_secret, hand_back, replace_cluster};
+use harness::world::team::rotating_database;
+use harness::world::{World, majors, new_database};
+use serde_json::{Value, json};
+
+fn owner_has_login(world: &World) -> bool {
+    world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'") == "t"
+}
+
+/// Rotates `shop` to its twin, and returns its Secret. The last step, which gives the retired owner LOGIN again, may follow
+/// the Tenant's report.
+fn switch_to_twin(world: &World, request: &str) -> Value {
+    world.ask(TENANT, "shop", "rotate", request);
+    let secret = world.until_rotated("shop", request);
+    eventually("the retired owner has LOGIN", || owner_has_login(world).then_some(()));
+    secret
+}
+
+/// Creates a Tenant that uses its twin, and returns its Secret.
+fn on_twin(world: &World, tenant: &str, spec: &Value) -> Value {
+    tenant_with_row(world, tenant, spec, "Retain");
+    world.ask(TENANT, tenant, "rotate", "1");
+    world.until_rotated(tenant, "1")
+}
+
+/// Returns the name of a Released Database whose twin is in use, and the Secret that its team had.
+fn released(world: &World, tenant: &str) -> (String, Value) {
+    let (secret, database) = (on_twin(world, tenant, &rotating_database()), world.database_of(tenant));
+    delete_with_secret(world, tenant);
+    world.lab.until_reason(DATABASE, &database, "Released");
+    (database, secret)
+}
+
+fn names_were_reused(with_status: bool) {
+    let world = world("reused");
+    let lab = &world.lab;
+    tenant_with_row(&world, "shop", &new_database(), "Delete");
+    let (database, backup) = (world.database_of("shop"), back_up(&world));
+    delete_with_secret(&world, "shop");
+    lab.until_gone(DATABASE, &database);
+    let names =
+        json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"}});
+    tenant_with_row(&world, "other", &names, "Retain");
+    let (others, before) = (world.secret("other"), catalog(&world));
+
+    replace_cluster(&world, &backup, with_status);
+    hand_back(&world, &["shop"]);
+    world.until_says(DATABASE, &database, "the OIDs differ from the recorded ones");
+    assert_eq!(ready(&lab.get(DATABASE, &database)).unwrap().1, "Conflict");
+    world.ask(DATABASE, &database, "rotate", "1");
+    world.until_says(DATABASE, &database, "the new password is not verified yet");
+    lab.until_gone(DATABASE, &world.drop_tenant("shop"));
+    until_event(
+        &world,
+        &database,
+        if with_status { "was not dropped" } else { "nothing was dropped or revoked" },
+    );
+    assert!(catalog(&world) == before, "the server was changed");
+    assert_eq!(world.sql_as(&others, "TABLE rows"), "other");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_without_status_leaves_another_teams_database_alone() {
+    names_were_reused(false);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_with_status_leaves_another_teams_database_alone() {
+    names_were_reused(true);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_warns_of_a_reopening_that_the_server_has_no_record_of() {
+    let world = world("handed-on");
+    let lab = &world.lab;
+    let former = on_twin(&world, "shop", &rotating_database());
+    let (database, backup) = (world.database_of("shop"), back_up(&world));
+    delete_with_secret(&world, "shop");
+    lab.until_reason(DATABASE, &database, "Released");
+    lab.run_command(&format!("covenant reopen pgdb/{database}"));
+    lab.until_reason(DATABASE, &database, "Available");
+    let others = world.tenant("other", &json!({"databaseRef": {"name": database}}));
+    world.kill();
+    world.sql("postgres", "COMMENT ON DATABASE shop IS NULL");
+
+    replace_cluster(&world, &backup, false);
+    hand_back(&world, &["shop"]);
+    for (kind, name) in [(DATABASE, database.as_str()), (TENANT, "shop")] {
+        let warning = world.until_says(kind, name, "another team may have got it");
+        assert!(warning.contains("covenant revoke") && !warning.contains('…'), "{warning}");
+    }
+    assert!(world.logs_in(&others) && !world.logs_in(&former));
+}
+
+fn restored_database_is_revoked(with_status: bool) {
+    let world = world("revoked");
+    let lab = &world.lab;
+    let (database, leaked) = released(&world, "shop");
+    let (_session, before) = (world.session(&leaked, "shop", "SELECT 1"), catalog(&world));
+    replace_cluster(&world, &back_up(&world), with_status);
+    world.ask(DATABASE, &database, "revoke", "1");
+    if with_status {
+        lab.follow(
+            &world.until_says(DATABASE, &database, CONFIRMED_INSTANCE_ANNOTATION),
+            CONFIRMED_INSTANCE_ANNOTATION,
+        );
+    }
+    let advice = world.until_says(DATABASE, &database, "former-uid");
+    assert!(catalog(&world) == before, "the server was changed");
+
+    lab.follow(&advice, "former-uid");
+    lab.until(DATABASE, &database, "revoked", |found| found["status"]["revocation"] == "1");
+    assert!(!world.logs_in(&leaked));
+    assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_released_database_is_revoked_after_a_restore_without_status() {
+    restored_database_is_revoked(false);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_released_database_is_revoked_after_a_restore_with_status() {
+    restored_database_is_revoked(true);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
+    let world = World::new("disputed", majors()[0]);
+    let lab = &world.lab;
+    world.tenant("shop", &rotating_database());
+    let database = world.database_of("shop");
+    for (request, accident, remedy) in [
+        ("1", "COMMENT ON ROLE _shop IS 'covenant:earlier'", "former-uid=earlier"),
+        (
+            "2",
+            "COMMENT ON ROLE _shop IS 'covenant:apart'; REVOKE shop FROM _shop GRANTED BY administrator",
+            "former-uid=apart",
+        ),
+        ("3", "COMMENT ON ROLE _shop IS NULL", "COMMENT ON ROLE"),
+        ("4", "COMMENT ON ROLE _shop IS NULL; COMMENT ON ROLE shop IS NULL", "COMMENT ON ROLE"),
+    ] {
+        let leaked = switch_to_twin(&world, request);
+        let _session = world.session(&leaked, "shop", "SELECT 1");
+        world.sql("postgres", accident);
+        world.ask(TENANT, "shop", "revoke", request);
+        world.until_says(DATABASE, &database, "the revocation is not done");
+        let advice = world.until_says(DATABASE, &database, remedy);
+        world.until_says(TENANT, "shop", "the revocation is not done");
+        assert_ne!(lab.get(TENANT, "shop")["status"]["login"]["revoked"], request);
+        assert_eq!([world.open_logins(), world.sessions()], ["_shop", "1"], "{accident}");
+        assert_eq!(owner_has_login(&world), request == "4", "only what is ours is closed, and at once");
+
+        if remedy.starts_with("COMMENT") {
+            world.follow_sql("postgres", &advice, remedy);
+        } else {
+            lab.follow(&advice, remedy);
+        }
+        lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == request);
+        assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"], "{accident}");
+        assert!(world.logs_in(&world.secret("shop")));
+        // The next round must not read this round's advice.
+        lab.until_reason(DATABASE, &database, "Bound");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_twin_that_is_marked_during_a_revocation_loses_its_sessions() {
+    let world = Arc::new(world("marked"));
+    let lab = &world.lab;
+    world.tenant("shop", &rotating_database());
+    let _session = world.session(&switch_to_twin(&world, "1"), "shop", "SELECT 1");
+    world.sql("postgres", "COMMENT ON ROLE _shop IS NULL");
+
+    // After it has closed the owner, the controller reads the credential, and then the catalog.
+    let own = uid(&lab.get(DATABASE, &world.database_of("shop")));
+    let weak = Arc::downgrade(&world);
+    let mark = move || {
+        if let Some(world) = weak.upgrade().filter(|world| !owner_has_login(world)) {
+            world.sql("postgres", &format!("COMMENT ON ROLE _shop IS 'covenant:{own}'"));
+        }
+    };
+    lab.rig.on_reads(usize::MAX, Fault::First(Arc::new(mark)), |read| read.target.contains(CREDENTIALS));
+    world.ask(TENANT, "shop", "revoke", "1");
+    lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
+    lab.rig.clear();
+    lab.quiet();
+    assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
+    let world = world("reopened");
+    let lab = &world.lab;
+    let [(taken, _), (left, secret)] = ["taken", "left"].map(|tenant| released(&world, tenant));
+    let former = uid(&lab.get(DATABASE, &taken));
+    replace_cluster(&world, &back_up(&world), false);
+    world.ask(DATABASE, &taken, "former-uid", &former);
+    lab.until(DATABASE, &taken, "taken over", |found| !found["status"]["identity"].is_null());
+    for (database, reason) in [(&taken, "Available"), (&left, "Conflict")] {
+        lab.until_reason(DATABASE, database, "Released");
+        lab.start_command(&format!("covenant reopen pgdb/{database}"));
+        lab.until_reason(DATABASE, database, reason);
+        lab.patch(DATABASE, database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+        lab.delete(DATABASE, database);
+        lab.until_gone(DATABASE, database);
+    }
+    assert_eq!([world.count("taken"), world.count("_taken")], [(0, 0); 2]);
+    until_event(&world, &left, "their data and passwords stay");
+    assert_eq!(world.sql_as(&secret, "TABLE rows"), "left");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed() {
+    let world = world("git");
+    let lab = &world.lab;
+    let spec = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
+    let claim = json!({"databaseRef": {"name": "orders"}, "rotation": {"minOverlap": "0s"}});
+    lab.create(DATABASE, "orders", &spec);
+    let before = on_twin(&world, "shop", &claim);
+    let mut backup = back_up(&world);
+    backup.retain(|object| object["kind"] == "Secret" || object["kind"] == INSTANCE);
+    replace_cluster(&world, &backup, false);
+    lab.create(DATABASE, "orders", &spec);
+    let advice = world.until_says(DATABASE, "orders", "closes both logins and sets a new password");
+    assert!(world.logs_in(&before));
+
+    lab.follow(&advice, "former-uid");
+    lab.until_reason(DATABASE, "orders", "Available");
+    assert!(!world.logs_in(&before));
+    assert_eq!(world.sql_as(&world.tenant("shop", &claim), "TABLE rows"), "shop");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_lost_database_starts_empty_after_a_restore_with_status() {
+    let world = world("start-empty");
+    let lab = &world.lab;
+    on_twin(&world, "shop", &rotating_database());
+    let (database, backup) = (world.database_of("shop"), back_up(&world));
+    world.sql("postgres", "DROP DATABASE shop WITH (FORCE)");
+    replace_cluster(&world, &backup, true);
+    hand_back(&world, &["shop"]);
+    assert!(message(&lab.until_reason(DATABASE, &database, "DatabaseLost")).contains("To start empty"));
+    // The request for a hand-back also says how to start empty, so wait for more than those words.
+    world.until_says(TENANT, "shop", "To start empty instead, which drops");
+
+    lab.until_gone(DATABASE, &world.drop_tenant("shop"));
+    assert_eq!([world.count("shop"), world.count("_shop")], [(0, 0); 2]);
+    assert!(world.logs_in(&world.tenant("shop", &new_database())));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_role_name_with_a_quote_and_a_backslash_stays_a_name_in_the_advice() {
+    let world = world("quoted");
+    world.tenant("shop", &new_database());
+    let own = uid(&world.lab.get(DATABASE, &world.database_of("shop")));
+    world.sql("postgres", &format!(r#"CREATE ROLE "a""b\c"; COMMENT ON ROLE "a""b\c" IS 'covenant:{own}'"#));
+    world.restart_with(Vec::new());
+    world.follow_sql("postgres", &world.until_says(INSTANCE, "main", "GRANT"), "GRANT");
+    let is_member = format!(r#"SELECT pg_has_role('{}', 'a"b\c', 'MEMBER')"#, world.server.administrator);
+    assert_eq!(world.sql("postgres", &is_member), "t");
+}

@@ -1,0 +1,107 @@
+//! Tests the requests that invalidate old passwords immediately: `revoke` on a Tenant or Database, and `rotate` on a
+//! Database.
+
+use harness::eventually;
+use harness::lab::{DATABASE, TENANT, ready};
+use harness::world::team::rotating_database;
+use harness::world::{World, majors, new_database, on_each};
+use serde_json::{Value, json};
+
+/// Starts a rotation and blocks its completion with a Pod, so that two logins work. Returns the old and the new Secret data.
+fn with_two_logins(world: &World, request: &str) -> [Value; 2] {
+    let before = world.secret("shop");
+    world.pod(request, &["uri"]);
+    world.ask(TENANT, "shop", "rotate", request);
+    world.until_rotation("shop", "PodsOutdated", request);
+    [before, world.secret("shop")]
+}
+
+fn is_marked_as_revoked(world: &World) -> bool {
+    let get =
+        ["get", "secret", "main-shop-postgresql", "-n", &world.lab.namespace, "-o", "jsonpath={.metadata}"];
+    world.lab.kubectl(&get, None).contains("secrets.codepop.tech/revoked-at")
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_an_overlap_that_max_overlap_ends_marks_the_secret_as_revoked() {
+    let world = World::new("expired", *majors().last().unwrap());
+    world.tenant("shop", &rotating_database());
+    world.ask(TENANT, "shop", "rotate", "1");
+    world.until_rotated("shop", "1");
+    let [old, new] = with_two_logins(&world, "2");
+    assert!(!is_marked_as_revoked(&world));
+
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"maxOverlap": "0s"}}})).unwrap();
+    eventually("the Secret has revoked-at", || is_marked_as_revoked(&world).then_some(()));
+    assert!(!world.logs_in(&old) && world.secret("shop") == new);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_closes_both_logins_and_ends_all_sessions() {
+    on_each("revoke", |world| {
+        world.tenant("shop", &rotating_database());
+        let database = world.database_of("shop");
+        for (kind, name, annotation, answer, sessions) in [
+            (TENANT, "shop", "revoke", "/status/login/revoked", "0"),
+            (DATABASE, &database, "revoke", "/status/revocation", "0"),
+            (DATABASE, &database, "rotate", "/status/rotation", "2"),
+        ] {
+            let logins = with_two_logins(world, &format!("{annotation}-{}", kind.to_lowercase()));
+            assert!(!is_marked_as_revoked(world));
+            // Simulate an intruder who tries to block `revoke`. The intruder connects to another database and locks the role
+            // in an open transaction.
+            let held =
+                if annotation == "revoke" { "BEGIN; ALTER ROLE shop PASSWORD 'mine'" } else { "SELECT 1" };
+            let _sessions =
+                [world.session(&logins[0], "postgres", held), world.session(&logins[1], "shop", "SELECT 1")];
+            world.ask(kind, name, annotation, "1");
+            world.lab.until(TENANT, "shop", answer, |tenant| {
+                tenant.pointer(answer).is_some() && ready(tenant).is_some_and(|(status, _)| status == "True")
+            });
+            assert_eq!(
+                (world.sessions().as_str(), world.open_logins().as_str()),
+                (sessions, "shop"),
+                "{answer}"
+            );
+            assert!(world.logs_in(&world.secret("shop")) && !logins.iter().any(|login| world.logs_in(login)));
+            assert!(is_marked_as_revoked(world));
+            world.until_rotation("shop", "Complete", "");
+        }
+        let is_advice = |event: &Value| {
+            event["reason"] == "LoginClosed"
+                && event.to_string().contains("pooler")
+                && event.to_string().contains("KILL shop")
+        };
+        // Events are written in the background, so they may follow the status.
+        eventually("an Event about poolers", || world.lab.events_in("default").into_iter().find(is_advice));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_team_can_replace_its_password_but_not_open_a_closed_login() {
+    let world = World::new("revoke-closed", *majors().last().unwrap());
+    let first = world.tenant("shop", &new_database());
+    world.sql("postgres", "ALTER ROLE shop NOLOGIN");
+    world.ask(TENANT, "shop", "revoke", "1");
+    world.until_says(TENANT, "shop", "not permitted to log in");
+    assert_eq!(world.open_logins(), "");
+    world.sql("postgres", "ALTER ROLE shop LOGIN");
+    world.lab.until_reason(TENANT, "shop", "Ready");
+    assert!(world.logs_in(&world.secret("shop")) && !world.logs_in(&first));
+}
+
+#[test]
+#[ignore = "slow"]
+fn rotating_a_released_database_ends_the_sessions_of_the_former_team() {
+    let world = World::new("former-team", *majors().last().unwrap());
+    let (secret, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    let _session = world.session(&secret, "shop", "SELECT 1");
+    world.lab.delete(TENANT, "shop");
+    world.lab.until_reason(DATABASE, &database, "Released");
+    world.ask(DATABASE, &database, "rotate", "1");
+    world.lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    assert!(world.sessions() == "0" && !world.logs_in(&secret));
+}

@@ -1,0 +1,156 @@
+//! Tests rotations that cannot switch to the second login role. The login in the Secret must keep working, and the
+//! RotationComplete condition must give the cause.
+
+use harness::lab::TENANT;
+use harness::world::fixtures::import;
+use harness::world::team::{rotating_database, rotation};
+use harness::world::{World, majors, on_each};
+use serde_json::json;
+
+/// Requests a rotation, waits until it is blocked with `part` in the message, and returns the message. Each new request
+/// makes the controller retry at once.
+fn until_blocked(world: &World, request: &str, part: &str) -> String {
+    world.ask(TENANT, "shop", "rotate", request);
+    rotation(&world.until_rotation("shop", "RotationBlocked", part))["message"].as_str().unwrap().to_owned()
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
+    on_each("blocked", |world| {
+        let mut spec = rotating_database();
+        spec["delivery"] = json!({"keys": {"URL": "postgres://shop:${password}@db/shop"}});
+        let first = world.tenant("shop", &spec);
+        let assert_login_unchanged = || assert!(world.secret("shop") == first && world.logs_in(&first));
+
+        world.sql("postgres", "CREATE ROLE _shop LOGIN PASSWORD 'theirs'");
+        let taken = until_blocked(world, "1", "which another role has");
+        assert!(world.logs_in(&json!({"username": "_shop", "password": "theirs", "database": "postgres"})));
+        // Add the next blocker before removing this one, or a retry in between would rotate.
+        world.pod("chart", &["password"]);
+        world.follow_sql("postgres", &taken, "RENAME");
+
+        world.pod("url", &["URL"]);
+        let mount =
+            json!({"volumeMounts": [{"name": "db", "mountPath": "/password", "subPath": "password"}]});
+        world.pod_with(
+            "file",
+            &mount,
+            &json!([{"name": "db", "secret": {"secretName": "main-shop-postgresql"}}]),
+        );
+        world.sql_as(
+            &first,
+            "ALTER ROLE shop SET search_path = app; ALTER ROLE shop IN DATABASE shop SET work_mem = '8MB'",
+        );
+        world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01'");
+        // The blocked rotation is retried meanwhile, so an earlier message may already name the settings. Wait for the last change.
+        let message = until_blocked(world, "2", "CONNECTION LIMIT");
+        for part in ["chart", "url", "\"file\"", "differ in", "search_path", "work_mem", "VALID UNTIL"] {
+            assert!(message.contains(part), "{part}: {message}");
+        }
+        assert_eq!(world.open_logins(), "shop");
+        assert_login_unchanged();
+        world.delete_pod("chart");
+        world.delete_pod("url");
+        world.delete_pod("file");
+        world.sql_as(&first, "ALTER ROLE shop RESET ALL; ALTER ROLE shop IN DATABASE shop RESET ALL");
+        let admit = |user: &str| {
+            let rules = ["postgres", "administrator", user]
+                .map(|user| format!("hostssl all {user} 127.0.0.1/32 scram-sha-256\n"));
+            world.server.write("pg_hba.conf", &rules.concat()).unwrap();
+            world.sql("postgres", "SELECT pg_reload_conf()");
+        };
+        admit("shop");
+        world.sql("postgres", "ALTER ROLE _shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01'");
+        until_blocked(world, "3", "with the user +shop");
+        assert_login_unchanged();
+
+        // Removing the annotation's value and `spec.rotation` cancels the pending rotation. The second login role must be
+        // disabled again.
+        world.ask(TENANT, "shop", "rotate", "");
+        world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": null}})).unwrap();
+        harness::eventually("the twin is closed", || (world.open_logins() == "shop").then_some(()));
+        world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"minOverlap": "0s"}}})).unwrap();
+        until_blocked(world, "4", "pg_hba.conf");
+        admit("+shop");
+        assert!(world.logs_in(&world.until_rotated("shop", "4")));
+    });
+}
+
+/// Runs the SQL that a status message suggests: first the part for the team's login, then the rest as the role that it names.
+fn follow_advice(world: &World, message: &str) {
+    let (first, rest) = message.split_once(" runs: ").unwrap_or((message, ""));
+    if let Some((_, by_team)) = first.split_once("delivered login, run: ") {
+        world.sql_as(&world.secret("shop"), by_team.split(" Then a").next().unwrap());
+    }
+    if first.ends_with("superuser") {
+        world.sql("postgres", rest);
+    } else {
+        world.sql_as(&world.administrator(), rest);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_settings() {
+    on_each("advice", |world| {
+        let first = world.tenant("shop", &rotating_database());
+        world.sql_as(
+            &first,
+            r#"ALTER ROLE shop IN DATABASE shop SET search_path = "a b", public; ALTER ROLE shop SET search_path = other"#,
+        );
+        world.sql(
+            "postgres",
+            "ALTER ROLE shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01';
+             ALTER ROLE shop IN DATABASE shop SET log_statement = ddl",
+        );
+        let settings = || {
+            world.sql_as(
+                &world.secret("shop"),
+                "SHOW search_path; SHOW log_statement; SHOW work_mem; SHOW TimeZone",
+            )
+        };
+        let before = settings();
+        follow_advice(world, &until_blocked(world, "1", "log_statement"));
+        world.restart_with(Vec::new());
+        let twin = world.until_rotated("shop", "1");
+        assert_eq!(settings(), before);
+
+        // Change a setting on each login role. Only the one on `_shop` affects the team's sessions, because the Secret now
+        // logs in as `_shop`.
+        world.sql_as(&twin, "ALTER ROLE shop SET TimeZone = 'Asia/Tokyo'");
+        world.sql("postgres", "ALTER ROLE _shop IN DATABASE shop SET work_mem = '9MB'");
+        let before = settings();
+        follow_advice(world, &until_blocked(world, "2", "work_mem"));
+        world.restart_with(Vec::new());
+        assert_eq!(world.until_rotated("shop", "2")["username"], "shop");
+        assert_eq!(settings(), before);
+
+        world.sql("postgres", "ALTER ROLE shop REPLICATION");
+        follow_advice(world, &until_blocked(world, "3", "REPLICATION"));
+        world.restart_with(Vec::new());
+        assert!(world.logs_in(&world.until_rotated("shop", "3")));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_import_and_a_role_of_63_bytes_say_at_once_that_they_are_not_rotated() {
+    let world = World::new("no-twin", *majors().last().unwrap());
+    let mut long = rotating_database();
+    long["provision"]["loginRole"] = json!("a".repeat(63));
+    import(&world);
+    let imported = json!({"databaseRef": {"name": "old"}, "rotation": {}});
+    for (tenant, spec, cause) in [("long", long, "63 bytes"), ("old", imported, "imported database")] {
+        let secret = world.tenant(tenant, &spec);
+        world.until_rotation(tenant, "RotationBlocked", cause);
+        world.ask(TENANT, tenant, "rotate", "1");
+        world.lab.quiet();
+        assert!(world.secret(tenant) == secret && world.logs_in(&secret));
+    }
+    world.ask(TENANT, "old", "revoke", "1");
+    world.until_says(TENANT, "old", "have no effect here");
+    world.lab.quiet();
+    assert!(world.logs_in(&world.secret("old")));
+    assert_eq!(world.sql("postgres", "SELECT count(*) FROM pg_roles WHERE starts_with(rolname, '_')"), "0");
+}

@@ -1,0 +1,175 @@
+//! Interrupts a rotation with overlap at each of its steps. The login in the Tenant's Secret must work at all times, and the
+//! rotation must always reach the same final state.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use harness::eventually_or;
+use harness::fault::{self, Write};
+use harness::lab::{DATABASE, TENANT};
+use harness::world::team::{rotating_database, rotation};
+use harness::world::wire::Fault;
+use harness::world::wired::{killer, wired_world_on};
+use harness::world::{World, majors};
+use serde_json::Value;
+
+/// The SQL statements at which to inject a fault, each with the number of matches to skip first.
+///
+/// The order matters. Each entry gets its own rotation, and the rotations alternate in direction. The last statement is sent
+/// only when rotating from the role `shop` to `_shop`.
+const STATEMENTS: [(&str, usize); 8] = [
+    ("PASSWORD 'SCRAM", 0),
+    ("COMMIT", 0),
+    ("DISCARD ALL", 0),
+    ("NOLOGIN PASSWORD NULL", 0),
+    ("COMMIT", 1),
+    ("pg_terminate_backend", 0),
+    ("NOLOGIN PASSWORD NULL", 0),
+    (" LOGIN PASSWORD NULL", 0),
+];
+/// The number of writes to the credential store in one rotation. They save the next password, make that password current,
+/// record when the Tenant's Secret received it, and remove the previous login.
+const STORE_WRITES: usize = 4;
+
+/// Runs one rotation, restarting the controllers whenever a fault kills them.
+fn rotate(world: &World, case: &str) {
+    let before = world.secret("shop");
+    world.ask(TENANT, "shop", "rotate", case);
+    let owner_login = || world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'");
+    let is_done = || {
+        // The login may fail only if the controller has replaced the Secret since it was read.
+        let secret = world.secret("shop");
+        assert!(world.logs_in(&secret) || world.secret("shop") != secret, "{case}");
+        world.start_if_killed();
+        let tenant = world.lab.get(TENANT, "shop");
+        let is_reported =
+            tenant["status"]["login"]["request"] == case && rotation(&tenant)["status"] == "True";
+        // The last step, which gives a retired owner LOGIN again, may follow the Tenant's report.
+        (is_reported && owner_login() == "t").then_some(())
+    };
+    eventually_or(case, is_done, || format!("{:#}", world.lab.get(TENANT, "shop")["status"]));
+    let after = world.secret("shop");
+    assert!(after["username"] != before["username"], "{case}: not exactly one rotation");
+    assert!(world.logs_in(&after) && !world.logs_in(&before), "{case}");
+    assert_eq!(Value::from(world.open_logins()), after["username"], "{case}");
+    assert_eq!(owner_login(), "t", "{case}");
+}
+
+fn faults(world: &Arc<World>) -> [(&'static str, Fault); 3] {
+    let kill = killer(&Arc::downgrade(world));
+    [
+        ("before", Fault::KillBefore(kill.clone())),
+        ("after", Fault::KillAfter(kill)),
+        ("lost", Fault::LoseReply),
+    ]
+}
+
+#[test]
+#[ignore = "slow"]
+fn rotation_survives_a_crash_at_any_statement() {
+    for major in majors() {
+        let (world, wire) = wired_world_on(&format!("twin-sql-{major}"), major);
+        for (index, (word, fault)) in faults(&world).into_iter().enumerate() {
+            world.tenant("shop", &rotating_database());
+            for (statement, skipped) in [("CREATE ROLE", 0)].into_iter().chain(STATEMENTS) {
+                wire.fail_after(skipped, statement, fault.clone());
+                rotate(&world, &format!("{statement} {skipped}, {word}"));
+                assert!(wire.is_over(), "{statement} was never sent");
+            }
+            wire.fail(["NOLOGIN", "DROP ROLE", "COMMIT"][index], fault);
+            let database = world.drop_tenant("shop");
+            let is_gone = || {
+                world.start_if_killed();
+                world.lab.find(DATABASE, &database).is_none().then_some(())
+            };
+            eventually_or(word, is_gone, String::new);
+            assert_eq!((world.count("shop"), world.count("_shop")), ((0, 0), (0, 0)), "{word}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn rotation_survives_a_crash_at_any_write() {
+    let (world, _wire) = wired_world_on("twin-writes", *majors().last().unwrap());
+    world.tenant("shop", &rotating_database());
+    let kill = killer(&Arc::downgrade(&world));
+    let writes =
+        (0..STORE_WRITES).map(|skipped| ("/covenant-credentials/", skipped)).chain([("-postgresql", 0)]);
+    for (path, skipped) in writes {
+        for (word, fault) in [
+            ("before", fault::Fault::KillBefore(kill.clone())),
+            ("after", fault::Fault::KillAfter(kill.clone())),
+            ("lost", fault::Fault::LoseReply),
+        ] {
+            let seen = AtomicUsize::new(0);
+            let is_it = move |write: &Write| {
+                write.target.contains(path) && seen.fetch_add(1, Ordering::Relaxed) == skipped
+            };
+            let rule = world.lab.rig.on(1, fault, is_it);
+            rotate(&world, &format!("{path} {skipped}, {word}"));
+            assert_eq!(world.lab.rig.hits(rule), 1, "{path} {skipped} was never sent");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_leaders_rotate_once() {
+    for major in majors() {
+        let (world, _wire) = wired_world_on(&format!("twin-two-{major}"), major);
+        world.tenant("shop", &rotating_database());
+        let _second = world.second();
+        for round in 0..6 {
+            rotate(&world, &round.to_string());
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
+    let (world, wire) = wired_world_on("twin-late", *majors().last().unwrap());
+    world.tenant("shop", &rotating_database());
+    let (resume, paused) = std::sync::mpsc::channel();
+    wire.hold("NOLOGIN PASSWORD NULL", paused);
+    world.ask(TENANT, "shop", "rotate", "1");
+    eventually_or(
+        "the first leader is about to close the owner",
+        || wire.is_over().then_some(()),
+        String::new,
+    );
+    let _second = world.second();
+    world.until_rotated("shop", "1");
+    world.ask(TENANT, "shop", "rotate", "2");
+    let owner = world.until_rotated("shop", "2");
+    wire.fail("ROLLBACK", Fault::LoseReply);
+    resume.send(()).unwrap();
+    // Also accept a timeout: on a slow machine, PostgreSQL may have aborted the paused transaction already.
+    let is_over = || wire.is_over() || world.server.log().contains("idle-in-transaction timeout");
+    eventually_or("its transaction is rolled back", || is_over().then_some(()), String::new);
+    assert!(owner["username"] == "shop" && world.logs_in(&owner));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_is_finished_after_a_crash() {
+    let (world, wire) = wired_world_on("revoke-crash", *majors().last().unwrap());
+    world.tenant("shop", &rotating_database());
+    for (word, fault) in faults(&world) {
+        for skipped in [0, 1] {
+            let (case, before) = (format!("{word} {skipped}"), world.secret("shop"));
+            wire.fail_after(skipped, "COMMIT", fault.clone());
+            world.ask(TENANT, "shop", "revoke", &case);
+            let is_done = || {
+                world.start_if_killed();
+                (world.lab.get(TENANT, "shop")["status"]["login"]["revoked"] == case).then_some(())
+            };
+            eventually_or(&case, is_done, String::new);
+            assert!(
+                wire.is_over() && world.logs_in(&world.secret("shop")) && !world.logs_in(&before),
+                "{case}"
+            );
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! Access ends on time while something else hangs: a login test, or a write that another admission webhook holds.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use harness::eventually;
+use harness::lab::{DATABASE, TENANT};
+use harness::probe::{Probe, Reply};
+use harness::world::team::{rotating_database, rotation};
+use harness::world::{World, new_database, on_each};
+use serde_json::{Value, json};
+
+/// Begins an overlap that a Pod keeps open. Returns the old login.
+fn overlapping(world: &World) -> Value {
+    let old = world.tenant("shop", &rotating_database());
+    world.pod("api", &["uri"]);
+    world.ask(TENANT, "shop", "rotate", "1");
+    world.until_rotation("shop", "PodsOutdated", "api");
+    old
+}
+
+fn end_overlap(world: &World) {
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"maxOverlap": "1s"}}})).unwrap();
+    eventually("the old login is closed", || (world.open_logins() == "_shop").then_some(()));
+}
+
+/// Holds each update of a Secret in `namespace` in validating admission, until the webhook is dropped or 30 seconds are over.
+fn hold_secrets(world: &World, namespace: &str) -> Probe {
+    let probe = Probe::start(&[], |review, _| {
+        let is_held = review["request"]["dryRun"] != true;
+        if is_held { Reply { delay: Duration::from_hours(1), ..Reply::allow() } } else { Reply::allow() }
+    });
+    let cluster = world.lab.plane();
+    let webhook = json!({"name": "rules.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
+        "failurePolicy": "Ignore", "timeoutSeconds": 30,
+        "clientConfig": {"url": format!("https://{}/", probe.address), "caBundle": STANDARD.encode(&probe.ca_pem)},
+        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": namespace}},
+        "rules": [
+            {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["UPDATE"], "resources": ["secrets"]},
+            {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["limitranges"]}]});
+    cluster.create(
+        &json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
+        "metadata": {"name": "house-rules"}, "webhooks": [webhook]}),
+    );
+    eventually("the webhook is called", || {
+        cluster.dry_run(&json!({"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "any", "namespace": namespace}}));
+        probe.calls().pop()
+    });
+    probe
+}
+
+/// The names of the Secrets whose writes have reached the webhook.
+fn held(webhook: &Probe) -> BTreeSet<String> {
+    let writes = webhook.calls().into_iter().filter(|call| call.review["request"]["dryRun"] != true);
+    writes.map(|call| call.review["request"]["name"].to_string()).collect()
+}
+
+#[test]
+#[ignore = "slow"]
+fn max_overlap_holds_against_the_old_logins_settings_and_transaction() {
+    on_each("deadline-deferrable", |world| {
+        let old = overlapping(world);
+        let _writer = world.session(
+            &old,
+            "shop",
+            "ALTER DATABASE shop SET default_transaction_isolation = serializable;
+             ALTER DATABASE shop SET default_transaction_deferrable = on;
+             ALTER DATABASE shop SET default_transaction_read_only = on;
+             BEGIN ISOLATION LEVEL SERIALIZABLE; CREATE TABLE held ()",
+        );
+        // Only a login test that gets its answer records the new limit.
+        let database = world.database_of("shop");
+        world.lab.patch(DATABASE, &database, &json!({"spec": {"connectionLimit": 9}})).unwrap();
+        world
+            .lab
+            .until(DATABASE, &database, "verified", |database| database["status"]["connectionLimit"] == 9);
+        end_overlap(world);
+        world.until_rotated("shop", "1");
+        assert!(!world.logs_in(&old) && world.sessions() == "0");
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn access_ends_and_is_reported_while_every_login_to_the_database_hangs() {
+    on_each("deadline-hanging", |world| {
+        overlapping(world);
+        world.sql("postgres", "CREATE ROLE maintenance SUPERUSER LOGIN PASSWORD 'secret'");
+        let maintenance = json!({"username": "maintenance", "password": "secret"});
+        let _vacuum = world.session(&maintenance, "shop", "BEGIN; LOCK pg_class");
+        end_overlap(world);
+
+        let database = world.database_of("shop");
+        world.ask(DATABASE, &database, "revoke", "1");
+        world.lab.until(DATABASE, &database, "revoked", |database| database["status"]["revocation"] == "1");
+        assert_eq!(world.open_logins(), "shop");
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_pod_that_starts_during_a_slow_write_keeps_the_old_login_open() {
+    on_each("deadline-stamp", |world| {
+        let old = world.tenant("shop", &rotating_database());
+        let webhook = hold_secrets(world, &world.lab.namespace);
+        world.ask(TENANT, "shop", "rotate", "1");
+        eventually("the write is held", || held(&webhook).pop_first());
+        // Timestamps have whole seconds, and the Pod must be newer than the write's.
+        std::thread::sleep(Duration::from_millis(1100));
+        world.pod("api", &["uri"]);
+        assert_eq!(world.secret("shop"), old);
+        drop(webhook);
+        let tenant = world.lab.until(TENANT, "shop", "delivered", |tenant| {
+            let reason = &rotation(tenant)["reason"];
+            tenant["status"]["login"]["username"] == "_shop"
+                && (reason == "PodsOutdated" || reason == "Complete")
+        });
+        assert!(rotation(&tenant)["reason"] == "PodsOutdated" && world.logs_in(&old));
+        world.delete_pod("api");
+        world.until_rotated("shop", "1");
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn revocations_wait_for_a_slow_credential_store_side_by_side() {
+    on_each("deadline-queue", |world| {
+        // There is one more Tenant than the controller has connections.
+        let leaked = ["one", "two", "three"].map(|name| (name, world.tenant(name, &new_database())));
+        let webhook = hold_secrets(world, "covenant-credentials");
+        for (name, _) in &leaked {
+            world.ask(TENANT, name, "revoke", "1");
+        }
+        eventually("all writes are held", || (held(&webhook).len() == leaked.len()).then_some(()));
+        assert!(!world.server.log().contains("NOLOGIN"), "one revocation has waited for another");
+        drop(webhook);
+        for (name, secret) in &leaked {
+            eventually("a new password", || (world.secret(name) != *secret).then_some(()));
+            assert!(!world.logs_in(secret) && world.logs_in(&world.secret(name)));
+        }
+    });
+}

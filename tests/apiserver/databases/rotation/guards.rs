@@ -1,0 +1,160 @@
+//! A login is closed, opened or replaced only for reasons that still hold.
+
+use harness::eventually;
+use harness::fault::{Fault, Gate};
+use harness::lab::{DATABASE, TENANT, uid};
+use harness::world::backup::CREDENTIALS;
+use harness::world::fixtures::world;
+use harness::world::team::{rotating_database, rotation};
+use harness::world::wired::{hold, is_credential, resume, wired_world};
+use harness::world::{World, new_database};
+use serde_json::{Value, json};
+
+/// How many Pods the controller lists at a time.
+const PAGE: usize = 100;
+
+fn set_overlap(world: &World, time: &str) {
+    let rotation = json!({"minOverlap": time, "maxOverlap": time});
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": rotation}})).unwrap();
+}
+
+/// Creates the Tenant `shop`, and begins an overlap of an hour. Returns the old login.
+fn begin_overlap(world: &World) -> Value {
+    let old = world.tenant("shop", &rotating_database());
+    set_overlap(world, "1h");
+    world.ask(TENANT, "shop", "rotate", "1");
+    // The overlap counts from the delivery, once that is stored.
+    world
+        .lab
+        .until(TENANT, "shop", "delivered", |tenant| tenant["status"]["login"]["deliveredTime"].is_string());
+    old
+}
+
+/// Waits until the rotation either has `reason` or is complete, and asserts that it is the former.
+#[track_caller]
+fn assert_rotation_waits(world: &World, reason: &str) {
+    let tenant = world.lab.until(TENANT, "shop", reason, |tenant| {
+        let login = &tenant["status"]["login"];
+        let condition = rotation(tenant);
+        login["username"] == "_shop" && (condition["reason"] == reason || condition["status"] == "True")
+    });
+    assert_eq!(rotation(&tenant)["reason"], reason);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_pod_on_the_second_page_keeps_the_old_login_open() {
+    let world = world("second-page");
+    let old = world.tenant("shop", &rotating_database());
+    world.pod("worker", &["uri"]);
+    // Pods are listed by name, so these fill the first page.
+    for number in 0..PAGE {
+        world.lab.plane().create(&json!({"apiVersion": "v1", "kind": "Pod",
+            "metadata": {"name": format!("other-{number}"), "namespace": world.lab.namespace},
+            "spec": {"serviceAccountName": "app", "containers": [{"name": "app", "image": "app"}]}}));
+    }
+
+    world.ask(TENANT, "shop", "rotate", "1");
+
+    assert_rotation_waits(&world, "PodsOutdated");
+    assert!(world.logs_in(&old));
+}
+
+#[test]
+#[ignore = "slow"]
+fn pods_that_cannot_be_listed_keep_the_old_login_open() {
+    let world = world("unlisted-pods");
+    let old = world.tenant("shop", &rotating_database());
+    world.pod("worker", &["uri"]);
+    world.ask(TENANT, "shop", "rotate", "1");
+    world.until_rotation("shop", "PodsOutdated", "");
+
+    world.lab.rig.on_reads(usize::MAX, Fault::Answer(503), |read| read.resource() == ["pods"]);
+
+    assert_rotation_waits(&world, "RotationBlocked");
+    assert!(world.logs_in(&old));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_last_login_ends_on_time_while_the_store_refuses_writes() {
+    let world = world("last-login");
+    let old = begin_overlap(&world);
+    // A failover to a standby that has missed the switch leaves the twin like this.
+    world.sql("postgres", "ALTER ROLE _shop NOLOGIN PASSWORD NULL");
+    let refusals = world.lab.rig.on(usize::MAX, Fault::Answer(503), is_credential);
+
+    set_overlap(&world, "1s");
+
+    eventually("the old login is closed", || world.open_logins().is_empty().then_some(()));
+    assert!(!world.logs_in(&old));
+    assert!(world.lab.rig.hits(refusals) > 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_overlap_that_is_extended_while_its_login_is_being_closed_goes_on() {
+    let (world, wire) = wired_world("extended");
+    let old = begin_overlap(&world);
+    let held = hold(&wire, "NOLOGIN PASSWORD NULL", || set_overlap(&world, "0s"));
+
+    set_overlap(&world, "1h");
+    resume(&world, &world.database_of("shop"), held);
+
+    assert!(world.logs_in(&old));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_rotation_that_is_withdrawn_during_the_test_of_its_login_does_not_switch() {
+    let (world, wire) = wired_world("withdrawn-switch");
+    let first = world.tenant("shop", &rotating_database());
+    let database = world.database_of("shop");
+    let credential = uid(&world.lab.get(DATABASE, &database));
+    let stored_password =
+        || world.lab.plane().get("secret", CREDENTIALS, &credential)["data"]["password"].clone();
+    let before = stored_password();
+    let held = hold(&wire, "DISCARD ALL", || world.ask(TENANT, "shop", "rotate", "1"));
+
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": null}})).unwrap();
+    resume(&world, &database, held);
+
+    assert!(stored_password() == before, "the stored login was replaced");
+    assert!(world.secret("shop") == first && world.logs_in(&first));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_team_that_is_locked_out_during_a_rotation_gets_no_other_login() {
+    let (world, wire) = wired_world("locked-out");
+    world.tenant("shop", &rotating_database());
+    // The twin is created after the current login has been tested.
+    let held = hold(&wire, "CREATE ROLE", || world.ask(TENANT, "shop", "rotate", "1"));
+
+    world.sql("postgres", "ALTER ROLE shop NOLOGIN");
+    resume(&world, &world.database_of("shop"), held);
+
+    assert_eq!(world.open_logins(), "");
+}
+
+/// On a Database without a Tenant, `rotate` also ends the sessions.
+#[test]
+#[ignore = "slow"]
+fn a_rotation_ends_no_session_of_a_tenant_that_cannot_be_read() {
+    let world = world("unread-tenant");
+    let lab = &world.lab;
+    let old = world.tenant("shop", &new_database());
+    let _session = world.session(&old, "shop", "SELECT 1");
+    let gate = Gate::default();
+    lab.rig.on(1, gate.fault(), |write| write.resource()[0] == "secrets" && write.target.contains("dryRun"));
+    world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
+    gate.until_holding();
+
+    let failures =
+        lab.rig.on_reads(3, Fault::Answer(503), |read| read.resource() == ["postgresqltenants", "shop"]);
+    gate.open();
+
+    lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    assert_eq!(lab.rig.hits(failures), 3);
+    assert_eq!(world.sessions(), "1");
+}

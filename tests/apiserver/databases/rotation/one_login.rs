@@ -1,0 +1,221 @@
+//! Tests password rotation in edge cases, such as a stopped server, an imported database, or a concurrent write of the
+//! Secret.
+
+use std::process::Stdio;
+use std::time::Duration;
+
+use harness::environment::Command;
+use harness::fault::{Fault, Gate, Write};
+use harness::lab::{DATABASE, TENANT, message, ready};
+use harness::program::run;
+use harness::world::fixtures::import;
+use harness::world::{World, majors, new_database};
+use harness::{binary, eventually};
+use serde_json::{Value, json};
+
+#[test]
+#[ignore = "slow"]
+fn a_rotation_at_the_connection_limit_is_delivered() {
+    let world = World::new("full", *majors().last().unwrap());
+    let before = world.tenant("shop", &new_database());
+    world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 1");
+    let sessions = || world.sql("postgres", "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop'");
+    // The server may still count the controller's login test, and would then refuse psql.
+    eventually("the role has no session", || (sessions() == "0").then_some(()));
+    // Use up the role's only connection. psql stays connected until its stdin is closed.
+    let mut application = Command::new(world.server.programs().join("psql"))
+        .arg(before["uri"].as_str().unwrap().replace("verify-full", "require"))
+        .stdin(Stdio::piped())
+        .spawn()
+        .unwrap();
+    eventually("the role is at its limit", || (sessions() == "1").then_some(()));
+    world.rotate("shop", "1");
+    world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    assert_eq!(sessions(), "1");
+    drop(application.stdin.take());
+    application.wait().unwrap();
+    eventually("the delivered Secret logs in", || world.logs_in(&world.secret("shop")).then_some(()));
+    assert!(!world.logs_in(&before));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_rotation_that_is_not_done_says_why() {
+    let world = World::new("rotation", *majors().last().unwrap());
+    let lab = &world.lab;
+    let ask = |name: &str, request: Value| {
+        let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
+        lab.patch(DATABASE, name, &edit).unwrap();
+    };
+    let until_says = |name: &str, part: &str| {
+        ready(&lab.until(DATABASE, name, part, |database| message(database).contains(part))).unwrap().1
+    };
+    import(&world);
+    ask("old", json!("1"));
+    assert_eq!(until_says("old", "has no effect on an imported database"), "Available");
+    let status = |name: &str| {
+        let mut command = Command::new(binary("covenant"));
+        run(
+            command.args(["status", "pgdb", name, "--wait=0s"]).env("KUBECONFIG", lab.plane().kubeconfig()),
+            "",
+        )
+    };
+    let output = status("old");
+    assert!(output.code == 1 && output.err.contains("is not carried out"), "{}", output.err);
+    assert!(output.out.contains("ddupan.top/rotate"), "{}", output.out);
+    ask("old", Value::Null);
+    lab.until(DATABASE, "old", "without the note", |database| !message(database).contains("no effect"));
+
+    let [bound, released] = ["shop", "gone"].map(|tenant| {
+        world.tenant(tenant, &new_database());
+        world.database_of(tenant)
+    });
+    lab.delete(TENANT, "gone");
+    until_says(&released, "the former password may still work");
+    lab.database("free");
+    let databases = [(bound.as_str(), "Bound"), (&released, "Released"), ("free", "Available")];
+    for (name, reason) in databases {
+        lab.until_reason(DATABASE, name, reason);
+    }
+    world.server.stop().unwrap();
+    for (name, reason) in databases {
+        ask(name, json!("1"));
+        assert_eq!(until_says(name, "Note: the new password is not verified yet"), reason);
+    }
+    let output = status("free");
+    assert!(output.code == 1 && output.err.contains("the new password"), "{}", output.err);
+    world.server.restart().unwrap();
+    for (name, _) in databases {
+        let rotated = lab.until(DATABASE, name, "rotated", |database| database["status"]["rotation"] == "1");
+        assert!(
+            !message(&rotated).contains("not verified yet") && !message(&rotated).contains("still works")
+        );
+    }
+    until_says(&released, "No revocation is recorded");
+    until_says(&released, &format!("covenant revoke pgdb/{released}"));
+    assert_eq!(status("free").code, 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
+    let world = World::new("misplaced", *majors().last().unwrap());
+    let (lab, secret) = (&world.lab, world.tenant("shop", &new_database()));
+    let ask = |request: Value| {
+        let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
+        lab.patch(TENANT, "shop", &edit).unwrap();
+    };
+    ask(json!("1"));
+    let note = world.until_says(TENANT, "shop", "no effect on a tenant");
+    let mut status = Command::new(binary("covenant"));
+    status.args(["status", "pgt", "shop", "-n", &lab.namespace]).env("KUBECONFIG", lab.plane().kubeconfig());
+    let output = run(&mut status, "");
+    let command = format!("covenant rotate pgdb/{}", world.database_of("shop"));
+    assert!(output.code == 0 && output.out.contains(&command), "{}", output.out);
+    let output = world.wait_for_shop("2m");
+    assert!(output.code == 1 && output.err.contains("has no spec.rotation"), "{}", output.err);
+    ask(Value::Null);
+    lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));
+    assert!(world.logs_in(&secret));
+    lab.follow(&note, "covenant rotate");
+    assert!(!world.logs_in(&secret));
+}
+
+#[test]
+#[ignore = "slow"]
+fn waiting_ends_when_the_object_is_deleted() {
+    let world = World::new("vanished", *majors().last().unwrap());
+    let lab = &world.lab;
+    lab.create(TENANT, "shop", &json!({"databaseRef": {"name": "absent"}}));
+    lab.until(TENANT, "shop", "is evaluated", |tenant| tenant["status"]["conditions"].is_array());
+    lab.quiet();
+    let is_poll = |read: &Write| read.target.contains("/postgresqltenants/shop");
+    let rule = lab.rig.on_reads(2, Fault::Delay(Duration::ZERO), is_poll);
+    let arguments = ["status", "pgt/shop", "-n", &lab.namespace, "--wait", "2m"];
+    let mut status = Command::new(binary("covenant"));
+    status.args(arguments).env("KUBECONFIG", &lab.rig.kubeconfig);
+    let waiting = std::thread::spawn(move || run(&mut status, ""));
+    eventually("the command has seen the Tenant", || (lab.rig.hits(rule) == 2).then_some(()));
+    lab.delete(TENANT, "shop");
+    let output = waiting.join().unwrap();
+    assert!(output.code == 1 && output.err.contains("shop was deleted during the wait"), "{}", output.err);
+}
+
+#[test]
+#[ignore = "slow"]
+fn rotation_during_a_delivery_is_delivered_too() {
+    let world = World::new("overtaken", *majors().last().unwrap());
+    let (lab, first) = (&world.lab, world.tenant("shop", &new_database()));
+    let database = world.database_of("shop");
+    lab.quiet();
+    // Make a rotation happen while the controller is syncing the Tenant's Secret with the old password. To keep that sync
+    // running, hold its read of the Secret.
+    let is_compared = |read: &Write| read.target.contains("/secrets/main-shop-postgresql");
+    let gate = Gate::default();
+    let rule = lab.rig.on_reads(1, gate.fault(), is_compared);
+    lab.kubectl(&["label", "secret", "main-shop-postgresql", "team=shop", "-n", &lab.namespace], None);
+    eventually("a delivery is under way", || (lab.rig.hits(rule) == 1).then_some(()));
+    let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": "1"}}});
+    lab.patch(DATABASE, &database, &edit).unwrap();
+    lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    gate.open();
+    let next = eventually("a new password", || Some(world.secret("shop")).filter(|next| *next != first));
+    assert!(world.logs_in(&next));
+}
+
+#[test]
+#[ignore = "slow"]
+fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
+    let world = World::new("awaited", *majors().last().unwrap());
+    world.tenant("shop", &new_database());
+    let (lab, database, secret) = (&world.lab, world.database_of("shop"), "main-shop-postgresql");
+    let kubectl = |line: &str, input: Option<&str>| {
+        lab.kubectl(&line.split(' ').chain(["-n", &lab.namespace]).collect::<Vec<_>>(), input)
+    };
+    kubectl("create serviceaccount team", None);
+    kubectl("create role team --verb=get --resource=secrets,secretcontracts", None);
+    kubectl(&format!("create rolebinding team --role=team --serviceaccount={}:team", lab.namespace), None);
+    let team = lab.plane().kubeconfig_for_service_account(&lab.namespace, "team").unwrap();
+    let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+        "metadata": {"name": "shop"}, "spec": {"secretRef": {"name": secret}}});
+    kubectl("apply -f -", Some(&contract.to_string()));
+    // The contract controller does not run in this test, so write the contract's status by hand.
+    let version = kubectl(&format!("get secret {secret} -o jsonpath={{.metadata.resourceVersion}}"), None);
+    let status = json!({"status": {"observedSecret": {"name": secret, "resourceVersion": version.trim()},
+        "conditions": [{"type": "Ready", "status": "True", "reason": "ContractSatisfied", "message": "Satisfied.",
+            "observedGeneration": 1, "lastTransitionTime": "2026-10-10T08:30:00Z"}]}});
+    kubectl(&format!("patch sctr/shop --subresource=status --type=merge -p {status}"), None);
+    let wait = |kubeconfig: &std::path::Path| {
+        let arguments = ["status", "sctr/shop", "-n", &lab.namespace, "--wait=0s"];
+        run(Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", kubeconfig), "")
+    };
+    assert_eq!(wait(lab.plane().kubeconfig()).code, 0);
+
+    world.server.stop().unwrap();
+    kubectl(&format!("annotate pgdb {database} database.ayatori.ddupan.top/rotate=1"), None);
+    let output = wait(lab.plane().kubeconfig());
+    assert!(output.code == 1 && output.err.contains("the new password"), "{}", output.err);
+    assert_eq!(wait(&team).code, 0, "rights on the PostgreSQL kinds are optional");
+
+    let is_delivery = |write: &Write| {
+        write.target.contains("/secrets/main-shop-postgresql") && !write.target.contains("dryRun")
+    };
+    lab.rig.on(usize::MAX, Fault::Answer(503), is_delivery);
+    world.server.restart().unwrap();
+    lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    lab.until_reason(TENANT, "shop", "DeliveryPending");
+    let output = wait(lab.plane().kubeconfig());
+    assert!(output.code == 1 && output.err.contains("is not delivered"), "{}", output.err);
+    let wait_for_tenant = |limit: &str| {
+        let arguments = ["status", "pgt/shop", "-n", &lab.namespace, "--wait", limit];
+        run(Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", lab.plane().kubeconfig()), "")
+    };
+    let output = wait_for_tenant("0s");
+    assert!(output.code == 1 && output.err.contains("is not Ready"), "{}", output.err);
+    lab.rig.clear();
+    assert_eq!(wait_for_tenant("2m").code, 0);
+    assert!(world.logs_in(&world.secret("shop")));
+    let output = wait(lab.plane().kubeconfig());
+    assert!(output.code == 1 && output.err.contains("has not seen the latest Secret"), "{}", output.err);
+    kubectl("delete sctr/shop", None);
+}

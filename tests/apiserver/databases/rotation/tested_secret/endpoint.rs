@@ -1,0 +1,139 @@
+//! Tests changes of an Instance's endpoint and CA.
+
+use covenant::controlplane::postgresql::PostgreSql;
+use harness::eventually;
+use harness::lab::{INSTANCE, TENANT, message, ready};
+use harness::world::wire::Wire;
+use harness::world::{World, majors, new_database, server};
+use serde_json::{Value, json};
+
+use super::readers::reader;
+use super::{admit, check_now, world};
+
+const KEPT: &str = "keeps the earlier endpoint";
+
+fn edit(world: &World, endpoint: &Value) {
+    world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": endpoint}})).unwrap();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
+    let world = world("new-endpoint");
+    let first = world.tenant("shop", &new_database());
+    let other = server(*majors().last().unwrap());
+    other.stop().unwrap();
+
+    edit(&world, &json!({"port": other.port}));
+    world.until_says(TENANT, "shop", KEPT);
+    assert!(world.secret("shop") == first);
+    world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace], None);
+    assert!(eventually("the Secret is back", || world.find_secret("shop")) == first);
+
+    // A new process keeps the endpoint too, and still delivers the team's own edit.
+    check_now(&world);
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"URL": "${uri}"}}}})).unwrap();
+    let edited =
+        eventually("the new key", || Some(world.secret("shop")).filter(|secret| secret["URL"].is_string()));
+    assert!(edited["URL"] == first["uri"]);
+    assert!(first.as_object().unwrap().iter().all(|(key, value)| edited[key] == *value));
+    assert!(message(&world.lab.until_reason(TENANT, "shop", "Ready")).contains(KEPT));
+
+    let (user, password) = (&world.server.administrator, &world.server.administrator_password);
+    world.admin_secret("main", &json!({"username": user, "password": password, "ca.crt": other.authority}));
+    edit(&world, &json!({"port": world.server.port}));
+    assert!(message(&world.lab.until_reason(TENANT, "shop", "ConnectionNotSecure")).contains(KEPT));
+    assert!(world.secret("shop") == edited);
+
+    // The right server answers through a proxy, but admits only the administrator without TLS.
+    let proxy = Wire::start(world.server.port);
+    admit(&world, &["hostssl all shop"]);
+    edit(&world, &json!({"port": proxy.port, "sslMode": "disable"}));
+    // A status that is written during a slow delivery lacks the note, so wait for both at once.
+    let has_reason = |tenant: &Value, reason: &str| ready(tenant).is_some_and(|(_, found)| found == reason);
+    world.lab.until(TENANT, "shop", "refused, with the note", |tenant| {
+        has_reason(tenant, "CredentialRefused") && message(tenant).contains(KEPT)
+    });
+    assert!(world.secret("shop") == edited);
+
+    admit(&world, &["host all shop"]);
+    world.lab.until(TENANT, "shop", "Ready without the note", |tenant| {
+        has_reason(tenant, "Ready") && !message(tenant).contains(KEPT)
+    });
+    assert_eq!(world.secret("shop")["port"], proxy.port.to_string());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_reader_gets_a_new_endpoint_only_after_its_login_to_the_delivered_database_has_worked_there() {
+    let world = world("reader-endpoint");
+    let first = reader(&world);
+    // The proxy has no TLS, so through it the reader gets into its own database, but not into `orders`.
+    let proxy = Wire::start(world.server.port);
+    admit(&world, &["host shop shop", "hostssl orders shop"]);
+
+    edit(&world, &json!({"port": proxy.port, "sslMode": "disable"}));
+
+    let refusal = r#"user "shop", database "orders", no encryption"#;
+    eventually("the login is refused", || world.server.log().contains(refusal).then_some(()));
+    // An edit makes the controller write the Secret, which shows the endpoint that it believes in.
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"URL": "${uri}"}}}})).unwrap();
+    eventually("the new key", || world.secret("shop")["URL"].is_string().then_some(()));
+    assert_eq!(world.secret("shop")["port"], first["port"]);
+
+    admit(&world, &["host all shop"]);
+    check_now(&world);
+    let port = proxy.port.to_string();
+    eventually("the new endpoint is delivered", || (world.secret("shop")["port"] == port).then_some(()));
+}
+
+/// Points the Instance at a stopped server, and returns that server.
+///
+/// The next controller process knows the working endpoint only from the Secret.
+fn kill_and_mistype_port(world: &World) -> PostgreSql {
+    let other = server(*majors().last().unwrap());
+    other.stop().unwrap();
+    world.kill();
+    edit(world, &json!({"port": other.port}));
+    other
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_deleted_secret_does_not_return_with_an_untested_endpoint() {
+    let world = world("deleted-secret");
+    let lab = &world.lab;
+    let first = world.tenant("shop", &new_database());
+    let _stopped = kill_and_mistype_port(&world);
+    lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &lab.namespace], None);
+    world.start();
+    lab.until_reason(INSTANCE, "main", "ServerUnreachable");
+    assert!(message(&lab.until_reason(TENANT, "shop", "DeliveryPending")).contains("not known to work"));
+    assert!(world.find_secret("shop").is_none());
+
+    edit(&world, &json!({"port": world.server.port}));
+    lab.until_reason(TENANT, "shop", "Ready");
+    assert!(world.secret("shop") == first);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_edited_port_is_not_taken_for_the_working_endpoint() {
+    let world = world("edited-port");
+    let lab = &world.lab;
+    let first = world.tenant("shop", &new_database());
+    let _stopped = kill_and_mistype_port(&world);
+    lab.plane().patch(
+        "secret",
+        &lab.namespace,
+        "main-shop-postgresql",
+        &json!({"stringData": {"port": "1"}}),
+    );
+    world.start();
+    lab.until_reason(TENANT, "shop", "DeliveryPending");
+    assert!(world.secret("shop")["uri"] == first["uri"]);
+
+    edit(&world, &json!({"port": world.server.port}));
+    lab.until_reason(TENANT, "shop", "Ready");
+    assert!(world.secret("shop") == first);
+}

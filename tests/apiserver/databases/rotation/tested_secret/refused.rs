@@ -1,0 +1,135 @@
+//! Tests the advice after a failover has lost a password change, and for role attributes that defeat a new password.
+
+use harness::lab::{DATABASE, TENANT, message};
+use harness::world::standby::Standby;
+use harness::world::team::rotating_database;
+use harness::world::{World, new_database};
+use serde_json::{Value, json};
+
+use super::{check_now, world};
+
+fn set_overlap(world: &World, time: &str) {
+    let rotation = json!({"minOverlap": time, "maxOverlap": time});
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": rotation}})).unwrap();
+}
+
+#[track_caller]
+fn until_usable(world: &World) -> Value {
+    world.lab.until_reason(TENANT, "shop", "Ready");
+    let secret = world.secret("shop");
+    assert!(world.logs_in(&secret));
+    secret
+}
+
+/// Switches to the twin, and lets a failover undo that. Returns the login that works again.
+fn lose_switch(world: &World, request: &str) -> Value {
+    let (old, standby) = (until_usable(world), Standby::of(&world.server));
+    set_overlap(world, "1h");
+    world.ask(TENANT, "shop", "rotate", request);
+    world.until_rotation("shop", "OverlapRunning", "minOverlap");
+    standby.promote(&world.server);
+    world.until_says(TENANT, "shop", "even if no other works");
+    assert!(world.logs_in(&old));
+    old
+}
+
+/// Lets `maxOverlap` pass, and returns the Tenant's message after that.
+fn end_overlap(world: &World) -> String {
+    set_overlap(world, "1s");
+    message(
+        &world
+            .lab
+            .until(TENANT, "shop", "the overlap is over", |tenant| !message(tenant).contains("maxOverlap")),
+    )
+}
+
+#[test]
+#[ignore = "slow"]
+fn after_a_lost_switch_the_old_password_ends_on_time_and_one_request_brings_a_login() {
+    let world = world("lost-switch");
+    world.tenant("shop", &rotating_database());
+    // The first failover loses the twin itself, and the second one only its password and LOGIN.
+    for request in ["1", "2"] {
+        let old = lose_switch(&world, request);
+        let _session = world.session(&old, "shop", "SELECT 1");
+        let advice = end_overlap(&world);
+        assert!(!world.logs_in(&old) && world.sessions() == "0");
+        world.lab.follow(&advice, "revoke");
+        until_usable(&world);
+        assert_eq!(world.open_logins(), "shop");
+        for request in ["to-twin", "to-owner"] {
+            world.ask(TENANT, "shop", "rotate", request);
+            world.until_rotated("shop", request);
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn after_a_lost_switch_an_administrators_lock_out_stays() {
+    let world = world("lost-locked");
+    world.tenant("shop", &rotating_database());
+    for when in ["before", "after"] {
+        lose_switch(&world, when);
+        if when == "after" {
+            end_overlap(&world);
+        }
+        world.sql("postgres", "ALTER ROLE shop NOLOGIN");
+        end_overlap(&world);
+        let advice = world.until_says(TENANT, "shop", "No role has LOGIN");
+        world.ask(TENANT, "shop", "revoke", when);
+        world.until_says(TENANT, "shop", "not permitted to log in");
+        assert_eq!(world.open_logins(), "", "{when} the end of the overlap");
+        world.follow_sql("postgres", &advice, "ALTER ROLE");
+        until_usable(&world);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_advice_after_a_lost_revocation_ends_the_leaked_password_and_its_session() {
+    let world = world("lost-revocation");
+    let leaked = world.tenant("shop", &new_database());
+    let standby = Standby::of(&world.server);
+    world.ask(TENANT, "shop", "revoke", "1");
+    world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
+    standby.promote(&world.server);
+    let _intruder = world.session(&leaked, "shop", "SELECT 1");
+    world.until_says(DATABASE, &world.database_of("shop"), "an earlier password may work");
+    world.lab.follow(&world.until_says(TENANT, "shop", "an earlier password may work"), "covenant revoke");
+    until_usable(&world);
+    assert!(!world.logs_in(&leaked) && world.sessions() == "0");
+}
+
+#[test]
+#[ignore = "slow"]
+fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
+    // From PostgreSQL 16 on, REPLICATION is no obstacle.
+    let world = World::new("attributes", 14);
+    world.tenant("shop", &rotating_database());
+    world.ask(TENANT, "shop", "rotate", "1");
+    world.until_rotated("shop", "1");
+    let database = world.database_of("shop");
+    for (change, reason, part) in [
+        ("_shop VALID UNTIL '2020-01-01'", "CredentialRefused", "VALID UNTIL"),
+        ("shop VALID UNTIL '2020-01-01'", "Ready", "VALID UNTIL"),
+        ("_shop REPLICATION", "Ready", "NOREPLICATION"),
+        ("_shop SUPERUSER", "Ready", "NOSUPERUSER"),
+    ] {
+        world.sql("postgres", &format!("ALTER ROLE {change}"));
+        check_now(&world);
+        let advice = world.until_says(TENANT, "shop", part);
+        world.lab.until_reason(TENANT, "shop", reason);
+        world.until_says(DATABASE, &database, part);
+        assert!(!advice.contains("covenant "), "{advice}");
+        world.follow_sql("postgres", &advice, part);
+        check_now(&world);
+        // Only the Database keeps a note until the new process has checked the server.
+        for (kind, name) in [(DATABASE, database.as_str()), (TENANT, "shop")] {
+            world.lab.until(kind, name, "the advice is gone", |object| !message(object).contains(part));
+        }
+    }
+    world.ask(TENANT, "shop", "revoke", "1");
+    world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
+    until_usable(&world);
+}

@@ -1,0 +1,189 @@
+//! Tests Covenant under Flux, without custom health checks. The Go program in `tests/assets/flux` applies, prunes and waits using
+//! Flux's own library.
+
+use std::path::PathBuf;
+use std::sync::LazyLock;
+
+use covenant::controlplane::Output;
+use harness::environment::Command;
+use harness::{Finished as _, eventually, go};
+use serde_json::{Value, json};
+
+use super::installed_by_flux;
+use crate::gitops::cluster::GitOpsCluster;
+use crate::gitops::{REVOKE, SYSTEM, contract, deployment, namespace, tenant};
+
+/// Applies `objects` as the Flux Kustomization `name`, and waits up to `wait` for them to become healthy.
+fn reconcile(cluster: &GitOpsCluster, name: &str, objects: &[Value], wait: &str) -> Output {
+    static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| go::build("flux"));
+    let mut flux = Command::new(&*PROGRAM);
+    flux.args(["-name", name, "-wait", wait, "-inventory"]);
+    flux.arg(cluster.plane.folder().join(format!("{name}.inventory")));
+    cluster.run(flux, &objects.iter().map(Value::to_string).collect::<Vec<_>>().join("\n"))
+}
+
+/// Applies and prunes without waiting for health. Returns Flux's report lines, except those for unchanged objects.
+#[track_caller]
+pub fn sync(cluster: &GitOpsCluster, name: &str, objects: &[Value]) -> Vec<String> {
+    let report = reconcile(cluster, name, objects, "0").success();
+    assert!(report.lines().count() >= objects.len(), "{report}");
+    report.lines().filter(|line| !line.ends_with(" unchanged")).map(str::to_owned).collect()
+}
+
+#[track_caller]
+fn sync_until_healthy(cluster: &GitOpsCluster, name: &str, objects: &[Value]) {
+    reconcile(cluster, name, objects, "2m").success();
+}
+
+/// Asserts that Flux's health check times out and reports the `expected` objects as InProgress.
+#[track_caller]
+fn assert_in_progress(cluster: &GitOpsCluster, name: &str, objects: &[Value], expected: &[&str]) {
+    eventually("Flux reads every object", || {
+        let error = reconcile(cluster, name, objects, "2s").failure();
+        // On a busy machine, the wait can expire before Flux has read an object. Only that excuses a round.
+        if error.contains("can't determine status for") || error.contains("status: 'Unknown'") {
+            return None;
+        }
+        for object in expected {
+            assert!(error.contains(&format!("{object} status: 'InProgress'")), "{object}: {error}");
+        }
+        Some(())
+    });
+}
+
+const NO_CHANGES: [&str; 0] = [];
+
+#[test]
+#[ignore = "slow"]
+fn a_second_sync_of_the_chart_changes_nothing() {
+    let cluster = installed_by_flux();
+    assert_eq!(sync(&cluster, "covenant", &[vec![namespace(SYSTEM)], cluster.chart()].concat()), NO_CHANGES);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_overlay_does_not_drift_and_its_namespace_is_not_pruned_by_a_switch_to_the_chart() {
+    let cluster = GitOpsCluster::start();
+    let overlay = cluster.kustomize(&["overlays/self-managed"], &["gitops"]);
+    sync(&cluster, "covenant", &overlay);
+    cluster.start_webhook();
+    cluster.start_controller(&[]);
+    cluster.wait_for_webhook();
+    assert_eq!(sync(&cluster, "covenant", &overlay), NO_CHANGES);
+
+    let ca = || cluster.get(&format!("secret/covenant-webhook-ca -n {SYSTEM}"))["data"].take();
+    let before = ca();
+    let changes = sync(&cluster, "covenant", &cluster.chart());
+    assert!(changes.contains(&format!("Namespace/{SYSTEM} skipped")), "{changes:?}");
+    assert_eq!(cluster.get(&format!("namespace/{SYSTEM}"))["status"]["phase"], "Active");
+    assert_eq!(ca(), before);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_folder_is_healthy_only_once_its_secret_logs_in() {
+    let cluster = installed_by_flux();
+    let [_, mut instance] = cluster.instance();
+    instance["metadata"]["name"] = json!("late");
+    let secret = "late-orders-postgresql";
+    let folder = [
+        namespace("wait"),
+        tenant("wait", "orders", "late"),
+        contract("wait", secret),
+        deployment("wait", secret, 0),
+    ];
+    let waiting = ["PostgreSQLTenant/wait/orders", "SecretContract/wait/web"];
+
+    cluster.stop_controller();
+    assert_in_progress(&cluster, "wait", &folder, &waiting);
+    cluster.start_controller(&[]);
+    cluster.wait_for("pgt/orders -n wait", |tenant| {
+        tenant["status"]["conditions"][0]["reason"] == "InstanceNotFound"
+    });
+    assert_in_progress(&cluster, "wait", &folder, &waiting);
+
+    sync(&cluster, "late", &[instance]);
+    sync_until_healthy(&cluster, "wait", &folder);
+    assert!(cluster.logs_in(&cluster.get(&format!("secret/{secret} -n wait"))));
+    assert_eq!(sync(&cluster, "wait", &folder), NO_CHANGES);
+}
+
+#[test]
+#[ignore = "slow"]
+fn every_kind_is_in_progress_and_not_ready_until_the_controller_reports() {
+    let cluster = installed_by_flux();
+    let [_, mut instance] = cluster.instance();
+    instance["metadata"]["name"] = json!("unseen");
+    let database = json!({"apiVersion": instance["apiVersion"], "kind": "PostgreSQLDatabase", "metadata": {"name": "unseen"},
+        "spec": {"instanceRef": {"name": "main"}, "source": "Provision", "database": "unseen", "loginRole": "unseen"}});
+    let folder =
+        [namespace("unseen"), instance, database, tenant("unseen", "new", "main"), contract("unseen", "db")];
+    let objects = [
+        "PostgreSQLInstance/unseen",
+        "PostgreSQLDatabase/unseen",
+        "PostgreSQLTenant/unseen/new",
+        "SecretContract/unseen/web",
+    ];
+    cluster.stop_controller();
+    assert_in_progress(&cluster, "unseen", &folder, &objects);
+    for object in ["pgi/unseen", "pgdb/unseen", "pgt/new", "sctr/web"] {
+        let mut status = Command::new(harness::binary("covenant"));
+        status.args(["status", object, "-n", "unseen", "-o", "json"]);
+        let report: Value = serde_json::from_str(&cluster.run(status, "").stdout).unwrap();
+        let result = &report["results"][0];
+        let verdict = ["ready", "reason", "phase", "problems"].map(|name| result.get(name).expect(name));
+        assert_eq!(json!(verdict), json!(["Unknown", null, null, []]), "{report}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn metadata_and_objects_that_leave_git_leave_the_cluster() {
+    let cluster = installed_by_flux();
+    let secret = "main-removed-postgresql";
+    let plain = [
+        namespace("removal"),
+        tenant("removal", "removed", "main"),
+        contract("removal", secret),
+        deployment("removal", secret, 0),
+    ];
+    let mut marked = plain.clone();
+    for object in &mut marked {
+        object["metadata"]["labels"] = json!({"team": "shop"});
+        object["metadata"]["annotations"] = json!({"kustomize.toolkit.fluxcd.io/prune": "disabled"});
+    }
+    sync_until_healthy(&cluster, "removal", &marked);
+    sync_until_healthy(&cluster, "removal", &plain);
+    let objects = ["pgt/removed -n removal", "sctr/web -n removal"];
+    for object in objects {
+        let metadata = &cluster.get(object)["metadata"];
+        assert!(metadata["labels"]["team"].is_null() && metadata["annotations"].is_null(), "{metadata:#}");
+    }
+    sync(&cluster, "removal", &plain[..1]);
+    for object in objects {
+        cluster.wait_for(object, Value::is_null);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_requested_as_in_the_manual_survives_a_sync() {
+    let cluster = installed_by_flux();
+    let folder = [namespace("leak"), tenant("leak", "leaked", "main")];
+    sync_until_healthy(&cluster, "leak", &folder);
+    let secret = || cluster.get("secret/main-leaked-postgresql -n leak");
+    let leaked = secret();
+
+    // Stop the controller, so that Flux syncs before the controller has seen the `revoke` annotation.
+    cluster.stop_controller();
+    cluster.kubectl(&format!(
+        "annotate --overwrite pgt leaked -n leak {REVOKE}=1 --field-manager=covenant-request"
+    ));
+    cluster.kubectl("annotate pgt leaked -n leak without-field-manager=1");
+    sync(&cluster, "leak", &folder);
+    assert_eq!(cluster.get("pgt/leaked -n leak")["metadata"]["annotations"], json!({REVOKE: "1"}));
+
+    cluster.start_controller(&[]);
+    cluster.kubectl("wait pgt/leaked -n leak --for=jsonpath={.status.login.revoked}=1 --timeout=2m");
+    assert!(!cluster.logs_in(&leaked) && cluster.logs_in(&secret()));
+}

@@ -1,0 +1,41 @@
+//! Tests `helm install --wait` with an application chart that contains a Tenant.
+
+use covenant::controlplane::Output;
+use harness::Finished as _;
+
+use super::installed_by_flux;
+use crate::gitops::cluster::GitOpsCluster;
+use crate::gitops::tenant;
+
+/// Installs a chart with one Tenant. The Helm release, the namespace and the Tenant are all called `name`.
+fn install(cluster: &GitOpsCluster, name: &str, instance: &str, timeout: &str) -> Output {
+    let chart = cluster.plane.folder().join(name);
+    std::fs::create_dir_all(chart.join("templates")).unwrap();
+    std::fs::write(chart.join("Chart.yaml"), "{apiVersion: v2, name: shop, version: 1.0.0}").unwrap();
+    let template = serde_json::to_string_pretty(&tenant(name, name, instance)).unwrap();
+    std::fs::write(chart.join("templates/tenant.yaml"), template).unwrap();
+    let chart = chart.to_str().unwrap();
+    cluster.helm(&["install", name, chart, "-n", name, "--create-namespace", "--wait", "--timeout", timeout])
+}
+
+#[test]
+#[ignore = "slow"]
+fn wait_returns_when_the_tenant_is_ready() {
+    let cluster = installed_by_flux();
+    cluster.stop_controller();
+    std::thread::scope(|scope| {
+        let helm = scope.spawn(|| install(&cluster, "ready", "main", "2m"));
+        cluster.wait_for("pgt/ready -n ready", |tenant| !tenant.is_null());
+        cluster.start_controller(&[]);
+        helm.join().unwrap().success();
+    });
+    assert_eq!(cluster.get("pgt/ready -n ready")["status"]["phase"], "Ready");
+    assert!(cluster.logs_in(&cluster.get("secret/main-ready-postgresql -n ready")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn wait_times_out_for_an_instance_that_does_not_exist() {
+    let error = install(&installed_by_flux(), "mistyped", "mian", "10s").failure();
+    assert!(error.contains("InProgress") && error.contains("deadline exceeded"), "{error}");
+}

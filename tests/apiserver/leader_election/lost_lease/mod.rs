@@ -1,0 +1,180 @@
+//! A leader loses its Lease while it creates a database. The statement that it has sent may still run, but no other.
+//!
+//! The tests hold back `CREATE DATABASE`, because the controller waits two minutes for its answer. `changes` does
+//! the same for the work on a database that exists.
+
+mod changes;
+
+use std::sync::Arc;
+use std::sync::mpsc::{self, Sender};
+
+use covenant::api::names::ELECTION_LEASE;
+use covenant::cluster::fence::Fence;
+use covenant::cluster::{lease, request};
+use covenant::controller::database::DatabaseController;
+use covenant::controller::database::backend::PostgresBackend;
+use covenant::controlplane::Signal;
+use harness::controller::Controller;
+use harness::fault::Fault;
+use harness::lab::{DATABASE, TENANT, controllers};
+use harness::world::wire::Wire;
+use harness::world::wired::wired_world;
+use harness::world::{World, new_database, store};
+use harness::{PATIENCE, eventually};
+use serde_json::json;
+
+const HELD: &str = "CREATE DATABASE \"shop\"";
+
+/// A new Tenant without a controller. Its `CREATE DATABASE` will wait at the proxy.
+struct Race {
+    world: Arc<World>,
+    wire: Wire,
+    release: Sender<()>,
+}
+
+impl Race {
+    fn new(id: &str) -> Self {
+        let (world, wire) = wired_world(id);
+        world.kill();
+        log_changes(&world);
+        let (release, until) = mpsc::channel();
+        wire.hold(HELD, until);
+        world.lab.create(TENANT, "shop", &new_database());
+        Self { world, wire, release }
+    }
+
+    /// Starts the binary with leader election, and returns once it has sent the statement.
+    fn start_leader(&self) -> Controller {
+        let lab = &self.world.lab;
+        let leader = Controller::start_with(lab.plane(), &lab.rig.kubeconfig, &lab.namespace, &[]);
+        eventually("the statement is held", || {
+            if self.wire.is_over() {
+                return Some(());
+            }
+            // On a busy machine, a leader may miss its renewals. The kubelet would restart it too.
+            if has_exited(&leader) {
+                leader.start_again();
+            }
+            None
+        });
+        leader
+    }
+
+    fn take_lease(&self) {
+        self.world.lab.patch_lease(ELECTION_LEASE, &json!({"spec": {"holderIdentity": "successor"}}));
+    }
+
+    /// Lets the statement through, and shows that it runs only now.
+    fn release_statement(&self) {
+        assert_eq!(self.world.count("shop"), (0, 1), "only the role exists yet");
+        self.release.send(()).unwrap();
+        eventually("the statement has run", || (self.world.count("shop") == (1, 1)).then_some(()));
+    }
+
+    /// The changes that the server has logged after the held statement.
+    fn later_changes(&self) -> Vec<String> {
+        let log = self.world.server.log();
+        let (_, later) = log.split_once(HELD).expect("the held statement is logged");
+        changes_in(later)
+    }
+
+    /// Asserts that the former leader, which must have ended, has left the remaining changes to its successor.
+    fn assert_successor_finishes(&self) {
+        until_disconnected(&self.world);
+        assert_eq!(self.later_changes(), [""; 0], "the former leader went on");
+
+        self.world.start();
+        self.world.lab.until_reason(TENANT, "shop", "Ready");
+        assert!(self.world.logs_in(&self.world.secret("shop")));
+        assert!(!self.later_changes().is_empty(), "no change was left to make");
+    }
+}
+
+/// Makes the server log each statement that changes something.
+fn log_changes(world: &World) {
+    world.sql("postgres", "ALTER SYSTEM SET log_statement = 'mod'");
+    world.sql("postgres", "SELECT pg_reload_conf()");
+    eventually("changes are logged", || (world.sql("postgres", "SHOW log_statement") == "mod").then_some(()));
+}
+
+fn changes_in(log: &str) -> Vec<String> {
+    let is_change = |line: &&str| line.contains(" statement: ") || line.contains(" execute ");
+    log.lines().filter(is_change).map(str::to_owned).collect()
+}
+
+/// Waits until no controller has a session, so that nothing that it has sent can still run.
+fn until_disconnected(world: &World) {
+    let sessions = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
+    eventually("its sessions have ended", || (world.sql("postgres", sessions) == "0").then_some(()));
+}
+
+fn has_exited(controller: &Controller) -> bool {
+    controller.plane.processes().exited(&controller.name).is_some()
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_leader_whose_lease_is_taken_sends_no_further_change() {
+    let race = Race::new("lease-taken");
+    let leader = race.start_leader();
+    let processes = leader.plane.processes();
+    race.take_lease();
+    // A leader that has not noticed the loss may work until its last renewal runs out.
+    let _ = processes.wait(&leader.name, lease::DEADLINE);
+    race.release_statement();
+
+    let status = processes.wait(&leader.name, PATIENCE).expect("it ends");
+    race.assert_successor_finishes();
+    assert_eq!(status.code(), Some(1));
+    assert!(leader.log().contains("leadership is lost"), "{}", leader.log());
+}
+
+/// At a shutdown, the leader gives up its Lease even if a reconcile still runs. While it waits for the API server's
+/// answer, only the fence keeps that reconcile from going on.
+#[test]
+#[ignore = "slow"]
+fn a_leader_that_has_given_up_its_lease_sends_no_further_change() {
+    let race = Race::new("lease-given-up");
+    let lab = &race.world.lab;
+    let withhold_answer = Fault::KillAfter(Arc::new(|| std::thread::sleep(request::TIME_LIMIT)));
+    lab.rig.on(1, withhold_answer, |write| {
+        write.resource() == ["leases", ELECTION_LEASE] && write.body["spec"]["holderIdentity"] == ""
+    });
+    let leader = race.start_leader();
+    let processes = leader.plane.processes();
+    processes.signal(&leader.name, Signal::TERM);
+    eventually("it no longer leads", || {
+        let lease = lab.plane().get("lease", "covenant-system", ELECTION_LEASE);
+        (lease["spec"]["holderIdentity"] == "" || has_exited(&leader)).then_some(())
+    });
+    race.take_lease();
+    race.release_statement();
+
+    processes.wait(&leader.name, PATIENCE).expect("it ends");
+    race.assert_successor_finishes();
+}
+
+/// The binary exits soon after its fence has closed. These controllers keep running, and may still write a status, so they
+/// show that the reconcile has come to its next change and refused it.
+#[test]
+#[ignore = "slow"]
+fn a_running_reconcile_stops_at_a_closed_fence() {
+    let race = Race::new("fence-closed");
+    let lab = &race.world.lab;
+    let fence = Fence::open();
+    let running = controllers::start_with(&lab.rig.kubeconfig, |client| {
+        let store = store(&client, &[]);
+        let backend = PostgresBackend::new(client.clone(), "covenant-system", fence.clone(), store);
+        DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
+    });
+    eventually("the statement is held", || race.wire.is_over().then_some(()));
+    fence.close();
+    race.release_statement();
+
+    eventually("the next change is refused", || {
+        assert_eq!(race.later_changes(), [""; 0], "the reconcile went on");
+        lab.all(DATABASE)[0]["status"].to_string().contains("no longer the leader").then_some(())
+    });
+    running.kill();
+    race.assert_successor_finishes();
+}

@@ -1,0 +1,65 @@
+//! Tests of leader election between controller replicas.
+
+use harness::contracts::get;
+use harness::controller::Controller;
+use harness::eventually;
+use serde_json::Value;
+
+fn holder() -> Option<String> {
+    let lease = get(&["leases", "covenant-system", ""]);
+    let items = lease["items"].as_array()?;
+    let ours = items.iter().find(|lease| lease["metadata"]["name"] == "covenant-controller")?;
+    ours["spec"]["holderIdentity"].as_str().map(str::to_owned)
+}
+
+fn leads(controller: &Controller) -> bool {
+    controller.metric("covenant_leader") > 0.0
+}
+
+#[test]
+#[ignore = "slow"]
+fn standby_replica_takes_over() {
+    // Watch a namespace without contracts, so as not to disturb other tests.
+    let arguments = ["--watch-namespace", "kube-public"];
+    let first = Controller::start("first", &arguments);
+    eventually("the first leads", || leads(&first).then_some(()));
+    let second = Controller::start("second", &arguments);
+    eventually("the second has seen the Lease", || {
+        second.log().contains("waiting for the Lease").then_some(())
+    });
+    assert_eq!(second.http("/readyz"), (200, "ok".to_owned()), "whoever waits is ready");
+    assert!(!leads(&second));
+
+    // Graceful shutdown: the Lease is released, so the second replica need not wait for it to expire.
+    assert_eq!(first.stop(), Some(0));
+    eventually("the second leads", || leads(&second).then_some(()));
+    let lease = get(&["lease", "covenant-system", "covenant-controller"]);
+    assert_eq!(lease["spec"]["leaseTransitions"], Value::from(1));
+    assert!(holder().is_some_and(|holder| holder.starts_with("controller-second")));
+
+    // After a crash, the standby replica takes over only when the Lease has expired.
+    let third = Controller::start("third", &arguments);
+    second.kill();
+    eventually("the third leads", || leads(&third).then_some(()));
+
+    // If another process takes over the Lease, the current leader must exit.
+    let patch = r#"{"spec":{"holderIdentity":"somebody else"}}"#;
+    harness::contracts::kubectl(&[
+        "patch",
+        "lease",
+        "covenant-controller",
+        "-n",
+        "covenant-system",
+        "--type=merge",
+        "-p",
+        patch,
+    ]);
+    let status =
+        third.plane.processes().wait(&third.name, std::time::Duration::from_secs(30)).expect("it ends");
+    assert_eq!(status.code(), Some(1));
+    assert!(
+        third.log().contains("leadership is lost: the Lease is now held by \"somebody else\""),
+        "{}",
+        third.log()
+    );
+}

@@ -1,0 +1,168 @@
+//! Tests the Events and metrics of the database controller.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use covenant::cluster::fence::Fence;
+use covenant::controller::database::DatabaseController;
+use covenant::controller::database::backend::PostgresBackend;
+use harness::fault::{Fault, point};
+use harness::lab::{DATABASE, INSTANCE, TENANT, controllers};
+use harness::running::Running;
+use harness::world::{World, majors, new_database, store};
+use harness::{eventually, kubectl_on};
+use prometheus_client::registry::Registry;
+use serde_json::json;
+
+/// A test environment whose controller reports its metrics to `registry`.
+struct Measured {
+    // Declared first, so that the controller stops before `world` is dropped.
+    _running: Running,
+    registry: Registry,
+    world: World,
+}
+
+impl Measured {
+    fn new(id: &str) -> Self {
+        let (world, mut registry) = (World::new(id, *majors().last().unwrap()), Registry::default());
+        world.kill();
+        let running = controllers::start_with(&world.lab.rig.kubeconfig, |client| {
+            let backend =
+                PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store(&client, &[]));
+            DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
+                .with_metrics(&mut registry)
+        });
+        Self { _running: running, registry, world }
+    }
+
+    fn value(&self, series: &str) -> u32 {
+        let mut text = String::new();
+        prometheus_client::encoding::text::encode(&mut text, &self.registry).unwrap();
+        text.lines().find_map(|line| line.strip_prefix(series)?.trim().parse().ok()).unwrap_or_default()
+    }
+
+    #[track_caller]
+    fn until_counted(&self, series: &str) {
+        eventually(series, || (self.value(series) > 0).then_some(()));
+    }
+}
+
+#[test]
+fn every_change_is_counted_and_the_main_ones_are_events() {
+    let measured = Measured::new("changes");
+    let (world, lab) = (&measured.world, &measured.world.lab);
+    let password = world.tenant("shop", &new_database())["password"].as_str().unwrap().to_owned();
+    let database = world.database_of("shop");
+    world.rotate("shop", "1");
+    lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    assert_eq!(lab.get(TENANT, "shop")["status"]["reclaimPolicy"], "Retain");
+    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    lab.until(TENANT, "shop", "the policy follows", |tenant| tenant["status"]["reclaimPolicy"] == "Delete");
+    let table = kubectl_on(lab.plane(), &["get", "pgt", "-n", &lab.namespace], None);
+    assert!(table.contains(" POLICY ") && table.contains(" Delete "), "{table}");
+    lab.delete(TENANT, "shop");
+    lab.until_gone(DATABASE, &database);
+    let changes =
+        |change: &str| measured.value(&format!("covenant_database_changes_total{{change=\"{change}\"}}"));
+    for change in [
+        "RoleCreated",
+        "DatabaseCreated",
+        "DatabaseOpened",
+        "PasswordRotated",
+        "DatabaseDropped",
+        "RoleDropped",
+    ] {
+        assert_eq!(changes(change), 1, "{change}");
+    }
+    assert_eq!(changes("SecretDelivered"), 2);
+    for (name, reason, note) in [
+        (
+            database.as_str(),
+            "DatabaseCreated",
+            r#"Created database "shop" for role "shop" on PostgreSQLInstance "main"."#,
+        ),
+        ("shop", "SecretDelivered", r#"Secret "main-shop-postgresql" has the login for database "shop"."#),
+        (&database, "PasswordRotated", r#"Set a new password for role "shop" on PostgreSQLInstance "main"."#),
+        (&database, "DatabaseDropped", r#"Dropped database "shop" on PostgreSQLInstance "main"."#),
+    ] {
+        let event = eventually(reason, || {
+            let mut events = lab.events().into_iter().chain(lab.events_in("default"));
+            events.find(|event| event["reason"] == reason && event["regarding"]["name"] == name)
+        });
+        assert_eq!(event["note"], note);
+        assert!(!event.to_string().contains(&password));
+    }
+    for reason in ["PasswordRotated", "LoginClosed", "DatabaseDropped"] {
+        let is_it =
+            |event: &serde_json::Value| event["reason"] == reason && event["regarding"]["name"] == "shop";
+        eventually(reason, || lab.events().into_iter().find(is_it));
+    }
+    let events = lab.events();
+    assert!(events.iter().all(|event| event["type"] == "Normal"), "{events:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_rotation_that_waits_has_a_gauge_until_it_is_complete() {
+    let measured = Measured::new("gauge");
+    let (world, series) =
+        (&measured.world, r#"covenant_oldest_rotation_start_timestamp_seconds{reason="PodsOutdated"}"#);
+    world.tenant("shop", &harness::world::team::rotating_database());
+    world.pod("api", &["uri"]);
+    world.ask(TENANT, "shop", "rotate", "1");
+    measured.until_counted(series);
+    world.delete_pod("api");
+    eventually("the series is gone", || (measured.value(series) == 0).then_some(()));
+}
+
+#[test]
+#[ignore = "slow"]
+fn ca_expiry_and_pending_revocation_have_gauges() {
+    let measured = Measured::new("on-call");
+    let world = &measured.world;
+    world.tenant("shop", &new_database());
+    let expiry = measured.value("covenant_instance_ca_expiry_timestamp_seconds");
+    assert!(i64::from(expiry) > covenant::process::clock::now().as_second(), "{expiry}");
+
+    let pending = r#"covenant_pending_revocations{kind="PostgreSQLTenant"}"#;
+    world.server.stop().unwrap();
+    let revoke = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/revoke": "leak"}}});
+    world.lab.patch(TENANT, "shop", &revoke).unwrap();
+    measured.until_counted(pending);
+    world.server.restart().unwrap();
+    eventually("the revocation is complete", || (measured.value(pending) == 0).then_some(()));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failed_reconcile_is_counted_and_retried() {
+    let measured = Measured::new("failures");
+    let lab = &measured.world.lab;
+    lab.rig.on(1, Fault::Say(503, "busy".to_owned()), |write| point(write) == "AddTenantFinalizer");
+    measured.world.tenant("shop", &new_database());
+    assert_eq!(
+        measured.value(r#"covenant_reconcile_errors_total{kind="PostgreSQLTenant",class="server"}"#),
+        1
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_database_whose_check_is_overdue_waits_for_its_server() {
+    let measured = Measured::new("overdue");
+    let (world, lab) = (&measured.world, &measured.world.lab);
+    lab.database("free");
+    lab.until_reason(DATABASE, "free", "Available");
+    world.server.stop().unwrap();
+    let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": "1"}}});
+    lab.patch(DATABASE, "free", &edit).unwrap();
+    lab.until_reason(INSTANCE, "main", "ServerUnreachable");
+    measured.until_counted(r#"covenant_not_ready{kind="PostgreSQLInstance",reason="ServerUnreachable"}"#);
+    let reconciles = || measured.value(r#"covenant_reconcile_seconds_count{kind="PostgreSQLDatabase"}"#);
+    let before = reconciles();
+    std::thread::sleep(Duration::from_secs(3));
+    let since = reconciles() - before;
+    assert!(before > 0 && since < 30, "{since} reconciles in three seconds");
+    world.server.restart().unwrap();
+    lab.until(DATABASE, "free", "rotated", |database| database["status"]["rotation"] == "1");
+}

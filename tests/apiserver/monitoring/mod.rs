@@ -1,0 +1,5 @@
+//! Tests of Events, metrics and alerts.
+
+mod databases;
+mod nightly;
+mod problems;

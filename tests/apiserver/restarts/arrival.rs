@@ -1,0 +1,147 @@
+//! Tests that a real change arrives, that an ignored one restarts nothing, and that no old Pod counts as current.
+
+use std::sync::Arc;
+
+use harness::controller::Controller;
+use harness::eventually;
+use harness::fault::{Fault, Rig};
+use serde_json::{Value, json};
+
+use super::{Application, LONG_AGO};
+
+impl Application {
+    #[track_caller]
+    pub(super) fn until_ignored(&self, keys: &Value) -> Value {
+        let ignores = |contract: &Value| contract["status"]["content"]["ignoredKeys"] == *keys;
+        self.cluster.wait_for("sctr", &self.namespace, "web", ignores)["status"].take()
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_key_that_keeps_changing_does_not_hold_back_the_restart() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    let flags =
+        app.flags().map(|flag| if flag == "--restart-delay=1s" { "--restart-delay=8s" } else { flag });
+    let _controller = Controller::start(&app.namespace, &flags);
+    app.until("Unknown", "NoRecord");
+    app.set("password", "second");
+    let mut salt = 0;
+    eventually("the restart", || {
+        salt += 1;
+        app.write(&json!({"stringData": {"HASH": salt.to_string()}}));
+        (app.generation() != 1).then_some(())
+    });
+}
+
+#[test]
+fn an_ignored_key_restarts_nothing_and_its_edit_cancels_nothing() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    let slow = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
+    let first = Controller::start(&app.namespace, &slow);
+    app.until("Unknown", "NoRecord");
+    app.set("password", "second");
+    app.until("False", "RestartPending");
+    app.edit(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
+    assert_eq!(app.until_ignored(&json!(["HASH"]))["workloads"][0]["reason"], "RestartPending");
+    first.kill();
+    let _second = Controller::start(&app.namespace, &app.flags());
+    app.finish_restart(2);
+
+    let salted = app.write(&json!({"stringData": {"HASH": "salt"}}));
+    assert_eq!(salted["workloads"][0]["reason"], "AllPodsCurrent");
+    app.edit(&json!({"rotation": {"ignoreKeys": null}}));
+    let counting = app.until_ignored(&Value::Null);
+    assert_eq!(counting["workloads"][0]["reason"], "NoRecord");
+    assert_eq!(counting["content"]["changedTime"], salted["content"]["changedTime"]);
+    assert_eq!(app.generation(), 2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
+    let app = Application::new(false);
+    app.kubectl("scale deployment/web --replicas=0");
+    eventually("the old Pod is gone", || app.kubectl("get pods -o name").is_empty().then_some(()));
+    app.edit(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
+    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let lists = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
+    let reads = rig
+        .on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource().last() == Some(&"web"));
+    let controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    // The first list of each watch enqueues the contract, which must not be counted below.
+    controller.ready();
+    let contract = app.until("True", "AllPodsCurrent");
+    assert!(
+        contract["status"]["conditions"].to_string().contains(r#"Deployment \"web\" has no Pods"#),
+        "{contract}"
+    );
+    app.touch("1");
+
+    let writes = || rig.requests().iter().filter(|write| write.target.contains("secretcontracts")).count();
+    let requests = || [rig.hits(reads), rig.hits(lists), writes()];
+    for (key, expected) in [("password", [3, 1, 1]), ("HASH", [3, 0, 1])] {
+        let before = requests();
+        app.write(&json!({"stringData": {key: "second"}}));
+        assert_eq!(requests(), [0, 1, 2].map(|kind| before[kind] + expected[kind]), "{key}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn pods_stay_outdated_while_a_new_stateful_set_adopts_them() {
+    let app = Application::new(false);
+    let labels = json!({"app": "ledger"});
+    let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet",
+        "metadata": {"name": "ledger", "namespace": app.namespace},
+        "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": {
+            "containers": [{"name": "web", "image": "web", "envFrom": [{"secretRef": {"name": "web"}}]}]}}}});
+    app.cluster.create(&set);
+    app.fake_kubelet(LONG_AGO);
+    app.edit(&json!({"workloadRefs": [{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "ledger"}]}));
+    let controller = Controller::alone(&app.namespace);
+    app.until("Unknown", "NoRecord");
+    app.set("password", "second");
+    app.until("False", "PodsOutdated");
+    app.kubectl("delete statefulset ledger --cascade=orphan");
+    app.until("Unknown", "NotEvaluated");
+    controller.kill();
+
+    // Take the Pod from its new owner just before each list, so that the count always comes before the adoption.
+    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let (cluster, namespace) = (app.cluster, app.namespace.clone());
+    let orphan = move || {
+        cluster.patch("pod", &namespace, "ledger-0", &json!({"metadata": {"ownerReferences": null}}));
+    };
+    rig.on_reads(usize::MAX, Fault::First(Arc::new(orphan)), |read| read.resource() == ["pods"]);
+    app.cluster.create(&set);
+    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    let is_counted = |contract: &Value| contract["status"]["workloads"][0]["outdatedPods"].is_number();
+    let contract = app.cluster.wait_for("sctr", &app.namespace, "web", is_counted);
+    assert_eq!(contract["status"]["workloads"][0]["outdatedPods"], 1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_restart_that_an_earlier_release_has_left_waiting_still_happens() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    let slow = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
+    let first = Controller::start(&app.namespace, &slow);
+    app.until("Unknown", "NoRecord");
+    app.write(&json!({"stringData": {"proxy": ""}}));
+    first.kill();
+    let mut workload = app.until("False", "RestartBlocked")["status"]["workloads"][0].take();
+    workload.as_object_mut().unwrap().retain(|field, _| field != "waitingSince" && field != "block");
+    let content = json!({"envFromKeys": null, "addedKeys": null, "faultyKeys": null, "faults": null, "faultTime": null});
+    let earlier = json!({"status": {"content": content, "workloads": [workload]}});
+    app.cluster.patch("sctr", &app.namespace, "web/status", &earlier);
+
+    let _second = Controller::start(&app.namespace, &app.flags());
+    let status = app.write(&json!({"metadata": {"labels": {"touched": "yes"}}}));
+    assert_eq!(status["workloads"][0]["reason"], "RestartBlocked");
+    app.edit(&json!({"requiredKeys": [{"name": "proxy", "nonEmpty": false}]}));
+    app.finish_restart(2);
+}

@@ -1,0 +1,207 @@
+//! Tests that a fault in one Secret blocks the restarts of all contracts of a workload.
+
+use std::time::Duration;
+
+use covenant::api::names::REVOKED_AT_ANNOTATION;
+use harness::controller::Controller;
+use harness::eventually;
+use serde_json::{Value, json};
+
+use super::{Application, FUTURE, LONG_AGO};
+
+impl Application {
+    /// Like `new`, but the Pod also takes the key `token` of the Secret `mail`, which has a contract of that name.
+    fn with_mail() -> Self {
+        let app = Self::new(true);
+        app.allow_restarts();
+        app.set_mail("first");
+        let variable =
+            json!({"name": "MAIL", "valueFrom": {"secretKeyRef": {"name": "mail", "key": "token"}}});
+        let template = json!({"spec": {"containers": [{"name": "web", "env": [variable]}]}});
+        app.kubectl(&format!("patch deployment/web -p {}", json!({"spec": {"template": template}})));
+        app.fake_kubelet(LONG_AGO);
+        app.kubectl("rollout status deployment/web");
+        app.cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+            "metadata": {"name": "mail", "namespace": app.namespace}, "spec": {
+                "secretRef": {"name": "mail"}, "requiredKeys": [{"name": "token"}],
+                "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}],
+                "rotation": {"restartOnChange": true}}}));
+        app
+    }
+
+    fn set_mail(&self, token: &str) {
+        self.cluster.apply(&json!({"apiVersion": "v1", "kind": "Secret",
+            "metadata": {"name": "mail", "namespace": self.namespace}, "stringData": {"token": token}}));
+    }
+
+    /// Starts a controller, and waits until every contract has a record.
+    pub(super) fn control(&self, flags: &[&str]) -> Controller {
+        let controller = Controller::start(&self.namespace, flags);
+        eventually("all Secrets are recorded", || {
+            let contracts = self.cluster.list("sctr", &self.namespace);
+            contracts.iter().all(|contract| contract["status"]["content"].is_object()).then_some(())
+        });
+        controller
+    }
+
+    /// Waits until the workload's message in the contract `web` has this text.
+    #[track_caller]
+    pub(super) fn until_message(&self, text: &str) -> Value {
+        let says = |contract: &Value| {
+            contract["status"]["workloads"][0]["message"]
+                .as_str()
+                .is_some_and(|message| message.contains(text))
+        };
+        self.cluster.wait_for("sctr", &self.namespace, "web", says)["status"]["workloads"][0].take()
+    }
+}
+
+fn revocation(data: &Value) -> Value {
+    json!({"metadata": {"annotations": {REVOKED_AT_ANNOTATION: "2026-01-01T00:00:00Z"}}, "stringData": data})
+}
+
+#[test]
+fn an_emptied_key_blocks_the_other_contract_and_one_restart_follows_the_repair() {
+    let app = Application::with_mail();
+    let _controller = app.control(&app.flags());
+    app.set_mail("");
+    app.set("password", "second");
+    let blocked = app.until_message("SecretContract \"mail\" blocks the restart");
+    assert_eq!((&blocked["reason"], app.generation()), (&json!("RestartBlocked"), json!(2)));
+
+    app.set_mail("second");
+    app.fake_kubelet(FUTURE);
+    app.kubectl("wait sctr --all --for=condition=PodsCurrent --timeout=2m");
+    assert_eq!(app.generation(), 3);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_missing_secret_blocks_even_a_revocation_from_the_first_reconcile() {
+    let app = Application::with_mail();
+    app.control(&app.flags()).kill();
+    app.kubectl("delete secret mail");
+    app.cluster.patch("secret", &app.namespace, "web", &revocation(&json!({"password": "second"})));
+    let _controller = app.control(&app.flags());
+    app.until_message("SecretContract \"mail\" blocks the restart, because new Pods could not start");
+    assert_eq!(app.generation(), 2);
+
+    app.set_mail("first");
+    app.until_generation(3);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_block_outlasts_its_repair_and_the_controller_but_not_a_revocation() {
+    let app = Application::with_mail();
+    let flags = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
+    let first = app.control(&flags);
+    app.kubectl("delete secret mail");
+    app.set("password", "second");
+    app.until_message("blocks the restart");
+    // A contract tells its peers of a block before it stores it, and only a stored block outlasts the controller.
+    let is_stored = |contract: &Value| contract["status"]["workloads"][0]["block"].is_object();
+    app.cluster.wait_for("sctr", &app.namespace, "mail", is_stored);
+    first.kill();
+    // The block must end in a later second than the wait for further changes, so that the message names it.
+    std::thread::sleep(Duration::from_secs(1));
+    app.set_mail("first");
+    let _second = app.control(&flags);
+    app.until_message("after the repair of SecretContract \"mail\"");
+
+    app.set_mail("");
+    app.until_message("blocks the restart");
+    assert_eq!(app.generation(), 2);
+    app.write(&revocation(&json!({})));
+    app.until_generation(3);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_contract_that_is_deleted_invalid_or_about_other_workloads_blocks_nothing() {
+    let other = json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": "other"}]);
+    let invalid = json!({"ignoreKeys": ["a b"]});
+    for edit in [None, Some(json!({"workloadRefs": other})), Some(json!({"rotation": invalid}))] {
+        let app = Application::with_mail();
+        let controller = app.control(&app.flags());
+        app.set_mail("");
+        app.set("password", "second");
+        app.until_message("blocks the restart");
+        match edit {
+            Some(spec) => drop(app.cluster.patch("sctr", &app.namespace, "mail", &json!({"spec": spec}))),
+            None => drop(app.kubectl("delete sctr mail")),
+        }
+        app.until_generation(3);
+        controller.kill();
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_removed_key_blocks_until_it_is_optional_or_the_workload_is_rolled_out() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    app.set("TOKEN", "made-up");
+    app.set("PROXY", "made-up");
+    let _controller = app.control(&app.flags());
+    app.write(&json!({"data": {"TOKEN": null}}));
+    let blocked = app.until_message("new Pods would lack \"TOKEN\"");
+    assert_eq!((&blocked["reason"], app.generation()), (&json!("RestartBlocked"), json!(1)));
+    app.until_message("roll the workload out yourself, or list the key with required: false");
+    app.edit(&json!({"requiredKeys": [{"name": "TOKEN", "required": false}]}));
+    app.finish_restart(2);
+
+    // An ignored key makes no Pod outdated, but its removal blocks the restart for another key.
+    app.edit(&json!({"rotation": {"ignoreKeys": ["PROXY"]}}));
+    app.until_ignored(&json!(["PROXY"]));
+    assert_eq!(app.write(&json!({"data": {"PROXY": null}}))["workloads"][0]["reason"], "AllPodsCurrent");
+    app.set("password", "second");
+    app.until_message("new Pods would lack \"PROXY\"");
+    app.kubectl("rollout restart deployment/web");
+    app.fake_kubelet(FUTURE);
+    let is_lifted = |contract: &Value| contract["status"]["content"]["faultyKeys"].is_null();
+    app.cluster.wait_for("sctr", &app.namespace, "web", is_lifted);
+    app.until("True", "AllPodsCurrent");
+    assert_eq!(app.generation(), 3);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_key_that_leaves_the_secret_of_a_tenant_blocks_nothing() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    app.kubectl("delete secret web");
+    app.cluster.create(&json!({"apiVersion": "v1", "kind": "Secret", "type": "servicebinding.io/postgresql",
+        "metadata": {"name": "web", "namespace": app.namespace}, "stringData": {"password": "first", "URL": "made-up"}}));
+    let _controller = app.control(&app.flags());
+    app.write(&json!({"data": {"URL": null}}));
+    app.finish_restart(2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_old_fault_of_a_forgotten_contract_blocks_only_once_its_key_changes() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    app.set("pin", "short");
+    app.cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+        "metadata": {"name": "forgotten", "namespace": app.namespace}, "spec": {
+            "secretRef": {"name": "web"}, "requiredKeys": [{"name": "absent"}, {"name": "pin", "minLength": 20}],
+            "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]}}));
+    let _controller = app.control(&app.flags());
+    app.set("password", "second");
+    app.until_generation(2);
+    app.finish_restart(2);
+
+    // The Pod counts as started a second after the change of its restart, so repeat the write until it is later.
+    let mut round = 0;
+    let restarted_for = app.write(&json!({}))["content"]["changedTime"].take();
+    eventually("a later second", || {
+        round += 1;
+        let status = app.write(&json!({"metadata": {"annotations": {"round": round.to_string()}}}));
+        (status["lastCheckedTime"].as_str() > restarted_for.as_str()).then_some(())
+    });
+    app.set("pin", "other");
+    app.until_message("SecretContract \"forgotten\" blocks the restart");
+    assert_eq!(app.generation(), 2);
+}

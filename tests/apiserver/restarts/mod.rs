@@ -1,0 +1,384 @@
+//! Tests the PodsCurrent condition and workload restarts on an API server without nodes. `fake_kubelet` marks Pods as
+//! running. `tests/node/restarts.rs` tests restarts with real Pods.
+
+mod arrival;
+mod blocks;
+mod guards;
+mod keys;
+mod managed;
+mod model;
+mod order;
+
+use std::sync::Arc;
+
+use covenant::api::names::REVOKED_AT_ANNOTATION;
+use covenant::controlplane::Signal;
+use harness::contracts::{MANIFESTS, apply, get, kubectl, until};
+use harness::controller::Controller;
+use harness::fault::{Fault, Rig};
+use harness::program::{Run, covenant};
+use harness::{Cluster, Finished as _, cluster, eventually, namespace};
+use serde_json::{Value, json};
+
+const ACCOUNT: &str = "--as=system:serviceaccount:covenant-system:covenant-controller";
+const LONG_AGO: &str = "2020-01-01T00:00:00Z";
+const FUTURE: &str = "2100-01-01T00:00:00Z";
+
+/// A namespace with a Secret, a Deployment with one old Pod, and a contract, all named `web`.
+struct Application {
+    namespace: String,
+    cluster: &'static Cluster,
+}
+
+impl Application {
+    fn new(restart_on_change: bool) -> Self {
+        let app = Self { namespace: namespace("restarts"), cluster: cluster() };
+        let (metadata, labels) = (json!({"name": "web", "namespace": app.namespace}), json!({"app": "web"}));
+        let objects = json!([
+            {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"password": "first"}},
+            {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {
+                "selector": {"matchExpressions": [{"key": "app", "operator": "In", "values": ["web", "www"]}]},
+                "template": {"metadata": {"labels": labels}, "spec": {"containers": [
+                    {"name": "web", "image": "web", "envFrom": [{"secretRef": {"name": "web"}}]}]}}}},
+            {"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract", "metadata": metadata, "spec": {
+                "secretRef": {"name": "web"}, "requiredKeys": [{"name": "password", "minLength": 5}],
+                "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}],
+                "rotation": {"restartOnChange": restart_on_change}}},
+        ]);
+        apply(&json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string());
+        app.fake_kubelet("2020-01-01T00:00:00Z");
+        app
+    }
+
+    fn kubectl(&self, line: &str) -> String {
+        kubectl(&line.split(' ').chain(["-n", &self.namespace]).collect::<Vec<_>>())
+    }
+
+    /// Waits for a pending Pod and patches its status to "running since `time`", as a kubelet would.
+    fn fake_kubelet(&self, time: &str) {
+        let pending = || {
+            self.cluster
+                .list("pods", &self.namespace)
+                .into_iter()
+                .find(|pod| pod["status"]["phase"] == "Pending")
+        };
+        let status = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
+            "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": time}}}]}});
+        let pod = eventually("a new Pod", pending);
+        self.cluster.patch(
+            "pod",
+            &self.namespace,
+            &format!("{}/status", pod["metadata"]["name"].as_str().unwrap()),
+            &status,
+        );
+    }
+
+    fn allow_restarts(&self) {
+        for file in ["role", "policy"] {
+            kubectl(&["apply", "--server-side", "-f", &format!("{MANIFESTS}/restarts/{file}.yaml")]);
+        }
+        self.kubectl("create rolebinding restarts --clusterrole=covenant-controller-restarts --serviceaccount=covenant-system:covenant-controller");
+        let may = ["auth", "can-i", "patch", "deployments", ACCOUNT, "-n", &self.namespace];
+        eventually("the role is in force", || {
+            cluster().kubectl(&may, None).unwrap().is_success().then_some(())
+        });
+    }
+
+    fn flags(&self) -> [&str; 5] {
+        [
+            "--leader-elect=false",
+            "--restart-delay=1s",
+            "--restart-interval=0s",
+            "--watch-namespace",
+            &self.namespace,
+        ]
+    }
+
+    fn set(&self, key: &str, value: &str) -> String {
+        let patch = json!({"stringData": {key: value}});
+        self.kubectl(&format!("patch secret web -p {patch} -o jsonpath={{.metadata.resourceVersion}}"))
+    }
+
+    /// Changes an annotation of the Secret, and waits until the controller has reconciled that change.
+    fn touch(&self, value: &str) {
+        self.write(&json!({"metadata": {"annotations": {"touched": value}}}));
+    }
+
+    /// Patches the Secret, and returns the contract's status once it describes the result.
+    fn write(&self, patch: &Value) -> Value {
+        let secret = self.cluster.patch("secret", &self.namespace, "web", patch);
+        let is_seen = |contract: &Value| {
+            contract["status"]["observedSecret"]["resourceVersion"] == secret["metadata"]["resourceVersion"]
+        };
+        self.cluster.wait_for("sctr", &self.namespace, "web", is_seen)["status"].take()
+    }
+
+    #[track_caller]
+    fn until(&self, status: &str, reason: &str) -> Value {
+        until(&["sctr", &self.namespace, "web"], "PodsCurrent", status, reason)
+    }
+
+    fn generation(&self) -> Value {
+        get(&["deployment", &self.namespace, "web"])["metadata"]["generation"].take()
+    }
+
+    #[track_caller]
+    fn until_generation(&self, generation: u8) {
+        let is_reached = |deployment: &Value| deployment["metadata"]["generation"] == generation;
+        self.cluster.wait_for("deployment", &self.namespace, "web", is_reached);
+    }
+
+    fn status(&self, flags: &[&str]) -> Run {
+        covenant(
+            cluster().kubeconfig(),
+            &[&["status", "sctr/web", "-n", &self.namespace], flags].concat(),
+            "",
+        )
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
+    let app = Application::new(false);
+    app.kubectl("rollout status deployment/web");
+    let rig = Rig::start(cluster(), "covenant-controller", &app.namespace);
+    let lists = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
+    let controller = Controller::start_with(cluster(), &rig.kubeconfig, &app.namespace, &app.flags());
+    app.until("Unknown", "NoRecord");
+    app.touch("1");
+    assert_eq!(rig.hits(lists), 1, "Pods are not listed again while nothing changes for them");
+
+    app.set("password", "second");
+    app.until("False", "PodsOutdated");
+    let report = app.status(&[]);
+    assert_eq!((report.code, app.status(&["--wait=0s"]).code), (0, 1), "{}", report.out);
+    assert!(
+        report.out.contains("Deployment \"web\": 1 of 1 Pods started before the Secret changed"),
+        "{}",
+        report.out
+    );
+    let command = report.out.lines().find_map(|line| line.trim().strip_prefix("kubectl ")).unwrap();
+    assert_eq!(app.kubectl(command), "deployment.apps/web restarted\n");
+    app.fake_kubelet("2100-01-01T00:00:00Z");
+    assert_eq!(app.status(&["--wait=2m"]).code, 0);
+    let before = rig.hits(lists);
+    app.touch("2");
+    assert_eq!(rig.hits(lists), before);
+
+    controller.kill();
+    app.set("password", "third");
+    let stale = app.status(&["--wait=0s"]);
+    assert!(stale.code == 1 && stale.err.contains("has not seen the latest Secret"), "{}", stale.err);
+}
+
+#[test]
+#[ignore = "slow"]
+fn status_keeps_waiting_while_pods_need_a_missing_key() {
+    let app = Application::new(false);
+    let variable = json!({"name": "TOKEN", "valueFrom": {"secretKeyRef": {"name": "web", "key": "token"}}});
+    let template = json!({"spec": {"containers": [{"name": "web", "env": [variable]}]}});
+    app.kubectl(&format!(
+        "patch deployment/web -p {}",
+        json!({"spec": {"replicas": 0, "template": template}})
+    ));
+    eventually("the old Pod is gone", || app.kubectl("get pods -o name").is_empty().then_some(()));
+    app.kubectl("scale deployment/web --replicas=1");
+    let controller = Controller::start(&app.namespace, &app.flags());
+    app.until("True", "AllPodsCurrent");
+    let waited = app.status(&["--wait=0s"]);
+    assert!(waited.code == 1 && waited.err.contains("a key that the Secret lacks"), "{}", waited.err);
+    app.set("token", "present");
+    assert_eq!(app.status(&["--wait=2m"]).code, 0);
+    controller.kill();
+}
+
+#[test]
+fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
+    let app = Application::new(true);
+    let controller = Controller::start(&app.namespace, &app.flags());
+    app.until("Unknown", "NoRecord");
+    app.set("password", "second");
+    assert!(app.until("False", "RestartBlocked")["status"].to_string().contains("manifests/restarts"));
+    app.set("password", "bad");
+    until(&["sctr", &app.namespace, "web"], "Ready", "False", "KeysInvalid");
+    app.allow_restarts();
+    app.touch("1");
+    assert!(app.until("False", "RestartBlocked")["status"].to_string().contains("faulty Secret"));
+    assert_eq!(app.generation(), 1);
+
+    app.set("password", "third");
+    app.kubectl("wait deployment/web --for=jsonpath={.status.replicas}=2 --timeout=2m");
+    app.kubectl("rollout undo deployment/web");
+    app.until("False", "RestartReverted");
+    app.touch("2");
+    assert_eq!(app.generation(), 3);
+    assert_eq!(controller.stop(), Some(0));
+}
+
+#[test]
+#[ignore = "slow"]
+fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    let flags = [
+        "--leader-elect=false",
+        "--restart-delay=1h",
+        "--restart-interval=1h",
+        "--watch-namespace",
+        &app.namespace,
+    ];
+    let revoke = |time: &str| {
+        let patch = json!({"metadata": {"annotations": {REVOKED_AT_ANNOTATION: time}}, "stringData": {"password": time}});
+        app.kubectl(&format!("patch secret web -p {patch}"));
+    };
+    let restarted = |generation: u8| {
+        app.kubectl(&format!(
+            "wait deployment/web --timeout=2m --for=jsonpath={{.metadata.generation}}={generation}"
+        ));
+    };
+    let first = Controller::start(&app.namespace, &flags);
+    app.until("Unknown", "NoRecord");
+    revoke("2026-01-01T00:00:00.123456789Z");
+    restarted(2);
+
+    first.kill();
+    revoke("2026-01-02T00:00:00.123456789Z");
+    let second = Controller::start(&format!("{}-2", app.namespace), &flags);
+    restarted(3);
+
+    second.kill();
+    let third = Controller::start(&format!("{}-3", app.namespace), &flags);
+    app.touch("1");
+    app.set("password", "ordinary");
+    assert!(app.until("False", "RestartPending")["status"].to_string().contains("the restart waits until"));
+    assert_eq!(app.generation(), 3);
+    third.kill();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
+    let app = Application::new(true);
+    app.kubectl("scale deployment/web --replicas=0");
+    eventually("the old Pod is gone", || app.kubectl("get pods -o name").is_empty().then_some(()));
+    let report = || {
+        let run = app.status(&["--wait=2m"]);
+        assert_eq!(run.code, 0, "{}", run.err);
+        run.out.split_whitespace().collect::<Vec<_>>().join(" ")
+    };
+    let first = Controller::start(&app.namespace, &app.flags());
+    assert!(
+        report().contains("restartOnChange has no effect") && report().contains("restarts.enabled"),
+        "{}",
+        report()
+    );
+    app.allow_restarts();
+    app.touch("1");
+    assert!(!report().contains("restartOnChange"), "{}", report());
+
+    first.kill();
+    let second = Controller::start(
+        &format!("{}-2", app.namespace),
+        &[&app.flags()[..], &["--restarts-at-once=0"]].concat(),
+    );
+    app.touch("2");
+    assert!(report().contains("--restarts-at-once=0"), "{}", report());
+    second.kill();
+}
+
+#[test]
+fn controller_may_patch_only_the_restart_annotation() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    let patch = |patch: &Value| {
+        let arguments = [
+            "patch",
+            "deployment/web",
+            ACCOUNT,
+            "--dry-run=server",
+            "-n",
+            &app.namespace,
+            "-p",
+            &patch.to_string(),
+        ];
+        cluster().kubectl(&arguments, None).unwrap()
+    };
+    let template = |template| json!({"spec": {"template": template}});
+    for other in [
+        json!({"spec": {"replicas": 0}}),
+        json!({"metadata": {"labels": {"a": "b"}}}),
+        json!({"metadata": {"annotations": {"a": "b"}}}),
+        template(json!({"metadata": {"labels": {"a": "b"}}})),
+        template(json!({"metadata": {"annotations": {"a": "b"}}})),
+        template(json!({"spec": {"containers": [{"name": "web", "image": "other"}]}})),
+    ] {
+        eventually(&format!("{other} is refused"), || {
+            patch(&other).stderr.contains("may change only the annotation").then_some(())
+        });
+    }
+    patch(&template(json!({"metadata": {"annotations": {"secrets.codepop.tech/secret-changed-at": "now"}}})))
+        .success();
+}
+
+#[test]
+#[ignore = "slow"]
+fn one_change_causes_one_restart_despite_crashes() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    let rig = Rig::start(cluster(), "covenant-controller", &app.namespace);
+    // Kill the controller before and after each write of a restart. Each string below matches the body of one write. In
+    // order, the writes record the Secret change, mark the restart as running, patch the Deployment, and report completion.
+    let writes = ["changedTime", "\"state\":\"Running\"", "secret-changed-at", "AllPodsCurrent"];
+    let points = writes.into_iter().flat_map(|write| [(write, false), (write, true)]);
+    for (round, (marker, is_after)) in points.enumerate() {
+        let name = format!("{}-{round}", app.namespace);
+        let first = Controller::start_with(cluster(), &rig.kubeconfig, &name, &app.flags());
+        app.touch(&name);
+        let (plane, process) = (cluster(), first.name.clone());
+        let kill = Arc::new(move || {
+            plane.processes().signal(&process, Signal::KILL);
+        });
+        let fault = if is_after { Fault::KillAfter(kill) } else { Fault::KillBefore(kill) };
+        rig.clear();
+        let death = rig.on(1, fault, move |write| {
+            !write.target.contains("dryRun") && write.body.to_string().contains(marker)
+        });
+        app.set("password", &name);
+        let second = std::thread::scope(|scope| {
+            scope.spawn(|| app.fake_kubelet("2020-01-01T00:00:00Z"));
+            eventually(marker, || (rig.hits(death) == 1 && rig.is_answered()).then_some(()));
+            first.kill();
+            Controller::start_with(cluster(), &rig.kubeconfig, &format!("{name}-again"), &app.flags())
+        });
+        assert_eq!(app.status(&["--wait=2m"]).code, 0);
+        assert_eq!(app.generation(), round + 2, "{marker}, after: {is_after}");
+        second.kill();
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    app.kubectl("create cronjob web --image=web --schedule=@yearly");
+    let workloads = json!([{"apiVersion": "batch/v1", "kind": "CronJob", "name": "web"},
+        {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]);
+    let spec = json!({"spec": {"workloadRefs": workloads, "policy": {"requirePlausibleValues": true}}});
+    app.kubectl(&format!("patch sctr/web --type=merge -p {spec}"));
+    let controller = Controller::start(&app.namespace, &app.flags());
+    app.until("Unknown", "NoRecord");
+    for value in ["ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]", "second\n"] {
+        app.set("password", value);
+        app.touch(value);
+        let status = app.until("False", "RestartBlocked")["status"].take();
+        assert_eq!(status["violations"][0]["rule"], "plausibility", "{status}");
+    }
+    assert_eq!(app.generation(), 1);
+
+    app.set("password", "second");
+    app.kubectl("wait deployment/web --for=jsonpath={.metadata.generation}=2 --timeout=2m");
+    assert_eq!(get(&["cronjob", &app.namespace, "web"])["metadata"]["generation"], 1);
+    controller.kill();
+}

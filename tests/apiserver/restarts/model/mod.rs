@@ -1,0 +1,169 @@
+//! A model-based test of restarts. It runs random sequences of changes, faults and releases, and checks the five promises in
+//! `docs/restarts.md`. It uses none of the planner's code.
+//!
+//! - `world` has the Secrets, contracts and workloads, `steps` what can happen to them, and `draw` makes both from a seed.
+//! - `run` takes the steps, with the manifests in `objects`, the controllers in `leader`, and `fake_kubelet`. The API server
+//!   and the controllers of Deployments, StatefulSets and DaemonSets are real.
+//! - `diary` keeps what the test has written, and `history` what the cluster has shown, as changes of a `scene`.
+//! - `promises` checks what must never happen, and `arrival` what must happen in the end.
+
+mod arrival;
+mod coverage;
+mod diary;
+mod draw;
+mod fake_kubelet;
+mod history;
+mod leader;
+mod objects;
+mod promises;
+mod run;
+mod scene;
+mod steps;
+mod world;
+
+use std::collections::BTreeSet;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
+use std::thread::ScopedJoinHandle;
+use std::time::{Duration, Instant};
+
+use harness::rest::Rest;
+use harness::{Cluster, ClusterGuard, admin_client};
+use serde_json::json;
+use tokio::runtime::Runtime;
+
+use run::Run;
+
+/// The default seeds. Together they have every kind of step, which `coverage` checks. A change in `draw` changes the steps
+/// of every seed.
+const SEEDS: &str = "492,1101,1173,1446,2244";
+const EPISODES: usize = 14;
+/// A run mostly waits.
+const RUNS_AT_ONCE: usize = 15;
+/// A run gets this time to load the API server, before the next one may start.
+const START_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Reads a list such as `7` or `7,100-129`.
+fn parse_seeds(text: &str) -> BTreeSet<u64> {
+    let range = |part: &str| {
+        let (first, last) = part.split_once('-').unwrap_or((part, part));
+        let [first, last] =
+            [first, last].map(|seed| seed.trim().parse().expect("COVENANT_TEST_RESTART_SEEDS"));
+        first..=last
+    };
+    text.split(',').flat_map(range).collect()
+}
+
+/// The cluster that all runs share.
+struct Stage {
+    cluster: &'static Cluster,
+    /// For the controller's service account.
+    kubeconfig: PathBuf,
+    client: kube::Client,
+    rest: Rest,
+    runtime: Runtime,
+}
+
+impl Stage {
+    fn new(cluster: &'static Cluster) -> Self {
+        cluster.apply_folder("restarts");
+        cluster.wait_for_policies();
+        // A DaemonSet makes a Pod for each node.
+        cluster.create(&json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "fake"}}));
+        let runtime = Runtime::new().unwrap();
+        Self {
+            cluster,
+            kubeconfig: cluster
+                .kubeconfig_for_service_account("covenant-system", "covenant-controller")
+                .unwrap(),
+            client: runtime.block_on(admin_client(cluster)),
+            rest: runtime.block_on(Rest::to(cluster)),
+            runtime,
+        }
+    }
+
+    /// Whether the machine has room for more work. With too many runs, the controllers' requests would only time out.
+    fn answers_promptly(&self) -> bool {
+        let begun = Instant::now();
+        (0..10).all(|_| {
+            self.cluster.get("namespace", "", "default");
+            begun.elapsed() < Duration::from_secs(1)
+        })
+    }
+
+    /// Deletes an object of the core API group, if it exists.
+    fn delete(&self, namespace: &str, resource: &str, name: &str) {
+        let answer = self
+            .runtime
+            .block_on(self.rest.delete(&format!("/api/v1/namespaces/{namespace}/{resource}/{name}")));
+        assert!([200, 404].contains(&answer.code), "{answer:?}");
+    }
+}
+
+/// Runs one seed, prints the result, and returns whether it passed.
+#[expect(clippy::print_stdout, reason = "shown when it fails")]
+fn passes(stage: &Stage, seed: u64) -> bool {
+    let begun = Instant::now();
+    let (world, steps) = draw::run(seed, EPISODES);
+    let mut run = Run::new(stage, seed, world.clone());
+    let result = catch_unwind(AssertUnwindSafe(|| {
+        run.set_up();
+        for step in &steps {
+            run.take(*step);
+        }
+    }));
+    let Err(panic) = result else {
+        println!(
+            "seed {seed}: {} steps and {} restarts passed in {:.0?}",
+            steps.len(),
+            run.restarts,
+            begun.elapsed()
+        );
+        return true;
+    };
+    let mut lines =
+        vec![format!("seed {seed} FAILED: {}", panic.downcast_ref::<String>().map_or("", String::as_str))];
+    lines.push(format!("{:?}", world.limits));
+    lines.extend(world.contracts.values().map(|contract| format!("{contract:?}")));
+    lines.extend(run.times.iter().zip(&steps).map(|(time, step)| format!("  {time:.1}  {step:?}")));
+    lines.extend(run.pods());
+    for contract in stage.cluster.list("sctr", &run.namespace) {
+        let status = &contract["status"];
+        lines.push(format!("{} {} {}", contract["metadata"]["name"], status["content"], status["workloads"]));
+    }
+    lines.push(format!(
+        "replay it: COVENANT_TEST_RESTART_SEEDS={seed} cargo test --test apiserver -- --ignored restarts_keep_their_promises"
+    ));
+    println!("{}", lines.join("\n"));
+    false
+}
+
+#[test]
+#[ignore = "slow"]
+fn restarts_keep_their_promises_in_random_sequences() {
+    let seeds =
+        parse_seeds(&std::env::var("COVENANT_TEST_RESTART_SEEDS").unwrap_or_else(|_| SEEDS.to_owned()));
+    // Starting a cluster is quicker than cleaning one afterwards, and this one need not write an audit log.
+    let guard = ClusterGuard::with_flags(&[]);
+    let stage = &Stage::new(guard.as_static());
+    let failed: Vec<u64> = std::thread::scope(|scope| {
+        let mut runs: Vec<(u64, ScopedJoinHandle<'_, bool>)> = Vec::new();
+        for seed in seeds {
+            loop {
+                let running = runs.iter().filter(|(_, run)| !run.is_finished()).count();
+                if running == 0 {
+                    break;
+                }
+                std::thread::sleep(START_INTERVAL);
+                if running < RUNS_AT_ONCE && stage.answers_promptly() {
+                    break;
+                }
+            }
+            runs.push((seed, scope.spawn(move || passes(stage, seed))));
+        }
+        runs.into_iter()
+            .filter_map(|(seed, run)| if run.join().unwrap() { None } else { Some(seed) })
+            .collect()
+    });
+    assert!(failed.is_empty(), "these seeds failed: {failed:?}");
+}

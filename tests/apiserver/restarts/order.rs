@@ -1,0 +1,203 @@
+//! Tests the order of a contract's restarts, and their waits.
+
+use covenant::api::names::SECRET_CHANGED_ANNOTATION;
+use harness::advice::shell;
+use harness::controller::Controller;
+use harness::eventually;
+use harness::fault::{Fault, Rig};
+use serde_json::{Value, json};
+
+use super::{Application, FUTURE, LONG_AGO};
+
+impl Application {
+    /// Like `new`, but the contract lists the StatefulSet `ledger` second. A rollout of the Deployment is stuck after a second.
+    fn with_ledger() -> Self {
+        let app = Self::new(true);
+        app.allow_restarts();
+        app.cluster.patch(
+            "deployment",
+            &app.namespace,
+            "web",
+            &json!({"spec": {"progressDeadlineSeconds": 1}}),
+        );
+        let labels = json!({"app": "ledger"});
+        app.cluster.create(&json!({"apiVersion": "apps/v1", "kind": "StatefulSet",
+            "metadata": {"name": "ledger", "namespace": app.namespace},
+            "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": {
+                "containers": [{"name": "web", "image": "web", "envFrom": [{"secretRef": {"name": "web"}}]}]}}}}));
+        app.fake_kubelet(LONG_AGO);
+        app.edit(&json!({"workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"},
+            {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "ledger"}]}));
+        app
+    }
+
+    fn flags_with_long_interval(&self) -> [&str; 5] {
+        self.flags().map(|flag| if flag == "--restart-interval=0s" { "--restart-interval=1h" } else { flag })
+    }
+
+    fn ledger_generation(&self) -> Value {
+        self.cluster.get("statefulset", &self.namespace, "ledger")["metadata"]["generation"].take()
+    }
+
+    /// Starts the Pod of the Deployment's current template, once the pending Pods of earlier ones are gone.
+    fn start_newest_pod(&self) {
+        let template = self.cluster.get("deployment", &self.namespace, "web")["spec"]["template"].take();
+        let restarted_for =
+            |object: &Value| object["metadata"]["annotations"][SECRET_CHANGED_ANNOTATION].clone();
+        eventually("only the newest Pod is pending", || {
+            let pods = self.cluster.list("pods", &self.namespace);
+            let pending = pods.iter().filter(|pod| pod["status"]["phase"] == "Pending");
+            pending.map(restarted_for).eq([restarted_for(&template)]).then_some(())
+        });
+        self.fake_kubelet(LONG_AGO);
+    }
+
+    /// Waits until the StatefulSet is held back for the Secret's last change, and asserts that it was never restarted.
+    #[track_caller]
+    fn assert_ledger_is_held(&self) {
+        let is_decided = |contract: &Value| {
+            let ledger = &contract["status"]["workloads"][1];
+            ledger["restart"].is_object()
+                || ledger["message"].to_string().contains("waits for that of Deployment")
+        };
+        let contract = self.cluster.wait_for("sctr", &self.namespace, "web", is_decided);
+        assert_eq!(contract["status"]["workloads"][1]["restart"], Value::Null);
+        assert_eq!(self.ledger_generation(), 1);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stuck_deployment_is_tried_again_and_the_stateful_set_waits_for_it() {
+    let app = Application::with_ledger();
+    let first = app.control(&app.flags_with_long_interval());
+    app.set("password", "wrong");
+    app.until("False", "RolloutStuck");
+    app.set("password", "repaired");
+    app.until_message("because the last one was recent");
+    app.assert_ledger_is_held();
+
+    first.kill();
+    let _second = app.control(&app.flags());
+    app.until_generation(4);
+    app.assert_ledger_is_held();
+    app.start_newest_pod();
+    eventually("the StatefulSet restarts", || (app.ledger_generation() == 2).then_some(()));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_leader_knows_that_the_restart_of_another_contract_is_unfinished() {
+    let app = Application::with_ledger();
+    app.cluster.patch(
+        "deployment",
+        &app.namespace,
+        "web",
+        &json!({"spec": {"progressDeadlineSeconds": 600}}),
+    );
+    let web = json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]);
+    app.cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+        "metadata": {"name": "zone", "namespace": app.namespace},
+        "spec": {"secretRef": {"name": "web"}, "workloadRefs": web, "rotation": {"restartOnChange": true}}}));
+    app.edit(&json!({"rotation": {"ignoreKeys": ["ZONE"]}}));
+    let first = app.control(&app.flags_with_long_interval());
+    app.set("ZONE", "wrong");
+    app.until_generation(4);
+    first.kill();
+
+    app.set("password", "second");
+    let _second = app.control(&app.flags_with_long_interval());
+    app.until_message("for a rollout to end");
+    app.assert_ledger_is_held();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_interval() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    // A late update of the Deployment's status would make a patch conflict, and so be sent again.
+    app.kubectl("rollout status deployment/web");
+    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let flags = app.flags_with_long_interval();
+    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &flags);
+    app.until("Unknown", "NoRecord");
+    app.set("password", "drawn-by-a-chart");
+    app.finish_restart(2);
+    let patches = rig.requests().iter().filter(|write| write.target.contains("/deployments/")).count();
+    assert_eq!(patches, 2, "a dry run and the restart");
+
+    app.set("password", "first");
+    let waiting = app.until_message("To restart it now");
+    let command = shell(waiting["message"].as_str().unwrap(), "rollout restart");
+    assert_eq!(app.kubectl(command.strip_prefix("kubectl ").unwrap()), "deployment.apps/web restarted\n");
+    app.fake_kubelet(FUTURE);
+    app.until("True", "AllPodsCurrent");
+    assert_eq!(app.generation(), 3);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_release_that_ends_a_long_block_is_waited_for() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    let first = app.control(&app.flags());
+    let mut status = app.write(&json!({"stringData": {"password": "bad"}}));
+    first.kill();
+    // Move the change, and so the start of the block, back by years.
+    status["workloads"][0]["waitingSince"] = json!("2021-01-01T00:00:00Z");
+    app.cluster.patch("sctr", &app.namespace, "web/status", &json!({"status": status}));
+    app.kubectl("set image deployment/web web=next");
+    app.set("password", "repaired");
+    let _second = app.control(&app.flags());
+    let is_decided = |contract: &Value| {
+        let workload = &contract["status"]["workloads"][0];
+        workload["restart"].is_object()
+            || (workload["reason"] == "RestartPending" && workload["block"].is_null())
+    };
+    app.cluster.wait_for("sctr", &app.namespace, "web", is_decided);
+    app.until_message("for a rollout to end");
+    app.fake_kubelet(FUTURE);
+    app.until("True", "AllPodsCurrent");
+    assert_eq!(app.generation(), 2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_release_that_comes_with_a_change_holds_back_the_stateful_set() {
+    let app = Application::with_ledger();
+    let patience = json!({"spec": {"progressDeadlineSeconds": 600}});
+    app.cluster.patch("deployment", &app.namespace, "web", &patience);
+    let _controller = app.control(&app.flags());
+    app.kubectl("set image deployment/web web=next");
+    app.set("password", "second");
+    let is_decided = |contract: &Value| {
+        let ledger = &contract["status"]["workloads"][1];
+        ledger["restart"].is_object()
+            || ledger["message"].to_string().contains("for the rollout of Deployment")
+    };
+    app.cluster.wait_for("sctr", &app.namespace, "web", is_decided);
+    assert_eq!(app.ledger_generation(), 1);
+
+    app.fake_kubelet(FUTURE);
+    eventually("the StatefulSet restarts", || (app.ledger_generation() == 2).then_some(()));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_refused_restart_keeps_its_turn_until_a_person_restarts_the_workload() {
+    let app = Application::with_ledger();
+    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let denial = Fault::Say(400, "admission webhook \"freeze.example.com\" denied the request".to_owned());
+    rig.on(usize::MAX, denial, |write| write.target.contains("/deployments/"));
+    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    app.until("Unknown", "NoRecord");
+    app.set("password", "second");
+    app.until("False", "RestartBlocked");
+    app.until_message("freeze.example.com");
+    app.assert_ledger_is_held();
+
+    app.kubectl("rollout restart deployment/web");
+    app.fake_kubelet(FUTURE);
+    eventually("the StatefulSet restarts", || (app.ledger_generation() == 2).then_some(()));
+}

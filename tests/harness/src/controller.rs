@@ -1,0 +1,119 @@
+//! The binary `covenant-controller`, running in a test's cluster.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
+
+use covenant::controlplane::{ControlPlane, Signal};
+
+use crate::environment::Command;
+use crate::health::{ask, free_port, metric};
+use crate::{binary, cluster, eventually};
+
+/// A running `covenant-controller` process, managed by the test control plane's process supervisor.
+pub struct Controller {
+    pub plane: &'static ControlPlane,
+    pub name: String,
+    pub pid: u32,
+    pub port: u16,
+    pub log: PathBuf,
+}
+
+impl Controller {
+    /// Starts a controller with its production service account.
+    pub fn start(name: &str, arguments: &[&str]) -> Self {
+        Self::start_as(cluster(), "covenant-controller", name, arguments)
+    }
+
+    /// Starts a controller that watches only `namespace`, without leader election.
+    pub fn alone(namespace: &str) -> Self {
+        Self::start(namespace, &["--leader-elect=false", "--watch-namespace", namespace])
+    }
+
+    /// Starts a controller with the token of the service account `account`.
+    pub fn start_as(plane: &'static ControlPlane, account: &str, name: &str, arguments: &[&str]) -> Self {
+        static COUNT: AtomicU32 = AtomicU32::new(0);
+        let kubeconfig = plane.kubeconfig_for_service_account("covenant-system", account).expect("a token");
+        Self::start_with(
+            plane,
+            &kubeconfig,
+            &format!("{name}-{}", COUNT.fetch_add(1, Ordering::Relaxed)),
+            arguments,
+        )
+    }
+
+    /// Starts a controller with this kubeconfig.
+    pub fn start_with(
+        plane: &'static ControlPlane,
+        kubeconfig: &Path,
+        name: &str,
+        arguments: &[&str],
+    ) -> Self {
+        let name = format!("controller-{name}");
+        let port = free_port();
+        let log = plane.processes().log_file(&name);
+        let mut command = Command::new(binary("covenant-controller"));
+        command.arg("--kubeconfig").arg(kubeconfig).env("HOSTNAME", &name);
+        command.args([&format!("--metrics-listen=127.0.0.1:{port}"), "--log-level=trace"]).args(arguments);
+        let pid = plane.processes().start(&name, command).expect("the controller starts");
+        let controller = Self { plane, name, pid, port, log };
+        eventually("the controller answers", || controller.try_http("/livez"));
+        controller
+    }
+
+    /// Waits until `/readyz` succeeds.
+    #[track_caller]
+    pub fn ready(&self) -> &Self {
+        eventually("the controller is ready", || (self.http("/readyz").0 == 200).then_some(()));
+        self
+    }
+
+    pub fn try_http(&self, path: &str) -> Option<(u16, String)> {
+        ask(self.port, path)
+    }
+
+    /// Sends a GET request to the controller's health and metrics port. Returns the status code and body.
+    #[track_caller]
+    pub fn http(&self, path: &str) -> (u16, String) {
+        self.try_http(path).expect("the health listener answers")
+    }
+
+    /// The value of the metric series `line`, given as its name and labels. Returns 0 if the series does not exist.
+    #[track_caller]
+    pub fn metric(&self, line: &str) -> f64 {
+        metric(self.port, line)
+    }
+
+    /// How many SecretContract reconciles the controller has run.
+    #[track_caller]
+    pub fn passes(&self) -> f64 {
+        self.metric("covenant_reconcile_seconds_count{kind=\"SecretContract\"}")
+    }
+
+    pub fn log(&self) -> String {
+        std::fs::read_to_string(&self.log).expect("the log")
+    }
+
+    /// Sends SIGTERM, waits, and returns the exit code.
+    pub fn stop(self) -> Option<i32> {
+        self.plane
+            .processes()
+            .stop(&self.name, Signal::TERM, Duration::from_secs(40))
+            .expect("it ends")
+            .code()
+    }
+
+    pub fn kill(self) {
+        self.crash();
+    }
+
+    /// Starts the process again after [`Self::crash`], on the same port.
+    pub fn start_again(&self) {
+        self.plane.processes().start_again(&self.name).expect("the controller starts");
+    }
+
+    pub fn crash(&self) {
+        self.plane.processes().signal(&self.name, Signal::KILL);
+        self.plane.processes().wait(&self.name, Duration::from_secs(30)).expect("it is gone");
+    }
+}

@@ -1,0 +1,109 @@
+//! Helpers that change the API server's configuration: they register an unreachable webhook, or remove validation rules from
+//! a CRD. Each returns a guard that undoes the change on drop.
+
+use serde_json::{Value, json};
+
+use super::{GROUP, INSTANCE, Lab, TENANT};
+use crate::installation::shipped;
+use crate::{Finished as _, eventually};
+
+impl Lab {
+    /// Runs `kubectl` as the cluster administrator and returns its output. Panics if the command fails.
+    #[track_caller]
+    pub fn kubectl(&self, arguments: &[&str], input: Option<&str>) -> String {
+        self.plane.kubectl(arguments, input).expect("kubectl runs").success()
+    }
+
+    /// Runs `kubectl` as the cluster administrator, and returns whether the command failed.
+    pub fn is_refused(&self, arguments: &[&str]) -> bool {
+        self.plane.kubectl(arguments, None).expect("kubectl runs").code != Some(0)
+    }
+
+    /// Waits until `holds` returns true, unless the test has already failed.
+    fn settle(&self, holds: impl Fn(&Self) -> bool) {
+        eventually("the change is undone", || (std::thread::panicking() || holds(self)).then_some(()));
+    }
+
+    /// Simulates a webhook outage: registers Covenant's webhooks with an unreachable URL, so that creations are rejected.
+    pub fn admission_away(&self, narrowing: Narrowing) -> AdmissionAway<'_> {
+        let away = AdmissionAway(self);
+        away.asks(narrowing);
+        eventually("admission is asked", || (!self.is_admitted()).then_some(()));
+        away
+    }
+
+    fn is_admitted(&self) -> bool {
+        let spec = json!({"endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.10"},
+            "adminCredentialRef": {"name": "admin"}});
+        self.would_create(INSTANCE, "admitted", &spec).is_ok()
+    }
+
+    /// Removes the top-level validation rules from the Tenant CRD.
+    pub fn without_rules_of_tenants(&self) -> RulesAway<'_> {
+        let name = format!("postgresqltenants.{GROUP}");
+        let text = self.kubectl(&["get", "crd", &name, "-o", "json"], None);
+        let mut definition: Value = serde_json::from_str(&text).unwrap();
+        let schema = &mut definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
+        assert!(schema.as_object_mut().unwrap().remove("x-kubernetes-validations").is_some(), "it has rules");
+        let away = RulesAway(self);
+        self.kubectl(&["replace", "-f", "-"], Some(&definition.to_string()));
+        eventually("the rules are gone", || self.accepts_invalid_tenant().then_some(()));
+        away
+    }
+
+    fn accepts_invalid_tenant(&self) -> bool {
+        self.would_create(TENANT, "0", &json!({"provision": {"instanceRef": {"name": "main"}}})).is_ok()
+    }
+}
+
+/// Selects which writes the API server sends to the webhooks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Narrowing {
+    /// Keep the `matchConditions` from the manifests, so that updates that do not change `spec` skip the webhooks.
+    Shipped,
+    /// Remove the `matchConditions`, so that every write goes to the webhooks.
+    None,
+}
+
+/// A guard that keeps the unreachable webhooks registered until it is dropped.
+pub struct AdmissionAway<'a>(&'a Lab);
+
+impl AdmissionAway<'_> {
+    /// Changes which writes are sent to the webhooks.
+    pub fn asks(&self, narrowing: Narrowing) {
+        let file = shipped("webhook/validating-webhook-configuration.yaml");
+        let text = self.0.kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file], None);
+        let mut configuration: Value = serde_json::from_str(&text).unwrap();
+        for webhook in configuration["webhooks"].as_array_mut().unwrap() {
+            webhook["clientConfig"] = json!({"url": "https://127.0.0.1:1/validate"});
+            // Set `failurePolicy: Fail`, as the controller does in production. Leave the deletion webhook unchanged. It is
+            // the only webhook without `matchConditions`.
+            if !webhook["matchConditions"].is_null() {
+                webhook["failurePolicy"] = "Fail".into();
+            }
+            if narrowing == Narrowing::None {
+                webhook.as_object_mut().unwrap().remove("matchConditions");
+            }
+        }
+        self.0.kubectl(&["apply", "-f", "-"], Some(&configuration.to_string()));
+    }
+}
+
+impl Drop for AdmissionAway<'_> {
+    fn drop(&mut self) {
+        let gone = ["delete", "validatingwebhookconfiguration", "covenant", "--ignore-not-found"];
+        let _ = self.0.plane.kubectl(&gone, None);
+        self.0.settle(Lab::is_admitted);
+    }
+}
+
+/// A guard that restores the Tenant CRD's validation rules when it is dropped.
+pub struct RulesAway<'a>(&'a Lab);
+
+impl Drop for RulesAway<'_> {
+    fn drop(&mut self) {
+        let file = shipped("crds/postgresqltenants.yaml");
+        let _ = self.0.plane.kubectl(&["replace", "-f", &file], None);
+        self.0.settle(|lab| !lab.accepts_invalid_tenant());
+    }
+}

@@ -1,0 +1,270 @@
+//! The environment of the tests that bind Tenants to Databases. A [`Lab`] has a control plane, in-process controllers, and a
+//! proxy between the two that records requests and injects faults (the "rig").
+//!
+//! `controllers` starts the controllers, `objects` reads and writes objects, `waiting`
+//! polls for conditions, and `definitions` changes CRDs and webhooks.
+
+pub mod controllers;
+mod definitions;
+pub mod fake;
+pub mod history;
+pub mod invariants;
+mod objects;
+mod waiting;
+
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use history::History;
+use kube::Client;
+use serde_json::Value;
+use tokio::runtime::Runtime;
+
+use crate::fault::{Fault, Rig};
+use crate::running::Running;
+use crate::{Cluster, ClusterGuard, admin_client, eventually};
+use controllers::Observer;
+
+pub use definitions::{AdmissionAway, Narrowing};
+pub use waiting::{message, ready, uid};
+
+pub const GROUP: &str = "database.ayatori.ddupan.top";
+pub const TENANT: &str = "PostgreSQLTenant";
+pub const DATABASE: &str = "PostgreSQLDatabase";
+pub const INSTANCE: &str = "PostgreSQLInstance";
+
+/// One test's environment: a control plane, a namespace, in-process controllers, and their fault-injecting proxy (`rig`).
+pub struct Lab {
+    pub namespace: String,
+    pub rig: Rig,
+    pub observer: Arc<Observer>,
+    history: History,
+    running: Mutex<Option<Running>>,
+    admin: Client,
+    runtime: Runtime,
+    plane: ClusterGuard,
+}
+
+impl Lab {
+    /// Creates a test environment without starting its controllers. `id` is the prefix of its namespace's name.
+    pub fn new(id: &str) -> Self {
+        static COUNT: AtomicU32 = AtomicU32::new(0);
+        // Add a counter to the name, because files such as the proxy's kubeconfig are named after it.
+        let namespace = format!("{}-{}", id.to_lowercase(), COUNT.fetch_add(1, Ordering::Relaxed));
+        let plane = ClusterGuard::take();
+        let runtime =
+            tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+        let rig = Rig::start(plane.as_static(), "covenant-controller", &namespace);
+        let admin = runtime.block_on(admin_client(&plane));
+        let history = History::follow(&runtime, admin.clone());
+        plane.create_namespace(&namespace);
+        Self {
+            namespace,
+            rig,
+            observer: Arc::default(),
+            history,
+            running: Mutex::new(None),
+            admin,
+            runtime,
+            plane,
+        }
+    }
+
+    /// Creates a test environment with an Instance named `main`, and starts its controllers.
+    pub fn running(id: &str) -> Self {
+        let lab = Self::new(id);
+        lab.instance("main");
+        lab.start();
+        lab
+    }
+
+    fn running_lock(&self) -> MutexGuard<'_, Option<Running>> {
+        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Starts the controllers behind the fault-injecting proxy.
+    ///
+    /// Holds the lock until the controllers' handle is stored. Otherwise, a fault that kills them during startup would find
+    /// nothing to kill.
+    pub fn start(&self) {
+        let mut running = self.running_lock();
+        assert!(running.is_none(), "they run already");
+        *running = Some(controllers::start_fake(&self.rig.kubeconfig, self.observer.clone()));
+    }
+
+    /// Starts a second replica of the controllers. There is no leader election, so both replicas are active.
+    pub fn second(&self) -> Running {
+        controllers::start_fake(&self.rig.kubeconfig, self.observer.clone())
+    }
+
+    /// Whether the controllers started by [`Lab::start`] are still running.
+    pub fn is_running(&self) -> bool {
+        self.running_lock().is_some()
+    }
+
+    /// Stops the controllers abruptly, to simulate a crash.
+    pub fn kill(&self) {
+        if let Some(running) = self.running_lock().take() {
+            running.kill();
+        }
+    }
+
+    /// Kills the controllers and starts them again.
+    pub fn restart(&self) {
+        self.kill();
+        self.start();
+    }
+
+    /// Returns a fault that kills the controllers when they send a write. If `after` is true, they are killed after the API
+    /// server has stored the write. If false, they are killed before the write reaches the API server.
+    pub fn kill_at(self: &Arc<Self>, after: bool) -> Fault {
+        let lab = Arc::downgrade(self);
+        let kill: Arc<dyn Fn() + Send + Sync> = Arc::new(move || {
+            if let Some(lab) = lab.upgrade() {
+                lab.kill();
+            }
+        });
+        if after { Fault::KillAfter(kill) } else { Fault::KillBefore(kill) }
+    }
+
+    /// Makes the fake server report every Database as verified on the current Instance `main`.
+    pub fn verified(&self) {
+        let uid = uid(&self.get(INSTANCE, "main"));
+        *self.observer.verified_mut() = vec![uid];
+    }
+
+    /// Makes the fake server stop reporting Databases as verified, and waits until the status of `database` shows the
+    /// change. The wait is needed because the controller only notices at its next poll of the server.
+    #[track_caller]
+    pub fn no_longer_verified(&self, database: &str) {
+        self.observer.verified_mut().clear();
+        self.until_reason(DATABASE, database, "ServerNotObserved");
+    }
+
+    pub fn plane(&self) -> &'static Cluster {
+        self.plane.as_static()
+    }
+
+    pub fn wait<T>(&self, future: impl Future<Output = T>) -> T {
+        self.runtime.block_on(future)
+    }
+
+    /// Waits until the controllers are idle: no new requests for 700 ms, and none in flight.
+    #[track_caller]
+    pub fn quiet(&self) {
+        self.quiet_for(Duration::from_millis(700));
+    }
+
+    /// Like [`Self::quiet`], for a test that fails at any further request. On a busy machine, the controllers may get no CPU
+    /// for 700 ms, or pause for a second before a retry.
+    #[track_caller]
+    pub fn at_rest(&self) {
+        self.quiet_for(Duration::from_secs(5));
+    }
+
+    #[track_caller]
+    fn quiet_for(&self, time: Duration) {
+        // Watching only the writes is not enough: on a busy machine, a reconcile can run for 700 ms without writing.
+        let requests = || self.rig.writes().len() + self.rig.reads();
+        let (mut seen, mut since) = (requests(), Instant::now());
+        eventually("nothing is written any more", || {
+            if requests() != seen {
+                (seen, since) = (requests(), Instant::now());
+            }
+            (since.elapsed() >= time && self.rig.is_answered()).then_some(())
+        });
+    }
+
+    /// The controllers' writes so far, in order, as step names such as `BindDatabase`.
+    pub fn steps(&self) -> Vec<String> {
+        let points = self.rig.writes().into_iter().map(|write| write.split(' ').next().unwrap().to_owned());
+        points.filter(|point| point != "other").collect()
+    }
+
+    /// Waits until the controllers are idle, then checks all invariants against the recorded object history and requests.
+    #[track_caller]
+    pub fn check(&self) {
+        self.quiet();
+        let living = || [self.all(DATABASE), self.all(TENANT)].concat();
+        eventually("the history is complete", || self.history.ends_with(&living()).then_some(()));
+        let requests = self.rig.requests();
+        let outside = invariants::outside(&requests);
+        assert!(outside.is_empty(), "{outside:#?}");
+        self.history.check(&requests, self.observer.said().as_ref());
+    }
+
+    /// Checks the invariants, then relaxes them so that the test can forge or clear a Tenant's `status.databaseRef`.
+    #[track_caller]
+    pub fn pardon(&self) {
+        self.check();
+        self.history.forges();
+    }
+
+    /// The sequence of phases that a Tenant in this test's namespace has gone through.
+    pub fn phases_of(&self, tenant: &str) -> Vec<String> {
+        let versions = self.history.versions();
+        let of_tenant = versions.iter().map(|version| &version.object).filter(|object| {
+            object["metadata"]["name"] == tenant && object["metadata"]["namespace"] == self.namespace.as_str()
+        });
+        let mut phases: Vec<String> = of_tenant
+            .map(|object| object["status"]["phase"].as_str().unwrap_or_default().to_owned())
+            .collect();
+        phases.dedup();
+        phases
+    }
+
+    /// Every version that an object has had, from `first` to the current one.
+    #[track_caller]
+    pub fn versions_since(&self, first: &Value) -> Vec<Value> {
+        let revision = |object: &Value| -> u64 {
+            object["metadata"]["resourceVersion"].as_str().unwrap().parse().unwrap()
+        };
+        let now = self.get(first["kind"].as_str().unwrap(), first["metadata"]["name"].as_str().unwrap());
+        eventually("the history is complete", || {
+            let mut versions: Vec<Value> =
+                self.history.versions().into_iter().map(|version| version.object).collect();
+            versions.retain(|object| uid(object) == uid(first) && revision(object) >= revision(first));
+            (revision(versions.last()?) >= revision(&now)).then_some(versions)
+        })
+    }
+
+    /// Counts the recorded versions of Tenants and Databases that were written by the controllers.
+    pub fn own_versions(&self) -> usize {
+        invariants::own(&self.history.versions(), &self.rig.requests())
+    }
+}
+
+impl Drop for Lab {
+    fn drop(&mut self) {
+        self.kill();
+        self.history.stop();
+    }
+}
+
+/// Starts a test environment with an unbound Database `orders` in phase Available.
+pub fn with_orders(id: &str) -> Arc<Lab> {
+    let lab = Arc::new(Lab::running(id));
+    lab.verified();
+    lab.database("orders");
+    lab.until_reason(DATABASE, "orders", "Available");
+    lab
+}
+
+/// Starts a test environment with a Tenant `shop` and its new Database, both in phase Bound. Also returns the Database's
+/// name.
+pub fn with_shop(id: &str) -> (Arc<Lab>, String) {
+    let lab = Arc::new(Lab::running(id));
+    lab.tenant("shop");
+    let shop = lab.until_bound("shop");
+    let name = shop["status"]["databaseRef"]["name"].as_str().unwrap().to_owned();
+    lab.until(DATABASE, &name, "Bound", |database| database["status"]["phase"] == "Bound");
+    (lab, name)
+}
+
+/// Like [`with_shop`], but relaxes the invariants so that the test can forge or clear the Tenant's `status.databaseRef`.
+pub fn with_bound_shop(id: &str) -> (Arc<Lab>, String) {
+    let (lab, name) = with_shop(id);
+    lab.pardon();
+    (lab, name)
+}

@@ -1,0 +1,98 @@
+//! Starts PostgreSQL servers of the versions under test, and freezes them.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::{Mutex, PoisonError};
+
+use covenant::controlplane::postgresql::{MAJORS, Options, PostgreSql};
+use rustix::process::{Pid, Signal, kill_process};
+
+/// Returns the PostgreSQL major versions to test, from `COVENANT_TEST_POSTGRESQL` (such as `15,16,17`).
+///
+/// The default is the oldest and the newest supported version.
+pub fn majors() -> Vec<u32> {
+    requested_majors().unwrap_or_else(|| vec![*MAJORS.start(), *MAJORS.end()])
+}
+
+/// Returns the versions in `COVENANT_TEST_POSTGRESQL`, if it is set.
+pub fn requested_majors() -> Option<Vec<u32>> {
+    let asked = std::env::var("COVENANT_TEST_POSTGRESQL").ok().filter(|asked| !asked.is_empty())?;
+    let majors = asked.split(',').map(|major| major.trim().parse().expect("COVENANT_TEST_POSTGRESQL"));
+    Some(majors.inspect(|major| assert!(MAJORS.contains(major), "PostgreSQL {major}")).collect())
+}
+
+/// Starts a server that requires TLS, and stops when the value is dropped. `settings` is appended to `postgresql.conf`.
+pub fn start(major: u32, settings: &str) -> PostgreSql {
+    start_with(major, Options { settings: settings.to_owned(), tls: true })
+}
+
+/// Like [`start`], but the server offers no TLS, so that a proxy can read its traffic.
+pub fn start_without_tls(major: u32, settings: &str) -> PostgreSql {
+    start_with(major, Options { settings: settings.to_owned(), tls: false })
+}
+
+/// Copies a template, which saves `initdb`. But Covenant tells servers apart by their system identifier, which all copies
+/// share. So while a test has one copy of a version, its further servers do run `initdb`.
+fn start_with(major: u32, options: Options) -> PostgreSql {
+    thread_local!(static COPIES: RefCell<BTreeMap<u32, PathBuf>> = const { RefCell::new(BTreeMap::new()) });
+    crate::needs::require_all(&majors());
+    // Dropping a server removes its data folder.
+    let has_copy = COPIES.with_borrow(|copies| copies.get(&major).is_some_and(|data| data.exists()));
+    if has_copy {
+        return PostgreSql::start(major, options).unwrap_or_else(|error| panic!("{error}"));
+    }
+    let copy = template(major).start_copy(options).unwrap_or_else(|error| panic!("{error}"));
+    COPIES.with_borrow_mut(|copies| copies.insert(major, copy.data()));
+    copy
+}
+
+/// Returns a new, stopped server that is kept until this process exits.
+fn template(major: u32) -> &'static PostgreSql {
+    static TEMPLATES: Mutex<BTreeMap<u32, &PostgreSql>> = Mutex::new(BTreeMap::new());
+    let mut templates = TEMPLATES.lock().unwrap_or_else(PoisonError::into_inner);
+    templates.entry(major).or_insert_with(|| {
+        let server = PostgreSql::start(major, Options::default()).unwrap_or_else(|error| panic!("{error}"));
+        server.stop().expect("the template stops");
+        Box::leak(Box::new(server))
+    })
+}
+
+/// A guard that keeps a server paused with SIGSTOP until it is dropped. TCP connections still succeed, but get no response.
+#[must_use]
+pub struct Frozen<'a>(&'a PostgreSql);
+
+impl<'a> Frozen<'a> {
+    /// Pauses a running server and all its sessions. Existing sessions are paused only on Linux.
+    pub fn new(server: &'a PostgreSql) -> Self {
+        let frozen = Self(server);
+        kill_process(frozen.pid().expect("the server runs"), Signal::STOP).expect("the server stops");
+        frozen.signal_sessions(Signal::STOP);
+        frozen
+    }
+
+    fn pid(&self) -> Option<Pid> {
+        let lock = std::fs::read_to_string(self.0.data().join("postmaster.pid")).ok()?;
+        Pid::from_raw(lock.lines().next()?.parse().ok()?)
+    }
+
+    /// Sends `signal` to the server's child processes. This cannot hit an unrelated process: the paused server does not reap
+    /// its children, so their PIDs cannot be reused.
+    fn signal_sessions(&self, signal: Signal) {
+        let Some(server) = self.pid().map(Pid::as_raw_pid) else { return };
+        let sessions =
+            std::fs::read_to_string(format!("/proc/{server}/task/{server}/children")).unwrap_or_default();
+        for session in sessions.split_whitespace().filter_map(|pid| Pid::from_raw(pid.parse().ok()?)) {
+            let _ = kill_process(session, signal);
+        }
+    }
+}
+
+impl Drop for Frozen<'_> {
+    fn drop(&mut self) {
+        self.signal_sessions(Signal::CONT);
+        if let Some(server) = self.pid() {
+            let _ = kill_process(server, Signal::CONT);
+        }
+    }
+}

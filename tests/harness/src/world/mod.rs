@@ -1,0 +1,249 @@
+//! The test environment `World`: an API server, a real PostgreSQL server, and the database controllers running in the test
+//! process.
+
+pub mod backup;
+pub mod evidence;
+pub mod fixtures;
+pub mod people;
+pub mod restores;
+pub mod standby;
+pub mod team;
+pub mod traced;
+pub mod wire;
+pub mod wired;
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use clap::Parser as _;
+use covenant::cluster::fence::Fence;
+use covenant::controller::Flags;
+use covenant::controller::database::DatabaseController;
+use covenant::controller::database::backend::PostgresBackend;
+use covenant::controller::database::credentials::CredentialStore;
+use covenant::controlplane::postgresql::{MAJORS, PostgreSql};
+use kube::api::DeleteParams;
+use serde_json::{Value, json};
+
+use crate::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers};
+use crate::running::Running;
+use crate::{Finished as _, eventually, postgresql};
+
+pub use crate::postgresql::majors;
+
+/// Runs `scenario` in a new test environment for each version in `COVENANT_TEST_POSTGRESQL`, or else for the newest.
+#[expect(clippy::print_stdout, reason = "shown when it fails")]
+pub fn on_each(id: &str, scenario: impl Fn(&World)) {
+    for major in postgresql::requested_majors().unwrap_or_else(|| vec![*MAJORS.end()]) {
+        println!("{id} on PostgreSQL {major}");
+        scenario(&World::new(&format!("{id}-{major}"), major));
+    }
+}
+
+/// Starts a PostgreSQL server with TLS that logs every statement and connection.
+pub fn server(major: u32) -> PostgreSql {
+    postgresql::start(major, "log_statement = all\nlog_connections = on")
+}
+
+/// Starts a PostgreSQL server without TLS, so that a proxy can read the traffic.
+pub fn plain_server(major: u32) -> PostgreSql {
+    postgresql::start_without_tls(major, "")
+}
+
+/// Builds the credential store that the controller would use with these command-line flags.
+pub fn store(client: &kube::Client, flags: &[String]) -> CredentialStore {
+    let flags = Flags::try_parse_from([&["covenant-controller".to_owned()], flags].concat()).unwrap();
+    match flags.openbao().unwrap() {
+        Some(openbao) => CredentialStore::with_openbao(client.clone(), openbao, flags.credential_store),
+        None => CredentialStore::new(client.clone()),
+    }
+}
+
+/// One test's environment: a PostgreSQL server, a namespace on an API server (`lab`), and the database controllers.
+pub struct World {
+    running: Mutex<Option<Running>>,
+    flags: Mutex<Vec<String>>,
+    pub inspect_interval: Duration,
+    pub server: PostgreSql,
+    pub lab: Arc<Lab>,
+}
+
+impl World {
+    /// Creates an environment with running controllers but no Instance.
+    pub fn without_instance(id: &str, server: PostgreSql) -> Self {
+        Self::inspected_every(DatabaseController::INSPECT_INTERVAL, id, server)
+    }
+
+    /// Like `without_instance`, but the controller checks each Instance's server at the given interval.
+    pub fn inspected_every(inspect_interval: Duration, id: &str, server: PostgreSql) -> Self {
+        let (running, flags, lab) = (Mutex::default(), Mutex::default(), Arc::new(Lab::new(id)));
+        let world = Self { running, flags, inspect_interval, server, lab };
+        world.start();
+        world
+    }
+
+    /// Creates an environment with running controllers, a new PostgreSQL server, and a Ready Instance `main` for that
+    /// server.
+    pub fn new(id: &str, major: u32) -> Self {
+        let world = Self::without_instance(id, server(major));
+        world.instance("main", &world.server);
+        world.lab.until_reason(INSTANCE, "main", "Ready");
+        world
+    }
+
+    /// Like `new`, but the controller checks the PostgreSQL server every two seconds.
+    pub fn inspected_often(id: &str, major: u32) -> Self {
+        let mut world = Self::new(id, major);
+        world.inspect_interval = Duration::from_secs(2);
+        world.restart_with(Vec::new());
+        world
+    }
+
+    /// Starts the controllers.
+    pub fn start(&self) {
+        // Hold the lock until the controllers have started. Otherwise a concurrent `kill` would find nothing to stop.
+        let mut running = self.running();
+        *running = Some(self.second());
+    }
+
+    /// Restarts the controllers with these command-line flags, which configure the credential store.
+    pub fn restart_with(&self, flags: Vec<String>) {
+        self.kill();
+        *self.flags.lock().unwrap() = flags;
+        self.start();
+    }
+
+    /// Restarts the controllers if a fault has killed them.
+    pub fn start_if_killed(&self) {
+        if !self.is_running() {
+            self.start();
+        }
+    }
+
+    pub fn is_running(&self) -> bool {
+        self.running().is_some()
+    }
+
+    fn running(&self) -> MutexGuard<'_, Option<Running>> {
+        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Starts another replica of the controllers, without leader election. It runs until the returned value is dropped.
+    pub fn second(&self) -> Running {
+        controllers::start_with(&self.lab.rig.kubeconfig, |client| {
+            let store = store(&client, &self.flags.lock().unwrap());
+            let backend = PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store);
+            DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
+                .inspecting_every(self.inspect_interval)
+        })
+    }
+
+    pub fn kill(&self) {
+        let running = self.running().take();
+        drop(running);
+    }
+
+    /// Creates or updates a Secret in `covenant-system` for an Instance's `adminCredentialRef`.
+    pub fn admin_secret(&self, name: &str, data: &Value) {
+        let secret = json!({"apiVersion": "v1", "kind": "Secret", "stringData": data,
+            "metadata": {"name": name, "namespace": "covenant-system"}});
+        self.lab.plane().apply(&secret);
+    }
+
+    /// Deletes the admin Secret of the Instance `main`.
+    pub fn delete_admin_secret(&self) {
+        let secrets = self.lab.api("", "v1", "Secret", Some("covenant-system"));
+        self.lab.wait(secrets.delete("main", &DeleteParams::default())).unwrap();
+    }
+
+    /// Creates an Instance for `server`, and the Secret with its administrator's credential.
+    pub fn instance(&self, name: &str, server: &PostgreSql) {
+        let data = json!({"username": server.administrator, "password": server.administrator_password,
+            "ca.crt": server.authority});
+        self.admin_secret(name, &data);
+        self.lab.create(INSTANCE, name, &instance_spec(name, server.port));
+    }
+
+    /// Creates a Tenant, waits until it is Ready, and returns its Secret's decoded data.
+    #[track_caller]
+    pub fn tenant(&self, name: &str, spec: &Value) -> Value {
+        self.lab.create(TENANT, name, spec);
+        self.lab.until_reason(TENANT, name, "Ready");
+        self.secret(name)
+    }
+
+    /// Returns the decoded data of a Tenant's Secret. Panics if the Secret does not exist.
+    #[track_caller]
+    pub fn secret(&self, tenant: &str) -> Value {
+        self.find_secret(tenant).expect("the Tenant's Secret")
+    }
+
+    /// Returns the decoded data of a Tenant's Secret, or `None` if the Secret does not exist.
+    #[track_caller]
+    pub fn find_secret(&self, tenant: &str) -> Option<Value> {
+        let tenant = self.lab.get(TENANT, tenant);
+        let name = tenant["status"]["secretName"].as_str().expect("a Secret's name");
+        let secret = self.lab.plane().find("secret", &self.lab.namespace, name)?;
+        let decoded = secret["data"].as_object().unwrap().iter().map(|(key, value)| {
+            use base64::Engine as _;
+            let bytes = base64::engine::general_purpose::STANDARD.decode(value.as_str().unwrap()).unwrap();
+            (key.clone(), String::from_utf8(bytes).unwrap().into())
+        });
+        Some(Value::Object(decoded.collect()))
+    }
+
+    /// The name of the PostgreSQLDatabase of a Tenant.
+    pub fn database_of(&self, tenant: &str) -> String {
+        let tenant = self.lab.get(TENANT, tenant);
+        tenant["status"]["databaseRef"]["name"].as_str().expect("a database").to_owned()
+    }
+
+    /// Sets the `rotate` annotation on the Tenant's Database, and waits until the Tenant's Secret has a new password.
+    #[track_caller]
+    pub fn rotate(&self, tenant: &str, request: &str) {
+        let before = self.secret(tenant)["password"].clone();
+        let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
+        self.lab.patch(DATABASE, &self.database_of(tenant), &edit).unwrap();
+        eventually("a new password", || (self.secret(tenant)["password"] != before).then_some(()));
+        self.lab.until_reason(TENANT, tenant, "Ready");
+    }
+
+    /// Runs statements as the superuser, and returns their output.
+    #[track_caller]
+    pub fn sql(&self, database: &str, statements: &str) -> String {
+        self.server.psql(database, statements).success().trim().to_owned()
+    }
+
+    /// Whether PostgreSQL accepts the username and password in this Secret data.
+    pub fn logs_in(&self, secret: &Value) -> bool {
+        let text = |key: &str| secret[key].as_str().unwrap();
+        let (user, password) = (text("username"), text("password"));
+        self.server.psql_as(user, password, text("database"), "SELECT 1").is_success()
+    }
+
+    /// Counts the databases and the roles with this name on the server, in that order.
+    pub fn count(&self, name: &str) -> (u32, u32) {
+        let count = |table: &str, column: &str| {
+            self.sql("postgres", &format!("SELECT count(*) FROM {table} WHERE {column} = '{name}'"))
+                .parse()
+                .unwrap()
+        };
+        (count("pg_database", "datname"), count("pg_roles", "rolname"))
+    }
+}
+
+impl Drop for World {
+    fn drop(&mut self) {
+        self.kill();
+    }
+}
+
+pub fn instance_spec(secret: &str, port: u16) -> Value {
+    json!({"endpoint": {"host": "localhost", "hostaddr": "127.0.0.1", "port": port},
+        "adminCredentialRef": {"name": secret}})
+}
+
+/// A Tenant spec that provisions a new database on the Instance `main`.
+pub fn new_database() -> Value {
+    json!({"provision": {"instanceRef": {"name": "main"}}})
+}

@@ -1,0 +1,119 @@
+//! Loses a cluster, and hands its databases back as the manual says.
+
+use serde_json::{Value, json};
+
+use super::backup::{back_up, lose, restore, restore_status};
+use super::fixtures::tenant_with_row;
+use super::{World, new_database};
+use crate::lab::{DATABASE, TENANT, message};
+
+/// Everything about the server's roles and databases that Covenant could change.
+pub fn catalog(world: &World) -> String {
+    let roles = "SELECT a, shobj_description(oid, 'pg_authid') FROM pg_authid a ORDER BY oid";
+    world.sql(
+        "postgres",
+        &format!("{roles}; SELECT oid, datname, datdba, datallowconn, datacl FROM pg_database ORDER BY 1"),
+    )
+}
+
+pub fn replace_cluster(world: &World, backup: &[Value], with_status: bool) {
+    lose_cluster(world);
+    restore(world, backup);
+    if with_status {
+        restore_status(world, backup);
+    }
+    world.start();
+}
+
+pub const MANUAL: &str = include_str!("../../../../docs/postgresql-repair.md");
+
+/// The one command of the manual's section "Restore a cluster" that starts with `start`.
+pub fn from_manual(start: &str) -> &'static str {
+    let (_, section) = MANUAL.split_once("# Restore a cluster\n").expect("the section");
+    section
+        .lines()
+        .map(|line| line.trim_start_matches([' ', '$']))
+        .find(|line| line.starts_with(start))
+        .expect("the command")
+}
+
+/// Waits until these Tenants and all Databases ask for a hand-back, and requests it as the manual does.
+pub fn hand_back(world: &World, tenants: &[&str]) {
+    let asks = |object: &Value| message(object).contains("hand-back");
+    for tenant in tenants {
+        world.lab.until(TENANT, tenant, "it asks for a hand-back", asks);
+    }
+    for database in world.lab.all(DATABASE) {
+        world.lab.until(DATABASE, name(&database), "it asks for a hand-back", asks);
+    }
+    // Some hand-backs are meant to fail, so each test waits for its own result.
+    world.lab.start_command(from_manual("covenant hand-back"));
+}
+
+pub fn name(object: &Value) -> &str {
+    object["metadata"]["name"].as_str().unwrap()
+}
+
+/// Stops the controller, and deletes every object that a backup would hold.
+pub fn lose_cluster(world: &World) {
+    world.kill();
+    lose(world, &back_up(world));
+}
+
+/// Deletes a Tenant, and waits until its Secret has been garbage collected.
+pub fn delete_with_secret(world: &World, tenant: &str) {
+    let lab = &world.lab;
+    lab.delete(TENANT, tenant);
+    lab.until_gone(TENANT, tenant);
+    let secret = format!("main-{tenant}-postgresql");
+    lab.kubectl(&["delete", "secret", &secret, "-n", &lab.namespace, "--ignore-not-found"], None);
+}
+
+/// Deletes the Tenant `shop`, and returns the name of its Database once that is Available.
+pub fn reopen(world: &World) -> String {
+    let database = world.database_of("shop");
+    delete_with_secret(world, "shop");
+    world.lab.until_reason(DATABASE, &database, "Released");
+    world.lab.run_command(&format!("covenant reopen pgdb/{database}"));
+    database
+}
+
+pub fn claim(database: &str) -> Value {
+    json!({"databaseRef": {"name": database}})
+}
+
+/// Waits for the Conflict of a hand-back to `restored`, and returns the Database's message.
+pub fn until_refused(world: &World, database: &str, restored: &str, recorded: &str) -> String {
+    let [own, other] = [restored, recorded].map(|name| format!("{}/{name}", world.lab.namespace));
+    world.until_says(DATABASE, database, &other);
+    let conflict = message(&world.lab.until_reason(DATABASE, database, "Conflict"));
+    assert!(conflict.contains(&own) && !conflict.contains('…'), "{conflict}");
+    world.until_says(TENANT, restored, "another PostgreSQLTenant");
+    assert!(!world.lab.get(TENANT, restored).to_string().contains(&other), "a team learns of another");
+    conflict
+}
+
+/// The successor revokes the password. Neither the restored Tenant's requests nor its deletion may reach the server.
+pub fn assert_successor_is_left_alone(world: &World) {
+    let lab = &world.lab;
+    tenant_with_row(world, "shop", &new_database(), "Retain");
+    let backup = back_up(world);
+    let database = reopen(world);
+    world.tenant("next", &claim(&database));
+    lab.follow(&world.until_says(TENANT, "next", "can still log in"), "covenant revoke");
+    let successors = world.secret("next");
+    let before = catalog(world);
+
+    replace_cluster(world, &backup, true);
+    hand_back(world, &["shop"]);
+    until_refused(world, &database, "shop", "next");
+    world.ask(DATABASE, &database, "rotate", "1");
+    world.until_says(DATABASE, &database, "the new password is not verified yet");
+    world.ask(TENANT, "shop", "revoke", "1");
+    world.ask(DATABASE, &database, "revoke", "1");
+    world.until_says(DATABASE, &database, "the revocation is not done");
+    assert!(lab.get(TENANT, "shop")["status"]["binding"].is_null(), "it has got a Secret");
+    lab.until_gone(DATABASE, &world.drop_tenant("shop"));
+    assert!(catalog(world) == before, "the server was changed");
+    assert_eq!(world.sql_as(&successors, "TABLE rows"), "shop");
+}
